@@ -1,4 +1,4 @@
-//! What the agents on this host say of themselves, asked when a command needs it.
+//! Metadata of the agents on this host, loaded on demand.
 
 use std::cell::OnceCell;
 use std::path::{Path, PathBuf};
@@ -11,7 +11,7 @@ use crate::edit::{Action, AgentInfo, AgentMetadata, AgentSpec, Parameter};
 
 /// Agents below `OCF_ROOT` and the fence agents of the host.
 pub struct HostAgents {
-    /// Looked up when it is first needed: most commands ask no agent.
+    /// The OCF `resource.d` directory. Resolved lazily, because most commands need no agent.
     ocf: OnceCell<PathBuf>,
     root: PathBuf,
 }
@@ -28,8 +28,7 @@ impl HostAgents {
     }
 }
 
-/// Where OCF agents and their library are: `OCF_ROOT`, or where this host's daemon has them, or the
-/// usual place.
+/// The OCF root: `OCF_ROOT`, else the daemon's setting, else the default.
 pub fn ocf_root() -> PathBuf {
     let of_daemon = || crate::host::directory(None).settings().ok()?.ocf_root;
     let set = std::env::var_os("OCF_ROOT").map(PathBuf::from);
@@ -63,7 +62,7 @@ impl AgentMetadata for HostAgents {
                 .iter()
                 .flat_map(|directory| names(&self.root.join(directory)))
                 .filter_map(|unit| Some(unit.strip_suffix(".service")?.to_owned()))
-                // A template runs only by the names of its instances.
+                // A template unit cannot be started, only its instances.
                 .filter(|unit| !unit.ends_with('@'))
                 .map(|unit| spec(None, unit))
                 .collect(),
@@ -112,7 +111,7 @@ impl AgentMetadata for HostAgents {
             }
             ("ocf", Some(provider)) => ocf(&self.ocf().join(provider).join(&agent.agent)),
             ("stonith", _) => fence_agent(&agent.agent),
-            // As the runner does: a unit if there is one.
+            // Like the runner, prefer a systemd unit to an init script.
             ("systemd" | "service", None) if self.has_unit(&agent.agent) => {
                 Some(AgentInfo { at_boot: self.unit_at_boot(&agent.agent), ..unit() })
             }
@@ -124,14 +123,14 @@ impl AgentMetadata for HostAgents {
     }
 }
 
-/// What is in a directory; nothing, if it is not there.
+/// The non-hidden entries of a directory; empty if it cannot be read.
 fn names(directory: &Path) -> Vec<String> {
     let entries = std::fs::read_dir(directory).into_iter().flatten().flatten();
     let names = entries.map(|entry| entry.file_name().to_string_lossy().into_owned());
     names.filter(|name| !name.starts_with('.')).collect()
 }
 
-/// What can be run in a directory.
+/// The executables in a directory.
 fn programs(directory: &Path) -> Vec<String> {
     let mut names = names(directory);
     names.retain(|name| is_program(&directory.join(name)));
@@ -159,7 +158,7 @@ fn unit_file(name: &str) -> String {
 }
 
 impl HostAgents {
-    /// Whether a directory of `etc` whose name ends so has a link that `is_it`.
+    /// Whether a subdirectory of `etc` whose name ends in one of `ends` has an entry that matches `is_it`.
     fn has_link(&self, etc: &str, ends: &[&str], is_it: impl Fn(&str) -> bool) -> bool {
         let etc = self.root.join(etc);
         let mut directories = names(&etc);
@@ -167,7 +166,7 @@ impl HostAgents {
         directories.iter().any(|name| names(&etc.join(name)).iter().any(|link| is_it(link)))
     }
 
-    /// What `systemctl enable` leaves behind (systemd.unit(5)).
+    /// The command that disables a unit, if it is enabled at boot (systemd.unit(5)).
     fn unit_at_boot(&self, name: &str) -> Option<String> {
         let file = unit_file(name);
         let is_enabled =
@@ -175,7 +174,7 @@ impl HostAgents {
         is_enabled.then(|| format!("systemctl disable {file}"))
     }
 
-    /// The same of an init script: `S`, two digits and its name.
+    /// The command that disables an init script, if it has a start link (`S`, two digits and its name).
     fn script_at_boot(&self, name: &str) -> Option<String> {
         let levels = ["rc2.d", "rc3.d", "rc4.d", "rc5.d"];
         let is_it = |link: &str| link.starts_with('S') && link.get(3..) == Some(name);
@@ -205,12 +204,12 @@ impl HostAgents {
     }
 }
 
-/// What Pacemaker says of systemd units, which cannot speak for themselves.
+/// Pacemaker's defaults for systemd units, which have no metadata.
 fn unit() -> AgentInfo {
     with_times("A systemd unit", "100s", "60s")
 }
 
-/// The same of init scripts.
+/// Pacemaker's defaults for init scripts.
 fn script() -> AgentInfo {
     with_times("An LSB init script", "15s", "15s")
 }
@@ -231,7 +230,7 @@ fn with_times(summary: &str, timeout: &str, interval: &str) -> AgentInfo {
     AgentInfo { summary: summary.to_owned(), actions, ..AgentInfo::default() }
 }
 
-/// An OCF agent about to be asked.
+/// The command that runs an action of an OCF agent.
 fn ocf_command(program: &Path, action: &str) -> Command {
     let mut command = Command::new(program);
     command
@@ -243,7 +242,7 @@ fn ocf_command(program: &Path, action: &str) -> Command {
     command
 }
 
-/// What an agent writes before the reason that is meant for people (OCF 1.1).
+/// The prefix of an agent's exit reason (OCF 1.1).
 const EXIT_REASON: &str = "ocf-exit-reason:";
 
 fn ocf_objection(program: &Path, parameters: &[(&str, &str)]) -> Option<String> {
@@ -325,7 +324,7 @@ fn fence_agent(name: &str) -> Option<AgentInfo> {
     let parameters = metadata
         .parameters
         .iter()
-        // What is done to whom is the fencer's to say.
+        // The fencer sets the action.
         .filter(|p| p.name != "action")
         .map(|p| Parameter {
             name: p.name.to_string(),
@@ -354,7 +353,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn units_and_scripts_are_known_by_their_files_and_typing_errors_are_not() {
+    fn units_and_scripts_are_found_by_file_and_typos_are_not() {
         use std::os::unix::fs::PermissionsExt as _;
         let root = tempfile::tempdir().expect("a directory");
         let (units, scripts) =
@@ -389,13 +388,13 @@ mod tests {
         ] {
             assert_eq!(start(class, typo), None, "{class}:{typo}");
         }
-        // What nobody can run is not offered either.
+        // Templates are not listed.
         let offered: Vec<_> = agents.all("systemd").into_iter().map(|spec| spec.agent).collect();
         assert_eq!(offered, ["web"]);
     }
 
     #[test]
-    fn what_a_host_starts_at_boot_is_known_by_its_links() {
+    fn services_enabled_at_boot_are_detected_by_their_links() {
         use std::os::unix::fs::symlink;
         let root = tempfile::tempdir().expect("a directory");
         let wants = root.path().join("etc/systemd/system/multi-user.target.wants");

@@ -1,5 +1,5 @@
-//! What goes to standard output: a reader that has gone away (`| head`) is no error, and no text of
-//! an agent or a node steers the terminal.
+//! Standard output. A closed pipe (`| head`) is not an error, and control characters are escaped so that text from an
+//! agent or node cannot control the terminal.
 
 use std::borrow::Cow;
 use std::fmt::Arguments;
@@ -13,7 +13,7 @@ macro_rules! out {
     ($($arg:tt)*) => { $crate::output::line(format_args!($($arg)*)) };
 }
 
-/// Prints what is a part of a line, or several lines with their ends.
+/// Prints without adding a newline.
 macro_rules! out_part {
     ($($arg:tt)*) => { $crate::output::part(format_args!($($arg)*)) };
 }
@@ -51,31 +51,30 @@ pub fn part(text: Arguments<'_>) {
     print(&shown(&text.to_string()));
 }
 
-/// Shows a text from the top of the terminal, and nothing else: for what is shown again and again.
+/// Redraws the whole terminal with `text`.
 ///
 /// # Errors
-/// When nobody reads any more.
+/// When the output is closed.
 pub fn screen(text: &str, colour: fn(&str) -> Option<Colour>) -> std::io::Result<()> {
     let mut terminal = std::io::stdout().lock();
-    // Home, and everything behind it gone: without the flicker of an empty screen before.
+    // Move home and erase below, which avoids the flicker of a separate clear.
     write!(terminal, "\u{1b}[H\u{1b}[J{}", painted(&shown(text), colour))?;
     terminal.flush()
 }
 
-/// Prints lines, each in its colour where a terminal shows them and nobody minds (`NO_COLOR`,
-/// <https://no-color.org>).
+/// Prints lines, in colour on a terminal unless `NO_COLOR` is set (<https://no-color.org>).
 pub fn lines(text: &str, colour: fn(&str) -> Option<Colour>) {
     print(&painted(&shown(text), colour));
 }
 
-/// What colours say here; the words say it, too.
+/// A highlight colour. The text always carries the same information.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Colour {
     /// Something is wrong.
     Red,
-    /// Something is not as usual.
+    /// An unusual state.
     Yellow,
-    /// What to type.
+    /// A suggested command.
     Cyan,
 }
 
@@ -105,7 +104,7 @@ fn in_colour(line: &str, colour: Option<Colour>) -> String {
 /// Escapes control characters in JSON's notation, so that JSON keeps its value. XML and shell commands arrive
 /// escaped by their own writers.
 fn shown(text: &str) -> Cow<'_, str> {
-    // Without an early end it looks at many bytes at once, and a view may have a million.
+    // Without an early exit the loop is vectorised, which matters for megabytes of output.
     let is_plain = |byte: u8| matches!(byte, b' '..=b'~' | b'\n' | b'\t');
     if text.bytes().fold(true, |all, byte| all & is_plain(byte)) {
         return text.into();
@@ -162,7 +161,7 @@ mod tests {
     }
 
     #[test]
-    fn a_reason_cannot_steer_the_terminal() {
+    fn control_characters_are_escaped() {
         let steered = "\u{1b}]0;gone\u{7}red\u{9b}2J\n\tok ä";
         assert_eq!(shown(steered), "\\u001b]0;gone\\u0007red\\u009b2J\n\tok ä");
     }

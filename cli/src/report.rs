@@ -1,5 +1,4 @@
-//! `rota cluster report`: what somebody needs who is to find out what happened, in one archive.
-//! Passwords are left out.
+//! `rota cluster report`: a diagnostic archive without passwords.
 
 use std::path::Path;
 use std::process::Command;
@@ -25,13 +24,13 @@ pub const COMMANDS: &[args::Command] = &[args::Command::new(
     run,
 )];
 
-/// How much of a log is taken: its end.
+/// How much of the end of a log file is included.
 const LOG_BYTES_MAX: u64 = 32 << 20;
 
-/// The same of a journal, which is asked for lines.
+/// How many journal lines are included.
 const JOURNAL_LINES_MAX: u32 = 200_000;
 
-/// What is shorter than this stands in any text by chance.
+/// Shorter secrets are not searched for, because they would match by chance.
 const SECRET_BYTES_MIN: usize = 4;
 
 /// `rota cluster report DEST`
@@ -50,15 +49,15 @@ pub fn run(words: &Words<'_>) -> Result<(), Error> {
     write(&archive, &place, words.value("--from"), words.value("--to"))
 }
 
-/// The file that somebody means by a name.
+/// The archive's file name, ending in `.tar.gz`.
 pub fn archive(target: &str) -> String {
     format!("{}.tar.gz", target.trim_end_matches(".gz").trim_end_matches(".tar"))
 }
 
-/// Writes the archive; the times narrow what is taken of the journal.
+/// Writes the archive. `from` and `to` limit the journal.
 ///
 /// # Errors
-/// When it cannot be written. A daemon that does not answer is no error: that is when reports are wanted.
+/// When it cannot be written. An unresponsive daemon is not an error, since that is when reports are needed.
 pub fn write(
     archive: &str,
     place: &Directory,
@@ -84,7 +83,7 @@ pub fn write(
     Ok(())
 }
 
-/// Only its owner may look into a report.
+/// Creates a directory that only its owner can access.
 fn make_private(folder: &Path) -> std::io::Result<()> {
     use std::os::unix::fs::DirBuilderExt as _;
     std::fs::DirBuilder::new().mode(0o700).create(folder)
@@ -92,7 +91,7 @@ fn make_private(folder: &Path) -> std::io::Result<()> {
 
 fn pack(folder: &Path, archive: &str) -> Result<(), Error> {
     use std::os::unix::fs::OpenOptionsExt as _;
-    // What agents write to the log is for root alone.
+    // Recreate the file privately, because the log contains agent output.
     let _ = std::fs::remove_file(archive);
     let file = std::fs::File::options().write(true).create_new(true).mode(0o600).open(archive);
     let file = file.map_err(|error| Error::File(format!("{archive}: {error}")))?;
@@ -155,14 +154,14 @@ fn end_of(path: &Path) -> std::io::Result<Vec<u8>> {
     Ok(end)
 }
 
-/// The settings; what agents are given may be a password.
+/// Writes the settings, with secrets in `agent_env` redacted.
 fn write_settings(folder: &Path, place: &Directory) -> std::io::Result<()> {
     let written = place.settings().and_then(|mut settings| {
         let given = settings.agent_env.iter_mut().filter(|(name, _)| is_secret(name));
         given.for_each(|(_, value)| VEIL.clone_into(value));
         Directory::at(folder).write_settings(&settings)
     });
-    // A file that cannot be read may be what went wrong. Its first line says where; others may show it.
+    // Invalid settings may be the fault. Keep only the error's first line: later ones may quote the file.
     written.or_else(|error| {
         let error = error.to_string();
         let why = error.lines().next().unwrap_or_default();
@@ -170,14 +169,14 @@ fn write_settings(folder: &Path, place: &Directory) -> std::io::Result<()> {
     })
 }
 
-/// A document with a mark in place of each password, wherever it stands.
+/// A document with all passwords redacted.
 fn without_secrets(document: &str) -> Result<String, String> {
     let mut root = Element::parse(document)?;
     hide(&mut root);
     Ok(root.text())
 }
 
-/// The passwords of a configuration, as they are and as documents write them; the longest first.
+/// The configuration's passwords in plain and escaped forms, longest first.
 fn secrets_of(cib: &Cib) -> Vec<String> {
     let mut all = Vec::new();
     cib.config.all_sets(|_, _, set| {
@@ -198,7 +197,7 @@ fn secrets_of(cib: &Cib) -> Vec<String> {
     all
 }
 
-/// A text without these passwords: agents repeat them in what they say.
+/// Redacts these passwords from a text, since agents may print them.
 fn veiled(text: &[u8], secrets: &[String]) -> String {
     let text = String::from_utf8_lossy(text).into_owned();
     secrets.iter().fold(text, |text, secret| text.replace(secret, VEIL))
@@ -217,7 +216,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn no_password_leaves_the_host_in_a_report() {
+    fn passwords_are_redacted_throughout_the_cib() {
         let pair =
             r#"<nvpair id="p" name="password" value="abc"/><nvpair id="i" name="ip" value="::1"/>"#;
         let of = |what: &str| format!("<{what} id=\"x\">{pair}</{what}>");
@@ -234,7 +233,7 @@ mod tests {
     }
 
     #[test]
-    fn a_password_that_an_agent_repeats_is_left_out_too() {
+    fn passwords_in_agent_output_are_redacted() {
         let text = r#"<cib validate-with="pacemaker-3.9"><configuration><resources><primitive id="a" class="ocf"
             provider="x" type="y"><instance_attributes id="i"><nvpair id="p" name="password" value="a&amp;b&quot;c"/>
             <nvpair id="u" name="user" value="keystone"/></instance_attributes></primitive></resources></configuration></cib>"#;
@@ -244,7 +243,7 @@ mod tests {
     }
 
     #[test]
-    fn what_agents_are_given_may_be_a_password() {
+    fn passwords_in_agent_env_are_redacted() {
         let here = tempfile::tempdir().expect("a directory");
         let (place, folder) = (here.path().join("etc"), here.path().join("report"));
         std::fs::create_dir_all(&place).expect("it is made");

@@ -1,5 +1,4 @@
-//! The cluster as `crm_mon` and `crm_resource` show it: the picture that its CIB gives, and what
-//! the daemon knows better.
+//! The cluster as `crm_mon` and `crm_resource` show it: the CIB, corrected by the daemon's live status.
 
 use std::collections::HashMap;
 
@@ -19,11 +18,11 @@ use crate::host::clock::now;
 
 /// Everything that is shown.
 pub struct View {
-    /// The Cib that it comes from.
+    /// The source CIB.
     pub cib: Cib,
-    /// When it was looked at.
+    /// The time of evaluation.
     pub now: WallTime,
-    /// What dates without a zone mean.
+    /// The time zone for dates without one.
     zone: Zone,
     /// Whether there is quorum.
     pub quorum: bool,
@@ -31,18 +30,18 @@ pub struct View {
     pub live: bool,
     /// Nodes and resources.
     pub picture: Picture,
-    /// How many nodes there are, whatever is shown of them.
+    /// The number of nodes before filtering.
     pub node_count: usize,
-    /// What the daemon says, if it was asked.
+    /// The daemon's report; `None` for a file.
     pub report: Option<StatusReport>,
-    /// The node that decides, whatever is shown of the others.
+    /// The DC, even if it is filtered out.
     pub dc: Option<Node>,
-    /// Where the resource stands that an id is in: a search for each of thousands took longer than all else.
+    /// The index of each id's top-level resource. Linear searches dominated the run time in large clusters.
     holders: HashMap<Text, usize>,
 }
 
 impl View {
-    /// What a document shows, and what the daemon says, if it was asked.
+    /// Builds the view from a CIB and, for a live cluster, the daemon's report.
     pub fn new(cib: Cib, report: Option<StatusReport>) -> Self {
         let now = cib.header.execution_date.map_or_else(now, WallTime);
         let dc = match report.as_ref().map(|report| &report.dc) {
@@ -67,7 +66,7 @@ impl View {
         Self { live, quorum, now, zone, picture, node_count, report, dc, holders, cib }
     }
 
-    /// A meta attribute of a resource, of what it stands in, or the default for all.
+    /// A meta attribute of a resource, of its top-level parent, or from the defaults.
     pub fn meta(&self, resource: &str, name: &str) -> Option<&Text> {
         let (config, id) = (&self.cib.config, leaf(resource));
         let own = self.holders.get(id).and_then(|at| config.resources.get(*at));
@@ -86,20 +85,20 @@ impl View {
         known.value_in(&resolved).map_or_else(|| known.default.to_owned(), ToString::to_string)
     }
 
-    /// A property as it is written; on a cluster of ours, what stands for it.
+    /// A configured property, or on a live cluster the fallback `ours`.
     fn written(&self, name: &str, ours: &str) -> Option<String> {
         let found = self.cib.config.properties.iter().find_map(|set| set.get(name));
         let found = found.map(ToString::to_string);
         found.or_else(|| self.live.then(|| ours.to_owned()))
     }
 
-    /// What the cluster is built on.
+    /// The cluster stack's name.
     pub fn stack(&self) -> String {
         let stack = self.written("cluster-infrastructure", "corosync");
         stack.unwrap_or_else(|| "unknown".to_owned())
     }
 
-    /// The version of the deciding node, if it is known.
+    /// The DC's version, if known.
     pub fn version(&self) -> Option<String> {
         self.written("dc-version", &format!("{VERSION}-{BUILD}"))
     }
@@ -109,7 +108,7 @@ impl View {
         self.picture.nodes.iter().find(|node| node.name == name)
     }
 
-    /// Whether a node decides.
+    /// Whether a node is the DC.
     pub fn is_dc(&self, node: &Node) -> bool {
         self.dc.as_ref().is_some_and(|dc| dc.id == node.id)
     }
@@ -129,7 +128,7 @@ impl View {
     }
 }
 
-/// What the membership knows is newer than what stands in the status.
+/// Applies the live membership, which is newer than the CIB's status.
 fn overrule(node: &mut Node, condition: NodeCondition) {
     let is_member = match condition {
         NodeCondition::Online | NodeCondition::Standby | NodeCondition::Maintenance => true,
@@ -154,7 +153,7 @@ pub fn meant<'v>(view: &'v View, id: &str) -> Vec<&'v Instance> {
     }
 }
 
-/// The identity of a node, by its name or identity.
+/// The id of a node, given its name or id.
 pub fn node_id(cib: &Cib, name: &str) -> Option<Text> {
     // States may lack their names.
     if name.is_empty() {
@@ -169,8 +168,7 @@ pub fn node_id(cib: &Cib, name: &str) -> Option<Text> {
     by_name.or_else(|| all.iter().find(|(_, id)| **id == name)).map(|(_, id)| (*id).clone())
 }
 
-/// A node's name as the cluster has it: some agents write their host's in small letters (that of PostgreSQL does,
-/// and waited for a day for an answer about it).
+/// A node's canonical name. Some agents, such as PostgreSQL's, pass it in lower case.
 pub fn known_name(cib: &Cib, name: &str) -> Text {
     let configured = cib.config.nodes.iter().map(|node| &node.uname);
     let names = configured.chain(cib.status.nodes.iter().map(|state| &state.uname));

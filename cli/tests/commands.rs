@@ -42,7 +42,7 @@ fn about(args: &[String]) -> Option<Vec<String>> {
     Request::parse(args).ok()?.about()
 }
 
-/// What a command knows that works on a file, with the agents that are known by heart.
+/// The context of a command on a file, with the mock agents.
 pub fn on_file(cib: &rota_cib::Cib) -> Context<'_> {
     let (agents, now) = (&agents::ByHeart, rota_ids::WallTime(0));
     Context { cib, agents, local_node: None, now, restraint: None }

@@ -14,7 +14,7 @@ fn stories() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/compat")
 }
 
-/// What a command gave, as a story has it.
+/// Runs a tool, and formats its result as in a story file.
 fn run(words: &[String], environment: &[(&str, &str)], cib: &Path, real: bool) -> String {
     let mut command = if real {
         let mut command = Command::new(&words[0]);
@@ -28,7 +28,7 @@ fn run(words: &[String], environment: &[(&str, &str)], cib: &Path, real: bool) -
     command.env("CIB_shadow_dir", cib.parent().unwrap());
     command.env("CIB_file", cib).env("TZ", "UTC").env_remove("OCF_RESOURCE_INSTANCE");
     command.envs(environment.iter().copied()).stdin(Stdio::null());
-    // Nothing listens there: a tool that asks a daemon shows that it does.
+    // No daemon listens there, so any attempt to connect shows in the output.
     command.env("ROTA_SOCKET", cib.with_extension("no-such-socket"));
     let output = command.output().unwrap();
     let mut text = String::new();
@@ -115,7 +115,7 @@ fn without_a_daemon_every_tool_says_not_connected() {
 }
 
 #[test]
-fn what_would_end_the_real_daemon_does_not_say_that_it_runs() {
+fn pacemakerd_shutdown_is_refused_with_advice() {
     let directory = tempfile::tempdir().unwrap();
     for line in ["pacemakerd -S", "pacemakerd --shutdown"] {
         let shown = run(&words(line), &[], &directory.path().join("none"), false);

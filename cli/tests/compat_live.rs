@@ -85,7 +85,7 @@ impl Cluster {
 }
 
 #[test]
-fn what_agents_call_works_on_a_cluster() {
+fn tools_that_agents_call_work_on_a_live_cluster() {
     let Some(cluster) = Cluster::start() else { return };
     let check = |line: &str, code: i32, out: &str| cluster.check(line, code, out);
     check("crm_node -n", 0, "n1\n");
@@ -147,7 +147,7 @@ fn what_agents_call_works_on_a_cluster() {
         0,
         "<nvpair id=\"status-1-foo\" name=\"foo\" value=\"true\"/>\n",
     );
-    // Tools of Pacemaker 2.1.5 refuse a document of a later one.
+    // Pacemaker 2.1.5's tools refuse a newer feature set.
     check(
         "cibadmin -Q | sed -n 's/^<cib .*crm_feature_set=\"\\([0-9.]*\\)\".*/\\1/p'",
         0,
@@ -168,9 +168,9 @@ fn what_agents_call_works_on_a_cluster() {
     check("stonith_admin --last 7 --as-node-id", 105, "");
 }
 
-/// Deployments wait for words in what `pcs status` says.
+/// Deployment scripts match text in `pcs status`.
 #[test]
-fn called_as_pcs_the_program_says_what_scripts_look_for() {
+fn pcs_mode_prints_what_scripts_expect() {
     let Some(cluster) = Cluster::start() else { return };
     let pcs = cluster.directory.path().join("pcs");
     std::os::unix::fs::symlink(ROTA, &pcs).unwrap();
@@ -187,13 +187,13 @@ fn called_as_pcs_the_program_says_what_scripts_look_for() {
         ("quorum status", "    Nodeid      Votes    Qdevice Name\n"),
         ("resource", "NO resources configured"),
         ("stonith status", "NO stonith devices configured"),
-        // What only Rota has is as under its own name.
+        // Rota-only arguments keep Rota's output.
         ("status n1", "Cluster rota seen from n1"),
     ] {
         let (code, said) = cluster.run(&format!("{pcs} {line}"));
         assert!(code == 0 && said.contains(words), "pcs {line}: {code}: {said}");
     }
-    // Others run the same agent on this host.
+    // Use a private state file: other tests run the same agent.
     let state = cluster.directory.path().join("d.state");
     let make = format!("resource create d ocf:pacemaker:Dummy state={}", state.display());
     let (code, said) = cluster.run(&format!("{pcs} {make} --disabled --force --wait=60"));
@@ -205,7 +205,7 @@ fn called_as_pcs_the_program_says_what_scripts_look_for() {
     assert!(code != 0 && said.contains("'x' does not exist"), "{code}: {said}");
 }
 
-/// What `pcs` and `crmsh` are asked for every day, each with a piece of what it prints.
+/// Common `pcs` and `crmsh` commands, each with part of its expected output.
 const CLIENTS: &[(&str, &str)] = &[
     ("pcs property set stonith-enabled=false", ""),
     ("pcs resource create walk1 ocf:pacemaker:Dummy --wait=60", "is running on node 'n1'"),
@@ -237,8 +237,7 @@ const CLIENTS: &[(&str, &str)] = &[
     ("pcs status --full", "No resources"),
 ];
 
-/// The real clients, unmodified: our tools lie over those of Pacemaker, in a view of the file
-/// system that nobody else has.
+/// Runs the unmodified clients in a private mount namespace where Rota's tools replace Pacemaker's.
 #[test]
 fn slow_pcs_and_crmsh_read_and_edit() {
     let has = |program: &str| Command::new(program).arg("--version").output().is_ok();
@@ -294,14 +293,14 @@ fn the_shell_library_of_the_agents_works_unmodified() {
 }
 
 #[test]
-fn a_resource_is_restarted_and_said_to_have_failed() {
+fn crm_resource_restarts_and_fails_a_resource() {
     if !Path::new("/usr/lib/ocf/resource.d/pacemaker/Dummy").exists() {
         skip::missing("there is no ocf:pacemaker:Dummy");
         return;
     }
     let Some(cluster) = Cluster::start() else { return };
     cluster.check("crm_attribute -n stonith-enabled -v false", 0, "");
-    // Others run the same agent on this host.
+    // Use a private state file: other tests run the same agent.
     let state = cluster.directory.path().join("d.state");
     let make = format!(
         "cibadmin -C -o resources -X '<primitive id=\"d\" class=\"ocf\" provider=\"pacemaker\" \
@@ -320,7 +319,7 @@ fn a_resource_is_restarted_and_said_to_have_failed() {
     cluster.check("crm_resource --restart -r d", 0, waits);
     let second = started();
     assert!(second > first, "{second} is not after {first}");
-    // It has one place only, which it keeps, and so does what people have said of it.
+    // A restart on a named node keeps the resource there, and keeps its constraints.
     let wish = "<rsc_location id=\"cli-prefer-d\" rsc=\"d\" node=\"n1\" score=\"INFINITY\"/>";
     cluster.check(&format!("cibadmin -C -o constraints -X '{wish}'"), 0, "");
     cluster.check("crm_resource --restart -r d -N n1", 0, waits);
@@ -336,9 +335,9 @@ fn a_resource_is_restarted_and_said_to_have_failed() {
     assert_eq!(force.0, 0, "{}", force.1);
 }
 
-/// Somebody loses patience, or disables the resource meanwhile.
+/// The restart is interrupted, or the resource is disabled during it.
 #[test]
-fn a_restart_takes_back_what_it_did_and_nothing_else() {
+fn restart_reverts_only_its_own_changes() {
     if !Path::new("/usr/lib/ocf/resource.d/pacemaker/Dummy").exists() {
         skip::missing("there is no ocf:pacemaker:Dummy");
         return;
@@ -355,7 +354,7 @@ fn a_restart_takes_back_what_it_did_and_nothing_else() {
     );
     cluster.check(&make, 0, "");
     cluster.check("crm_resource --wait", 0, "");
-    // Its end, after something was done while the resource stops.
+    // The tool's exit code, with `meanwhile` run during the stop.
     let restarted = |meanwhile: &str| {
         let line = format!(
             "crm_resource --restart -r d >/dev/null 2>&1 & tool=$!; for i in $(seq 100); do \

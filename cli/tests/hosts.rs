@@ -1,5 +1,4 @@
-//! Several hosts, commanded from one of them: founded, stopped, started, taken out and let in again.
-//! What ssh does in earnest is done by a script that knows where each host's files are.
+//! Managing several hosts from one: setup, stop, start, removal and rejoin. A script stands in for ssh.
 
 mod links;
 mod reload;
@@ -49,7 +48,7 @@ impl Hosts {
         self.directory.path().join(name)
     }
 
-    /// Ends what runs on a host as a power-cut would; on all, if none is named.
+    /// Kills a host's daemons, or those of all hosts if the name is empty.
     fn kill(&self, host: &str) {
         // Supervisors first, or they would start their daemons again.
         for word in ["supervise", "--config"] {
@@ -73,7 +72,7 @@ impl Hosts {
         pids.filter(is_ours).map(Pid::from_raw).collect()
     }
 
-    /// Exit code and all that was said.
+    /// Returns the exit code and the combined output.
     fn run(&self, host: &str, words: &str) -> (i32, String) {
         let done = Command::new(self.path("rsh"))
             .args([host, "rota"])
@@ -93,7 +92,7 @@ impl Hosts {
         }
     }
 
-    /// Asks until the answer is as it shall be.
+    /// Repeats a command until its output satisfies `is_so`.
     #[track_caller]
     fn until(&self, host: &str, words: &str, is_so: impl Fn(&str) -> bool) {
         let deadline = Instant::now() + Duration::from_secs(60);
@@ -107,7 +106,7 @@ impl Hosts {
         }
     }
 
-    /// A cluster of all three that runs.
+    /// Creates and starts a three-node cluster.
     fn found(&self) {
         let [a, b, c] = self.ports[..] else { panic!("three ports") };
         let found = format!(
@@ -125,7 +124,7 @@ impl Hosts {
         self.until("n1", "quorum", |said| said.contains("Total votes:      2"));
     }
 
-    /// Exit code and words of a tool on the first host.
+    /// Runs a compatibility tool on n1. Returns its exit code and messages.
     fn tool(&self, line: &str, agent_of: Option<&str>) -> (i32, String) {
         let mut words = line.split_whitespace();
         let mut tool = Command::new(ROTA);
@@ -146,7 +145,7 @@ impl Hosts {
 }
 
 #[test]
-fn slow_hosts_are_founded_stopped_and_started_from_one_of_them() {
+fn slow_cluster_is_created_stopped_and_started_from_one_host() {
     let Some(hosts) = Hosts::new() else { return };
     hosts.found();
     let c = hosts.ports[2];
@@ -156,7 +155,7 @@ fn slow_hosts_are_founded_stopped_and_started_from_one_of_them() {
     );
     assert!(hosts.good("n2", "host auth n1 n3 -u hacluster -p x").contains("n3: rota"));
 
-    // Two of three are a majority; one is none.
+    // Two of three nodes have quorum; one does not.
     hosts.good("n1", "cluster stop n3");
     assert!(hosts.good("n1", "status nodes").contains("Offline: n3"));
     let (code, said) = hosts.run("n1", "cluster stop n2");
@@ -170,7 +169,7 @@ fn slow_hosts_are_founded_stopped_and_started_from_one_of_them() {
     let status = hosts.good("n1", "status --output-format json");
     assert!(status.contains(r#""keys":{"number":1,"is_changing":false"#), "the way in is shut");
     assert!(!hosts.path("n3/rotad.toml").exists(), "it has forgotten the cluster");
-    // Of two the other one goes on, and takes whoever comes back.
+    // With two nodes the remaining one keeps quorum, and its peer can rejoin.
     hosts.good("n1", "cluster stop n2");
     hosts.good("n1", "property set batch-limit=20");
     assert!(hosts.good("n1", "status").contains("has quorum"));
@@ -189,7 +188,7 @@ fn slow_hosts_are_founded_stopped_and_started_from_one_of_them() {
     }
     hosts.good("n3", "cluster start --all --wait=60");
 
-    // While one runs none forgets the cluster, and once all have left all do.
+    // Without `--force`, destroy fails while any daemon is running.
     hosts.good("n1", "cluster stop --force");
     let (code, said) = hosts.run("n1", "cluster destroy --all --yes");
     assert!(code != 0 && said.contains("the daemon is running"), "{said}");
@@ -201,7 +200,7 @@ fn slow_hosts_are_founded_stopped_and_started_from_one_of_them() {
 }
 
 #[test]
-fn slow_of_two_who_stop_at_the_same_moment_one_is_refused() {
+fn slow_one_of_two_concurrent_stops_is_refused() {
     let Some(hosts) = Hosts::new() else { return };
     hosts.found();
     let said = std::thread::scope(|scope| {
@@ -215,7 +214,7 @@ fn slow_of_two_who_stop_at_the_same_moment_one_is_refused() {
 }
 
 #[test]
-fn slow_a_node_and_the_cluster_get_other_names_and_lose_nothing() {
+fn slow_renaming_a_node_and_the_cluster_keeps_all_settings() {
     let Some(hosts) = Hosts::new() else { return };
     hosts.found();
     for line in [
@@ -247,7 +246,7 @@ fn slow_a_node_and_the_cluster_get_other_names_and_lose_nothing() {
         assert!(code != 0 && said.contains(why), "{line}: {said}");
     }
 
-    // A host that is still a node is not two.
+    // A current node cannot join again under another name.
     hosts.good("n1", "cluster stop n3");
     let line = hosts.good("n1", "cluster token");
     let line = line.split_whitespace().last().unwrap();
@@ -272,7 +271,7 @@ fn slow_a_node_and_the_cluster_get_other_names_and_lose_nothing() {
 }
 
 #[test]
-fn slow_a_change_that_was_not_answered_is_made_later_only_if_that_was_said() {
+fn slow_unanswered_change_is_applied_later_only_if_the_error_says_so() {
     let Some(hosts) = Hosts::new() else { return };
     hosts.found();
     hosts.good("n1", "property set stonith-enabled=false");
@@ -290,7 +289,7 @@ fn slow_a_change_that_was_not_answered_is_made_later_only_if_that_was_said() {
     assert!(!is_made || said.contains("may still be made"), "{said}");
 }
 
-/// Taking a change back does not end its fencing by the way.
+/// An undo must not cancel the fencing of a lost node as a side effect.
 fn a_lost_host_stays_to_be_fenced(hosts: &Hosts) {
     hosts.good("n1", "property set stonith-enabled=false");
     hosts.good("n1", "property set stonith-enabled=true");
@@ -299,7 +298,7 @@ fn a_lost_host_stays_to_be_fenced(hosts: &Hosts) {
     let undo = format!("history undo {} --yes", number.unwrap());
     hosts.power_cut("n3");
     hosts.until("n1", "status nodes", |said| said.contains("Unclean: n3"));
-    // It is not heard; that it is lost the log says a moment later.
+    // The Raft log records the loss shortly after heartbeats stop.
     hosts.until("n1", "compat cibadmin -Q", |said| {
         let mut lines = said.lines().filter(|line| line.contains("<node_state"));
         lines.any(|line| line.contains("uname=\"n3\"") && line.contains("in_ccm=\"false\""))
@@ -310,17 +309,16 @@ fn a_lost_host_stays_to_be_fenced(hosts: &Hosts) {
     hosts.good("n3", "cluster start --wait=60");
 }
 
-/// A word of one person that the others are gone for good is no word that a second cluster may be founded: who
-/// was left behind sees the others as lost, too. Two hosts with an old log are a majority in it.
+/// The two hosts that a recovery removed are a majority of the old Raft log, and must not form a second cluster.
 #[test]
-fn slow_a_cluster_that_went_on_alone_is_the_only_one() {
+fn slow_recovered_cluster_prevents_the_old_one_from_restarting() {
     let Some(hosts) = Hosts::new() else { return };
     hosts.found();
     hosts.good("n1", "node attribute n2 host-role=compute");
     hosts.power_cut("n1");
-    // From now on the others do not wait for it.
+    // Confirm its fencing, so that the others do not wait for it.
     hosts.until("n2", "status nodes", |said| said.contains("Unclean: n1"));
-    // It is not heard, and the others may have yet to agree on that.
+    // Retry, because the loss may not be committed yet.
     hosts.until("n2", "stonith confirm n1 --force", |said| said.contains("is confirmed"));
     hosts.until("n2", "status nodes", |said| said.contains("Offline: n1"));
     let (code, said) = hosts.run("n1", "cluster recover --yes");
@@ -334,7 +332,7 @@ fn slow_a_cluster_that_went_on_alone_is_the_only_one() {
     let (code, said) = hosts.run("n2", "cluster recover --yes");
     assert!(code != 0 && said.contains("rotad answers on n1"), "{said}");
 
-    // The mains return.
+    // Power returns.
     for host in ["n2", "n3"] {
         hosts.good(host, "cluster start");
     }
@@ -345,7 +343,7 @@ fn slow_a_cluster_that_went_on_alone_is_the_only_one() {
     let both = "still running: n2, n3";
     hosts.until("n1", "status", |said| said.contains(both));
     stays_out(&hosts, "n2");
-    // Also when nobody is there who could tell them.
+    // They stay out even when n1 is offline.
     hosts.good("n1", "cluster stop --force");
     for host in ["n2", "n3"] {
         hosts.power_cut(host);
@@ -363,10 +361,9 @@ fn stays_out(hosts: &Hosts, host: &str) {
     }
 }
 
-/// Whoever has the old keys cannot be told by anybody who has forgotten them: two hosts with an old log founded the
-/// old cluster again, and fenced the present one.
+/// Hosts with the old keys must still learn of their removal, or they would restart the old cluster and fence n1.
 #[test]
-fn slow_nor_do_other_keys_let_the_old_cluster_begin_again() {
+fn slow_old_cluster_does_not_restart_after_key_rotation() {
     let Some(hosts) = Hosts::new() else { return };
     hosts.found();
     for host in ["n1", "n2", "n3"] {
@@ -387,16 +384,16 @@ fn slow_nor_do_other_keys_let_the_old_cluster_begin_again() {
     stays_out(&hosts, "n3");
 }
 
-/// Somebody recovered the wrong host, while the cluster lived: it turns nobody away from that.
+/// A mistaken recovery on one host must not keep others out of the running cluster.
 #[test]
-fn slow_a_cluster_that_lives_takes_its_hosts_in_whatever_one_says() {
+fn slow_running_cluster_ignores_a_wrongly_recovered_host() {
     let Some(hosts) = Hosts::new() else { return };
     hosts.found();
     hosts.power_cut("n1");
     hosts.good("n1", "cluster recover --yes --force");
     hosts.good("n1", "cluster start");
     hosts.until("n2", "status nodes", |said| said.contains("Unclean: n1"));
-    // Two of three votes: the one that stays needs the other's.
+    // n2 needs the vote of n3 for quorum.
     hosts.power_cut("n3");
     hosts.until("n2", "status", |said| said.contains("no quorum"));
     hosts.good("n3", "cluster start");
@@ -406,9 +403,9 @@ fn slow_a_cluster_that_lives_takes_its_hosts_in_whatever_one_says() {
     }
 }
 
-/// Two of three logs are gone, and nobody can lead: who has the third one is told how to go on.
+/// With two of three Raft logs lost, no leader can be elected.
 #[test]
-fn slow_whoever_has_the_last_log_is_told_so() {
+fn slow_status_reports_that_the_majority_lost_their_raft_logs() {
     let Some(hosts) = Hosts::new() else { return };
     hosts.found();
     for host in ["n1", "n2", "n3"] {
@@ -458,16 +455,16 @@ fn may_mount() -> bool {
     tried.is_ok_and(|status| status.success())
 }
 
-/// Some agents write a score before they demote anything, and try it until it is taken.
+/// Some agents retry a score update until it succeeds, before they demote.
 #[test]
-fn slow_an_agent_without_a_quorum_is_warned_and_goes_on() {
+fn slow_agent_updates_without_quorum_only_warn() {
     let Some(hosts) = Hosts::new() else { return };
     hosts.found();
     assert_eq!(hosts.tool("crm_master -l reboot -v 3", Some("db")).0, 0);
     hosts.kill("n2");
     hosts.kill("n3");
     let none = "has no quorum";
-    // The first of them is asked before anybody knows that.
+    // The first call is made before the loss of quorum is detected.
     for line in [
         "crm_attribute -p -l reboot -v 5",
         "crm_attribute -p -D",
@@ -488,9 +485,9 @@ fn slow_an_agent_without_a_quorum_is_warned_and_goes_on() {
     );
 }
 
-/// The cluster knows addresses, and whoever names hosts may give some.
+/// The address comes from `addr=` or from the roster.
 #[test]
-fn a_host_whose_name_nobody_knows_is_asked_at_its_address() {
+fn ssh_falls_back_to_the_address_of_an_unresolvable_host() {
     let directory = tempfile::tempdir().unwrap();
     let at = |name: &str| directory.path().join(name);
     let ssh = "#!/bin/sh\n[ \"$1 $2\" = '-o HostName=10.0.0.2' ] && shift 2 && echo \"$*\" && exit\n\
@@ -506,11 +503,11 @@ fn a_host_whose_name_nobody_knows_is_asked_at_its_address() {
     assert_eq!(run("host auth n2 addr=10.0.0.2"), (true, "n2: n2 rota --version\n".to_owned()));
     let (done, said) = run("host auth n2");
     assert!(!done && said.contains("Could not resolve"), "{said}");
-    // Founded without them, it could not be founded again.
+    // Nothing may be created, or setup could not be repeated.
     let (done, said) = run("cluster setup lab n1 addr=127.0.0.1:7 n2 addr=10.0.0.3 --node n1");
     assert!(!done && said.contains("the cluster was not created"), "{said}");
     assert!(!at("etc/rotad.toml").exists());
-    // As a node has it of the others.
+    // A roster like a member's.
     std::fs::create_dir(at("etc")).unwrap();
     let roster = "[[members]]\nnode_id = 2\nname = \"n2\"\nlinks = [\"10.0.0.2:7610\"]\n";
     std::fs::write(at("etc/roster.toml"), roster).unwrap();
@@ -518,7 +515,7 @@ fn a_host_whose_name_nobody_knows_is_asked_at_its_address() {
 }
 
 #[test]
-fn destroying_a_cluster_leaves_what_is_not_its_own() {
+fn destroy_keeps_foreign_files() {
     let directory = tempfile::tempdir().unwrap();
     let run = |words: &[&str]| {
         let done = Command::new(ROTA)
@@ -530,13 +527,13 @@ fn destroying_a_cluster_leaves_what_is_not_its_own() {
         (done.status.success(), String::from_utf8_lossy(&done.stderr).into_owned())
     };
     std::fs::write(directory.path().join("letter"), "dear").unwrap();
-    // Whoever automates it runs it twice.
+    // Both commands are idempotent.
     assert_eq!(run(&["cluster", "stop"]), (true, String::new()));
     assert_eq!(run(&["cluster", "destroy", "--yes"]), (true, String::new()));
     let (done, said) =
         run(&["cluster", "init", "--node", "n1", "--link", "127.0.0.1:7", "--no-start"]);
     assert!(done, "{said}");
-    // What a daemon remembers of this boot, which would freeze the next cluster.
+    // Stale runtime state would block the next cluster.
     std::fs::create_dir_all(directory.path().join("run")).unwrap();
     std::fs::write(directory.path().join("run/memory"), "").unwrap();
     assert!(!run(&["cluster", "destroy"]).0, "nobody said --yes");
@@ -546,11 +543,10 @@ fn destroying_a_cluster_leaves_what_is_not_its_own() {
     assert_eq!(left, ["letter"]);
 }
 
-/// The daemon tried to listen there twice a second for ever, and nobody was told.
 #[test]
-fn a_cluster_is_not_founded_on_an_address_of_another_host() {
+fn init_refuses_an_address_of_another_host() {
     let directory = tempfile::tempdir().unwrap();
-    // For documents (RFC 5737).
+    // A documentation address (RFC 5737).
     let done = Command::new(ROTA)
         .args(["cluster", "init", "--node", "n1", "--link", "192.0.2.7", "--no-start"])
         .env("ROTA_CONFIG", directory.path())
@@ -561,7 +557,7 @@ fn a_cluster_is_not_founded_on_an_address_of_another_host() {
     assert!(!done.status.success() && said.contains("no such address"), "{said}");
 }
 
-/// `ssh -t HOST rota cluster start` had the host fenced.
+/// Otherwise `ssh -t HOST rota cluster start` would get the host fenced.
 #[test]
 fn a_daemon_outlives_the_terminal_in_which_it_was_started() {
     let Some(hosts) = Hosts::new() else { return };
@@ -575,9 +571,9 @@ fn a_daemon_outlives_the_terminal_in_which_it_was_started() {
     assert!(daemons.len() >= 2 && daemons.iter().all(|pid| kill(*pid, None).is_ok()));
 }
 
-/// `--dry-run` showed a start where the command had a host fenced, and a removal was refused when the node had left.
+/// `--dry-run` must predict the fencing, and a removal must be refused before the node leaves.
 #[test]
-fn slow_what_a_node_leaves_running_is_known_to_all_who_foretell() {
+fn slow_previews_account_for_resources_left_running_by_a_node() {
     let Some(hosts) = Hosts::new() else { return };
     if !Path::new("/usr/lib/ocf/resource.d/pacemaker/Dummy").exists() {
         return skip::missing("there is no ocf:pacemaker:Dummy");
@@ -608,7 +604,7 @@ fn slow_what_a_node_leaves_running_is_known_to_all_who_foretell() {
     assert!(foretold.contains("Fence") && foretold.contains("n3"), "{foretold}");
 }
 
-/// Heartbeats pass, so nothing else would tell of it.
+/// Heartbeats still work, so only the warning reveals the problem.
 #[test]
 fn slow_a_host_whose_port_is_taken_says_so_and_joins_when_it_is_free() {
     let Some(hosts) = Hosts::new() else { return };

@@ -1,4 +1,4 @@
-//! `rota` against a real daemon: a cluster of one node, asked as people ask it.
+//! `rota` against a real daemon in a one-node cluster.
 
 mod access;
 mod ailing;
@@ -90,7 +90,7 @@ impl Cluster {
         self.directory.path().join(name)
     }
 
-    /// Exit code and all that was said; files are meant in the cluster's directory.
+    /// Runs `rota` in the cluster's directory. Returns the exit code and the combined output.
     fn run(&self, words: &str) -> (i32, String) {
         let done = Command::new(ROTA)
             .args(words.split_whitespace())
@@ -110,7 +110,7 @@ impl Cluster {
         said
     }
 
-    /// It must be refused, with these words in the answer.
+    /// Asserts that a command fails with `why` in its output.
     #[track_caller]
     fn bad(&self, words: &str, why: &str) {
         let (code, said) = self.run(words);
@@ -119,14 +119,14 @@ impl Cluster {
 }
 
 #[test]
-fn a_stale_document_takes_nothing_away() {
+fn stale_document_does_not_overwrite_newer_changes() {
     let Some(cluster) = Cluster::start() else { return };
     cluster.good("tag");
     cluster.good("property set batch-limit=7");
     cluster.good("cluster cib mine.xml");
     cluster.good("cluster cib part.xml scope=crm_config");
     std::fs::copy(cluster.path("mine.xml"), cluster.path("original.xml")).unwrap();
-    // Edited as it was read, a document can be pushed.
+    // A document based on the current version can be pushed.
     cluster.good("-f mine.xml property set cluster-delay=61s");
     cluster.good("cluster cib-push mine.xml");
     cluster.good("cluster cib mine.xml");
@@ -143,7 +143,7 @@ fn a_stale_document_takes_nothing_away() {
     for kept in ["cluster-recheck-interval=5min", "batch-limit=9", "cluster-delay=61s"] {
         assert!(said.contains(kept), "no {kept} in {said}");
     }
-    // Where two changed the same, nobody wins in silence.
+    // Conflicting changes are refused.
     cluster.good("property set batch-limit=11");
     cluster.good("-f mine.xml property set batch-limit=12");
     cluster.bad("cluster cib-push mine.xml diff-against=original.xml", "batch-limit");
@@ -152,7 +152,7 @@ fn a_stale_document_takes_nothing_away() {
 }
 
 #[test]
-fn what_is_not_understood_is_not_done() {
+fn invalid_arguments_are_refused_without_effect() {
     let Some(cluster) = Cluster::start() else { return };
     cluster.bad("cluster stop n2", "no node 'n2'");
     for (words, why) in [
@@ -171,7 +171,7 @@ fn what_is_not_understood_is_not_done() {
 }
 
 #[test]
-fn an_empty_document_deletes_nothing_in_silence() {
+fn empty_document_does_not_silently_delete_resources() {
     let Some(cluster) = Cluster::start() else { return };
     cluster.good("resource create a ocf:pacemaker:Dummy --disabled --force");
     std::fs::write(cluster.path("empty.xml"), "<cib/>").unwrap();
@@ -188,7 +188,7 @@ fn an_empty_document_deletes_nothing_in_silence() {
 }
 
 #[test]
-fn what_pcs_asks_a_cluster_is_answered() {
+fn pcs_queries_work_on_a_live_cluster() {
     let Some(cluster) = Cluster::start() else { return };
     for (words, answer) in [
         ("resource", "No resources"),
@@ -231,9 +231,8 @@ fn what_pcs_asks_a_cluster_is_answered() {
     assert!(listed.contains("cib.xml") && listed.contains("status.json"), "{listed}");
 }
 
-/// What older programs let in can be seen, and nobody is let in any more.
 #[test]
-fn a_document_with_two_equal_ids_does_not_get_in() {
+fn duplicate_ids_are_refused() {
     let Some(cluster) = Cluster::start() else { return };
     cluster.good("acl group create web");
     cluster.bad("resource create web ocf:pacemaker:Dummy --force", "in use already");
@@ -247,7 +246,7 @@ fn a_document_with_two_equal_ids_does_not_get_in() {
 }
 
 #[test]
-fn who_changes_one_resource_leaves_the_others_and_may_name_them() {
+fn editing_one_resource_keeps_the_others_and_resolves_their_names() {
     let Some(cluster) = Cluster::start() else { return };
     for id in ["a", "b", "c"] {
         cluster.good(&format!("resource create {id} ocf:pacemaker:Dummy --force --disabled"));
@@ -295,7 +294,7 @@ fn a_report_has_the_end_of_the_journal_beside_an_old_log() {
 
 /// `rota status | head -1`
 #[test]
-fn a_reader_that_has_gone_is_no_error() {
+fn closed_output_pipe_is_not_an_error() {
     let Some(cluster) = Cluster::start() else { return };
     for words in ["status", "help"] {
         let (reader, writer) = std::io::pipe().unwrap();
@@ -312,11 +311,11 @@ fn a_reader_that_has_gone_is_no_error() {
     }
 }
 
-/// Agents write their promotion scores with them: without, nobody is promoted.
+/// Agents need the tools to set promotion scores.
 #[test]
-fn agents_find_our_tools_though_no_setting_names_them() {
+fn agent_tools_exist_without_a_setting() {
     let Some(cluster) = Cluster::start() else { return };
-    // Where the programs were built there may be such a directory, and then it is named.
+    // If the build directory has a tools directory, the settings name it.
     let settings = std::fs::read_to_string(cluster.path("etc/rotad.toml")).unwrap();
     let named = settings.lines().find_map(|line| line.strip_prefix("tools_dir = "));
     let tools = named.map_or(cluster.path("etc/run/tools"), |dir| dir.trim_matches('"').into());
@@ -325,9 +324,9 @@ fn agents_find_our_tools_though_no_setting_names_them() {
     }
 }
 
-/// Its disk hangs, say: just then somebody wants to know what happens.
+/// Status is needed most when the daemon hangs, for example on its disk.
 #[test]
-fn slow_a_daemon_that_stands_still_is_not_waited_for_for_ever() {
+fn slow_status_times_out_on_a_frozen_daemon() {
     let Some(cluster) = Cluster::start() else { return };
     let daemon = nix::unistd::Pid::from_raw(cluster.daemon.id().try_into().unwrap());
     nix::sys::signal::kill(daemon, nix::sys::signal::Signal::SIGSTOP).unwrap();
@@ -341,9 +340,8 @@ fn slow_a_daemon_that_stands_still_is_not_waited_for_for_ever() {
     assert!(said.contains("has been unresponsive for 10 s"), "{:?}: {said}", done.status);
 }
 
-/// clients.md 5: they stayed listed, and no command took them away.
 #[test]
-fn failures_go_with_their_resource() {
+fn failures_are_deleted_with_their_resource() {
     let Some(cluster) = Cluster::start() else { return };
     if !Path::new("/usr/lib/ocf/resource.d/pacemaker/Dummy").exists() {
         return skip::missing("ocf:pacemaker:Dummy is not installed");
@@ -369,7 +367,7 @@ fn shop() -> Option<Cluster> {
     let cluster = Cluster::start()?;
     cluster.good("property set stonith-enabled=false");
     for (id, place) in [("a", ""), ("b", ""), ("g1", "--group g"), ("g2", "--group g")] {
-        // Others run the same agent on this host.
+        // Use a private state file: other tests run the same agent.
         let state = cluster.path(id).display().to_string();
         cluster.good(&format!("resource create {id} ocf:pacemaker:Dummy state={state} {place}"));
     }

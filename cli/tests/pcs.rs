@@ -1,5 +1,4 @@
-//! Commands that people know from `pcs`, given to both on the same CIB: both must leave the same
-//! configuration. `pcs` 0.11 is asked; it works on files and needs no cluster.
+//! Runs the same commands with Rota and `pcs` 0.11 on a CIB file, and compares the configurations.
 
 use std::path::Path;
 use std::process::Command;
@@ -32,7 +31,7 @@ const SHOP: &str = r#"<cib crm_feature_set="3.16.1" validate-with="pacemaker-3.9
 <acl_target id="joe"><role id="ro"/></acl_target><acl_group id="staff"><role id="ro"/><role id="op"/></acl_group></acls>
 </configuration><status/></cib>"#;
 
-/// Resources themselves.
+/// Primitives and bundles.
 const RESOURCES: &str = "\
 resource create x ocf:heartbeat:Dummy
 resource bundle create x container podman image=i replicas=3 network ip-range-start=10.0.0.5 port-map port=80 internal-port=8080 port-map range=90-95 storage-map source-dir=/a target-dir=/b storage-map source-dir-root=/c target-dir=/d meta priority=1 --disabled
@@ -60,7 +59,7 @@ resource update vip ip=
 resource create x ocf:heartbeat:Dummy op monitor interval=5s interval=6s
 resource update vip ip=10.0.0.7 nic=eth0 op monitor interval=10s timeout=30s meta is-managed=false";
 
-/// What is around them, and defaults.
+/// Operations, groups, clones and defaults.
 const STRUCTURE: &str = "\
 resource op add a monitor interval=60s OCF_CHECK_LEVEL=10
 resource op add a start timeout=33s
@@ -136,7 +135,7 @@ tag create t a g
 tag update both add g1 --before b remove a
 tag delete both";
 
-/// Who is told of events.
+/// Alerts.
 const ALERTS: &str = "\
 alert create path=/bin/x
 alert create path=/bin/x id=x description=y options a=1 b=2 meta timeout=15s
@@ -150,7 +149,7 @@ alert recipient update mail-recipient value=them options a=1
 alert recipient delete mail-recipient
 alert recipient remove mail-recipient";
 
-/// Who may see and change what.
+/// ACLs.
 const ACCESS: &str = "\
 acl enable
 acl disable
@@ -170,7 +169,7 @@ acl group remove staff
 acl permission add ro write id a
 acl permission delete ro-read";
 
-/// Order that has no meaning, and the ids of pairs, which nobody refers to.
+/// Normalises insignificant ordering and the ids of pairs.
 fn normalise(config: &mut Config) {
     let sets = |sets: &mut Vec<NvSet>| {
         for set in sets.iter_mut() {
@@ -215,7 +214,7 @@ fn normalise(config: &mut Config) {
     }
 }
 
-/// What a program makes of the shop, or what it says against it.
+/// The configuration after `program` has run a command on `SHOP`, or its error.
 fn after(program: &str, words: &str, file: &Path) -> Result<Config, String> {
     std::fs::write(file, SHOP).unwrap();
     let done = Command::new(program)
@@ -240,32 +239,32 @@ fn lines(of: &Config, without: &Config) -> String {
 }
 
 #[test]
-fn slow_resources_are_what_pcs_makes_them() {
+fn slow_resources_match_pcs() {
     compare("resources", RESOURCES);
 }
 
 #[test]
-fn slow_groups_clones_and_defaults_are_what_pcs_makes_them() {
+fn slow_groups_clones_and_defaults_match_pcs() {
     compare("structure", STRUCTURE);
 }
 
 #[test]
-fn slow_constraints_are_what_pcs_makes_them() {
+fn slow_constraints_match_pcs() {
     compare("constraints", CONSTRAINTS);
 }
 
 #[test]
-fn slow_alerts_are_what_pcs_makes_them() {
+fn slow_alerts_match_pcs() {
     compare("alerts", ALERTS);
 }
 
 #[test]
-fn slow_access_rules_are_what_pcs_makes_them() {
+fn slow_acls_match_pcs() {
     compare("access", ACCESS);
 }
 
 #[test]
-fn slow_everything_else_is_what_pcs_makes_it() {
+fn slow_fence_devices_properties_nodes_and_tags_match_pcs() {
     compare("others", OTHERS);
 }
 

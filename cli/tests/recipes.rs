@@ -1,4 +1,4 @@
-//! The recipes in `docs/services`: each command is taken as it stands there.
+//! Every command in the recipes of `docs/services` is accepted as written.
 
 use std::fs;
 use std::path::Path;
@@ -11,7 +11,7 @@ const EMPTY: &str = r#"<cib crm_feature_set="3.16.1" validate-with="pacemaker-3.
 
 const NOT_HERE: &str = "is not installed here";
 
-/// Carries out a command on a document; what it said if it was refused.
+/// Runs a command on a CIB file. The error is its error output.
 fn give(cib: &Path, words: &str) -> Result<(), String> {
     let line = format!("exec {} -f {} {words}", env!("CARGO_BIN_EXE_rota"), cib.display());
     let said = Command::new("sh").args(["-c", &line]).output().expect("a shell");

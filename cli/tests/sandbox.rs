@@ -12,13 +12,13 @@ use std::time::{Duration, Instant};
 
 use rota_test_programs::write_program;
 
-/// For what a busy machine may need a while to do.
+/// The timeout for waits, long enough for a busy machine.
 const PATIENCE: Duration = Duration::from_secs(60);
 
 struct Sandbox {
     programs: PathBuf,
     dir: PathBuf,
-    /// Whose it is, if it is not ours.
+    /// The user to run as, if not the current one.
     user: Option<u32>,
     _parent: tempfile::TempDir,
 }
@@ -30,7 +30,7 @@ impl Sandbox {
         Self { programs: programs(), dir, user: None, _parent: parent }
     }
 
-    /// One of somebody who is not root, and who may not look where we have our programs.
+    /// A sandbox for a non-root user, who may have no access to the build directory.
     fn of(user: u32) -> Self {
         let mut sandbox = Self::new();
         let home = sandbox._parent.path();
@@ -38,7 +38,7 @@ impl Sandbox {
         std::fs::create_dir(&programs).unwrap();
         for name in ["rota", "rotad", "rota-keeper", "rota-bmc"] {
             let (from, to) = (sandbox.programs.join(name), programs.join(name));
-            // Another file system has no second name for it.
+            // Hard links do not work across file systems.
             std::fs::hard_link(&from, &to)
                 .or_else(|_| std::fs::copy(&from, &to).map(drop))
                 .unwrap();
@@ -56,7 +56,7 @@ impl Sandbox {
         command.arg("sandbox").args(words).env("ROTA_SANDBOX", &self.dir).output().unwrap()
     }
 
-    /// What it printed; it must succeed.
+    /// Runs a command that must succeed, and returns its output.
     #[track_caller]
     fn say(&self, words: &[&str]) -> String {
         let done = self.run(words);
@@ -70,7 +70,7 @@ impl Sandbox {
         said
     }
 
-    /// Who answers for the service: `n1 answers (process 123)`.
+    /// The service's reply, such as `n1 answers (process 123)`.
     fn answer(&self) -> String {
         let status = self.say(&["status"]);
         let line = status.lines().find(|line| line.trim_start().starts_with("http://")).unwrap();
@@ -147,7 +147,6 @@ fn programs() -> PathBuf {
     dir
 }
 
-/// Named so that `./check --quick` can leave it out.
 #[test]
 fn slow_a_host_without_power_is_fenced_and_its_service_moves() {
     let sandbox = Sandbox::new();
@@ -158,7 +157,7 @@ fn slow_a_host_without_power_is_fenced_and_its_service_moves() {
     // A second "up" changes nothing.
     assert!(sandbox.say(&["up"]).contains("is up already"));
 
-    // The daemon's death is not the service's.
+    // A daemon crash does not affect the service.
     let host = before.split_whitespace().next().unwrap().to_owned();
     sandbox.say(&["crash", &host]);
     assert_eq!(sandbox.answer(), before);
@@ -172,7 +171,7 @@ fn slow_a_host_without_power_is_fenced_and_its_service_moves() {
     sandbox.until_all_are_back();
     assert_eq!(sandbox.answer(), after);
 
-    // Who asks for it is told the proof, though the host is on again by then.
+    // Manual fencing reports its confirmation, even though the host is on again.
     let asking = after.split_whitespace().next().unwrap();
     let told = sandbox.say(&["exec", asking, "stonith", "fence", &host]);
     assert!(told.contains(&format!("{host}: fenced: ")), "{told}");
@@ -183,7 +182,7 @@ fn slow_a_host_without_power_is_fenced_and_its_service_moves() {
     sandbox.say(&["power", &host, "on"]);
     sandbox.until_all_are_back();
 
-    // People do things twice. A host that cannot rejoin is missed by nobody, and not waited for.
+    // Repeating a cut is harmless. A host that has not rejoined is not fenced again.
     sandbox.say(&["cut", &host]);
     sandbox.say(&["cut", &host]);
     let told = sandbox.say(&["kill", &host]);
@@ -211,9 +210,9 @@ fn slow_a_host_without_power_is_fenced_and_its_service_moves() {
     assert!(String::from_utf8_lossy(&refused.stderr).contains("no sandbox is up"));
 }
 
-/// The README promises it, and whoever tests as root does not see when it is so no more.
+/// The README promises this, and tests run as root would miss a regression.
 #[test]
-fn slow_it_needs_no_root() {
+fn slow_sandbox_works_without_root() {
     const NOBODY: u32 = 65_534;
     if !nix::unistd::geteuid().is_root() {
         return println!("the other tests show it");
@@ -231,7 +230,7 @@ fn slow_it_needs_no_root() {
     assert_eq!(sandbox.processes(), Vec::<String>::new());
 }
 
-/// An agent that writes down what it is told.
+/// An agent that logs its actions and notification variables.
 const TELL: &str = r#"#!/bin/sh
 base=$OCF_RESKEY_dir/$OCF_RESKEY_CRM_meta_on_node
 if [ "$1" = monitor ]; then [ -e "$base.on" ] || exit 7; exit 0; fi
@@ -247,7 +246,7 @@ exit 0
 "#;
 
 #[test]
-fn slow_instances_are_told_about_each_other_and_orders_say_why() {
+fn slow_clones_get_notifications_and_action_requests_log_their_reason() {
     let sandbox = Sandbox::new();
     sandbox.say(&["up"]);
     let agent = sandbox.dir.join("ocf/resource.d/rota-sandbox/tell");
@@ -295,9 +294,9 @@ fn slow_instances_are_told_about_each_other_and_orders_say_why() {
     }
 }
 
-/// Two hosts and any small machine. It died, no device could prove that, and on Sunday no service started.
+/// A witness has no fence device, so waiting for its fencing would block all starts.
 #[test]
-fn slow_a_lost_witness_holds_up_nobody_and_its_vote_counts() {
+fn slow_lost_witness_blocks_nothing_and_its_vote_counts() {
     let sandbox = Sandbox::new();
     sandbox.say(&["--hosts", "2+1"]);
     let status = || sandbox.say(&["exec", "n1", "status"]);
@@ -347,7 +346,7 @@ fn slow_changes_that_are_made_at_the_same_time_are_all_kept() {
                name="c" value="{value}"/></cluster_property_set>"#
         )
     };
-    // Each has one option in the set that all of them write to, and its own way to write.
+    // Each writer sets its own property in the same set.
     let write = |writer: &str, value: &str| match writer {
         "a" => on("n1", &["property", "set", "--force", &format!("a={value}")]),
         "b" => on("n2", &["compat", "crm_attribute", "-t", "crm_config", "-n", "b", "-v", value]),
@@ -362,7 +361,7 @@ fn slow_changes_that_are_made_at_the_same_time_are_all_kept() {
         for writer in ["a", "b", "c", "d"] {
             scope.spawn(move || {
                 for round in 1..=EACH {
-                    // Who is overtaken too often is told so, and may try again.
+                    // A writer that loses too many races fails, and retries.
                     let done = (0..20).any(|_| write(writer, &round.to_string()).status.success());
                     assert!(done, "{writer}={round}");
                 }
@@ -375,9 +374,9 @@ fn slow_changes_that_are_made_at_the_same_time_are_all_kept() {
     }
 }
 
-/// `disable` on a host that had not heard of the `enable` a moment before was "done", and the service ran.
+/// On a lagging node a needed change can look like a no-op.
 #[test]
-fn slow_a_host_that_lags_does_not_say_that_something_is_so_already() {
+fn slow_lagging_node_does_not_confirm_a_no_op() {
     let sandbox = Sandbox::new();
     sandbox.say(&["up"]);
     let on = |node: &str, line: &str| {
@@ -405,7 +404,7 @@ fn slow_a_host_that_lags_does_not_say_that_something_is_so_already() {
     assert!(on("n3", "node attribute").status.success(), "a question needs no quorum");
 }
 
-/// An agent that starts when it is let: well, or with a failure.
+/// An agent whose start waits for a file that makes it succeed or fail.
 const GATE: &str = r#"#!/bin/sh
 if [ "$1" = monitor ]; then [ -e "$OCF_RESKEY_dir/on" ] || exit 7; exit 0; fi
 if [ "$1" = start ]; then
@@ -418,7 +417,7 @@ exit 0
 "#;
 
 #[test]
-fn slow_every_node_shows_what_is_under_way_and_whoever_waits_is_told_the_truth() {
+fn slow_all_nodes_show_pending_actions_and_wait_reports_the_result() {
     let sandbox = Sandbox::new();
     sandbox.say(&["up"]);
     let agent = sandbox.dir.join("ocf/resource.d/rota-sandbox/gate");
@@ -441,7 +440,7 @@ fn slow_every_node_shows_what_is_under_way_and_whoever_waits_is_told_the_truth()
         "failure-timeout=1s",
         "--force",
     ]);
-    // The start takes longer than failures count.
+    // The start outlasts `failure-timeout`.
     std::thread::sleep(Duration::from_secs(2));
     for node in ["n1", "n2", "n3"] {
         let deadline = Instant::now() + PATIENCE;
@@ -470,10 +469,9 @@ fn slow_every_node_shows_what_is_under_way_and_whoever_waits_is_told_the_truth()
     }
 }
 
-/// A disk from a backup, or a snapshot of the machine: what the others counted on is not there any
-/// more. The daemon ended for that again and again.
+/// A disk restored from a backup or snapshot lacks entries that the node had acknowledged.
 #[test]
-fn a_host_with_an_old_disk_learns_anew() {
+fn node_with_an_outdated_disk_resynchronises() {
     let sandbox = Sandbox::new();
     sandbox.say(&["up"]);
     let set = |option: &str| drop(sandbox.say(&["exec", "n1", "property", "set", option]));
@@ -505,9 +503,8 @@ fn a_host_with_an_old_disk_learns_anew() {
     assert!(log.with_file_name("log.damaged-1").exists(), "the old Raft log is kept");
 }
 
-/// Two of three hosts burn. What the third one's disk holds is the cluster.
 #[test]
-fn one_disk_of_three_is_enough_to_go_on() {
+fn cluster_is_recovered_from_one_of_three_disks() {
     let sandbox = Sandbox::new();
     sandbox.say(&["up"]);
     for option in ["stonith-action=off", "stonith-timeout=77s"] {
@@ -521,7 +518,7 @@ fn one_disk_of_three_is_enough_to_go_on() {
         loop {
             let done = command.output().unwrap();
             let said = String::from_utf8_lossy(&[done.stdout, done.stderr].concat()).into_owned();
-            // On a busy machine the relay of a host that is off hangs up late, which passes for a daemon.
+            // On a busy machine, the relay of a powered-off host closes late and looks like a daemon.
             if !said.contains("the cluster is still running") || Instant::now() > deadline {
                 return (done.status.success(), said);
             }
@@ -545,7 +542,7 @@ fn one_disk_of_three_is_enough_to_go_on() {
     assert!(options.contains("77s"), "{options}");
     sandbox.until("the service runs on the host that is left", |said| said.starts_with("n3"));
 
-    // The past goes on where it ended.
+    // The history continues after the recovery.
     sandbox.say(&["exec", "n3", "property", "set", "stonith-timeout=78s"]);
     let past = || sandbox.say(&["exec", "n3", "history", "--changes"]);
     while !past().contains("stonith-timeout=78s") {
@@ -554,9 +551,9 @@ fn one_disk_of_three_is_enough_to_go_on() {
     }
 }
 
-/// Its goodbye took the majority, so that no view said it: the command waited for ever, and status called it lost.
+/// The node's departure ends quorum, so no membership change can record it.
 #[test]
-fn slow_who_is_stopped_by_force_has_left_though_no_quorum_can_say_so() {
+fn slow_forced_stop_completes_although_it_ends_quorum() {
     let sandbox = Sandbox::new();
     sandbox.say(&["up"]);
     sandbox.say(&["exec", "n1", "cluster", "stop", "n3"]);

@@ -1,4 +1,4 @@
-//! Starts of the daemon that fail, or must not be made.
+//! Daemon starts that fail or must be refused.
 
 use std::io::{BufRead, BufReader};
 use std::os::unix::net::UnixDatagram;
@@ -12,7 +12,7 @@ use rota_test_programs::write_program;
 
 const ROTA: &str = env!("CARGO_BIN_EXE_rota");
 
-/// A host that was made the first of a cluster, and whose daemon has not begun.
+/// The first node of a new cluster, before its daemon starts.
 struct Host {
     directory: tempfile::TempDir,
     rotad: PathBuf,
@@ -65,9 +65,9 @@ fn said(done: &Output) -> String {
     String::from_utf8_lossy(&done.stdout).into_owned()
 }
 
-/// systemd starts it again after 50 ms, all night.
+/// systemd restarts the daemon after 50 ms, which would flood the journal.
 #[test]
-fn a_start_that_fails_each_time_fills_no_journal() {
+fn failed_start_delays_its_exit() {
     let Some(host) = Host::new() else { return };
     // No directory can be made there.
     std::fs::write(host.path("etc/state"), "").unwrap();
@@ -78,9 +78,9 @@ fn a_start_that_fails_each_time_fills_no_journal() {
 }
 
 #[test]
-fn settings_that_say_nothing_are_for_people() {
+fn invalid_settings_exit_with_the_configuration_error_code() {
     let Some(host) = Host::new() else { return };
-    // The second one is of an editor that writes Latin-1.
+    // The second file is in Latin-1.
     let slips: [&[u8]; 2] = [b"cluster = \n", b"cluster = \"caf\xe9\"\n"];
     for slip in slips {
         std::fs::write(host.path("etc/rotad.toml"), slip).unwrap();
@@ -89,9 +89,9 @@ fn settings_that_say_nothing_are_for_people() {
     }
 }
 
-/// The daemon died weeks after somebody's slip, nobody started it again, and the host was fenced.
+/// If a crashed daemon could not restart because of an old typo, the node would be fenced.
 #[test]
-fn a_slip_in_the_settings_costs_no_host_on_which_services_run() {
+fn invalid_settings_do_not_prevent_a_restart_after_a_crash() {
     let Some(host) = Host::new() else { return };
     let deadline = Instant::now() + Duration::from_secs(60);
     let start = || Running(host.daemon(&host.rotad).stdout(Stdio::null()).spawn().unwrap());
@@ -113,9 +113,9 @@ fn a_slip_in_the_settings_costs_no_host_on_which_services_run() {
     assert_eq!(idle.status.code(), Some(78), "nothing runs here: {}", said(&idle));
 }
 
-/// Each line lets one host in, once: without root it was used up, and nothing written.
+/// A join token works once, so it must not be used if the result cannot be saved.
 #[test]
-fn a_host_that_can_keep_no_settings_asks_nobody_to_let_it_in() {
+fn join_checks_write_access_before_using_the_token() {
     let place = tempfile::tempdir().unwrap();
     let member = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     member.set_nonblocking(true).unwrap();
@@ -143,10 +143,9 @@ impl Drop for Running {
     }
 }
 
-/// Somebody goes back to an older version. It would take over, end at the first entry that it does not know,
-/// and cost the host.
+/// A downgraded daemon would exit at the first unknown log entry, and the node would be fenced.
 #[test]
-fn a_program_that_is_to_take_over_is_asked_what_it_understands() {
+fn reload_checks_the_feature_level_of_the_new_program() {
     let Some(host) = Host::new() else { return };
     let check = |level: &str| {
         host.daemon(&host.rotad).args(["check", "--understands", level]).output().unwrap()
@@ -171,9 +170,9 @@ fn a_program_that_is_to_take_over_is_asked_what_it_understands() {
     assert!(host.has_quorum(), "the present one goes on");
 }
 
-/// `apt upgrade && reboot`: the program that has just taken over is told to end before it listens.
+/// As in `apt upgrade && reboot`: SIGTERM arrives before the new program handles signals.
 #[test]
-fn a_successor_that_has_only_begun_leaves_in_order_as_well() {
+fn sigterm_just_after_a_reload_shuts_down_gracefully() {
     let Some(host) = Host::new() else { return };
     let (program, begun) = (host.path("rotad"), host.path("begun"));
     std::fs::copy(&host.rotad, &program).unwrap();
@@ -181,7 +180,7 @@ fn a_successor_that_has_only_begun_leaves_in_order_as_well() {
     let deadline = Instant::now() + Duration::from_secs(30);
     host.comes_up(deadline);
     std::fs::remove_file(&program).unwrap();
-    // As a slow disk would load it. Not sh: it lets in what its parent held back.
+    // Simulates slow loading. bash is used because sh unblocks inherited signals.
     let slow = format!(
         "#!/bin/bash\ncase \"$*\" in *check*) ;; *) echo > {}; sleep 0.5 ;; esac\nexec {} \"$@\"\n",
         begun.display(),
@@ -199,10 +198,9 @@ fn a_successor_that_has_only_begun_leaves_in_order_as_well() {
     assert_eq!(ended.code(), Some(0), "{ended}");
 }
 
-/// The same a moment earlier: another thread of the old program took the signal, and was replaced with it. The
-/// host's shutdown waited for 21 minutes.
+/// Another thread of the old program must not consume the signal just before the exec.
 #[test]
-fn a_signal_to_end_is_not_lost_with_the_program_that_is_replaced() {
+fn sigterm_just_before_a_reload_is_not_lost() {
     let Some(host) = Host::new() else { return };
     let systemd = UnixDatagram::bind(host.path("notify")).unwrap();
     let mut daemon = host.daemon(&host.rotad);
@@ -210,7 +208,7 @@ fn a_signal_to_end_is_not_lost_with_the_program_that_is_replaced() {
     let mut daemon = Running(daemon.env("WATCHDOG_USEC", "900000000").spawn().unwrap());
     let deadline = Instant::now() + Duration::from_secs(60);
     host.comes_up(deadline);
-    // Its last word before it is replaced is to systemd: while nobody reads that, it stands at the very end.
+    // The daemon notifies systemd just before the exec, so a full socket blocks it there.
     let other = || UnixDatagram::unbound().inspect(|it| it.set_nonblocking(true).unwrap()).unwrap();
     while other().send_to(b"\n", host.path("notify")).is_ok() {}
     let pid = Pid::from_raw(daemon.0.id().try_into().unwrap());
@@ -229,9 +227,9 @@ fn a_signal_to_end_is_not_lost_with_the_program_that_is_replaced() {
     assert_eq!(daemon.0.wait().unwrap().code(), Some(0));
 }
 
-/// A large log takes longer to open than the watchdog of systemd waits: the successor was killed, and began anew.
+/// Opening a large Raft log can take longer than systemd's watchdog timeout.
 #[test]
-fn systemd_gives_a_successor_the_time_to_open_its_log() {
+fn systemd_watchdog_is_extended_during_a_reload() {
     let Some(host) = Host::new() else { return };
     let systemd = UnixDatagram::bind(host.path("notify")).unwrap();
     systemd.set_read_timeout(Some(Duration::from_secs(30))).unwrap();

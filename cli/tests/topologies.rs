@@ -1,5 +1,4 @@
-//! The pages of docs/topologies: each spec is applied as it stands there, and Pacemaker's planner puts
-//! everything where ours does.
+//! Applies each spec in docs/topologies, and compares the placement with Pacemaker's.
 
 use std::fs;
 use std::path::Path;
@@ -20,7 +19,7 @@ fn spec(name: &str) -> String {
     rest.split_once("```").expect("its end").0.to_owned()
 }
 
-/// What a command says; it must succeed.
+/// Runs a command that must succeed, and returns its output.
 fn say(program: &str, words: &[&str]) -> String {
     let said = Command::new(program).args(words).output().expect("it is there");
     let (out, errors) =
@@ -67,8 +66,7 @@ fn the_pages_show_what_example_prints() {
     }
 }
 
-/// What applies a page's spec to the configuration in a file. Of the services that it is about most are
-/// not installed on this host.
+/// Applies a spec to a CIB file. It is forced, because most services are not installed here.
 fn apply(name: &str, spec: &str, cib: &str) -> String {
     rota(&["-f", cib, "topology", "generate", name, "--spec", spec, "--apply", "--force"])
 }
@@ -92,7 +90,7 @@ fn each_spec_is_applied_once_and_placed_as_by_pacemaker() {
 }
 
 #[test]
-fn what_people_did_stays() {
+fn reapplying_keeps_user_changes() {
     let directory = tempfile::tempdir().unwrap();
     let path = write_spec(directory.path(), "collapsed");
     let cib = cluster(directory.path(), "ctl1 ctl2 ctl3");
@@ -128,9 +126,8 @@ fn a_dry_run_says_what_would_change_and_writes_nothing() {
     assert_eq!(fs::read_to_string(&cib).unwrap(), before);
 }
 
-/// The plan's group is put anew, with the member that it has not heard of.
 #[test]
-fn what_people_put_into_a_group_of_the_plan_stays_there() {
+fn reapplying_keeps_members_added_to_a_generated_group() {
     let directory = tempfile::tempdir().unwrap();
     let path = write_spec(directory.path(), "collapsed");
     let shared = spec("collapsed")

@@ -36,7 +36,7 @@ fn answered(written: &str, cib: &Path) -> String {
 }
 
 #[test]
-fn answers_are_as_written() {
+fn answers_match_their_recorded_output() {
     let bless = std::env::var_os("ROTA_BLESS").is_some();
     let cases = cases();
     assert!(cases.len() >= 10, "{} cases", cases.len());
@@ -52,7 +52,7 @@ fn answers_are_as_written() {
 }
 
 #[test]
-fn a_question_leaves_its_file_alone() {
+fn query_does_not_modify_its_file() {
     let source = changed_address();
     let copy = std::env::temp_dir().join(format!("rota-why-{}.xml", std::process::id()));
     std::fs::copy(&source, &copy).unwrap();
@@ -63,7 +63,7 @@ fn a_question_leaves_its_file_alone() {
 }
 
 #[test]
-fn wrong_names_are_answered_with_the_right_ones() {
+fn mistyped_names_get_suggestions() {
     let cib = changed_address();
     let text = ask("rota resource why vipp", &cib);
     assert!(text.contains("'vipp' does not exist; did you mean 'vip'?"), "{text}");
@@ -78,7 +78,7 @@ fn wrong_names_are_answered_with_the_right_ones() {
 }
 
 #[test]
-fn programs_get_the_same_as_json_and_dot() {
+fn json_and_dot_output_are_complete() {
     let cib = changed_address();
     let why: serde_json::Value =
         serde_json::from_str(&ask("rota resource why vip --output-format json", &cib)).unwrap();

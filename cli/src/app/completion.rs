@@ -1,4 +1,4 @@
-//! Completion of command lines: the script that a shell loads, and the answers to it.
+//! Shell completion: the scripts, and the handler that they call.
 
 use std::collections::BTreeSet;
 use std::process::ExitCode;
@@ -12,7 +12,7 @@ use crate::client::{Client, Histories};
 use crate::edit::{self, AgentMetadata};
 use crate::error::Error;
 
-/// bash takes words apart at '=' and ':', and wants only what stands behind the last of them.
+/// bash splits words at '=' and ':', and expects only the part after the last separator.
 const BASH: &str = r#"_rota() {
     local IFS=$'\n'
     COMPREPLY=($(ROTA_COMPLETE=bash "${COMP_WORDS[0]}" "${COMP_LINE:0:COMP_POINT}" 2>/dev/null))
@@ -33,7 +33,7 @@ compdef _rota rota"#;
 const FISH: &str =
     r#"complete -c rota -f -a '(ROTA_COMPLETE=fish rota (commandline -cp) 2>/dev/null)'"#;
 
-/// The variable by which the scripts ask; its value is the shell.
+/// Set by the scripts to request completion. Its value is the shell's name.
 const VARIABLE: &str = "ROTA_COMPLETE";
 
 pub(super) const COMMANDS: &[Command] = &[Command::new(
@@ -55,7 +55,7 @@ fn script(words: &Words<'_>) -> Result<(), Error> {
     Ok(())
 }
 
-/// Answers a shell, if one asks: the argument is the command line up to the cursor.
+/// Prints completions if a shell requested them. The argument is the command line up to the cursor.
 pub fn answer(args: &[String]) -> Option<ExitCode> {
     let shell = std::env::var(VARIABLE).ok()?;
     let line = args.first()?;

@@ -1,16 +1,16 @@
-//! The forms in which words may follow a command, read word by word: what may come next.
+//! Matches arguments against a usage line, to find what may follow them.
 
-/// A word of a form.
+/// A keyword or placeholder in a usage line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Token {
     text: &'static str,
     /// Whether it may be left out.
     optional: bool,
-    /// Whether more of the same may follow.
+    /// Whether it may be repeated.
     repeated: bool,
 }
 
-/// The words of a form that are neither options nor their values.
+/// The positional tokens of a usage line.
 fn tokens(form: &'static str) -> Vec<Token> {
     let (mut found, mut depth, mut after_option) = (Vec::new(), 0usize, false);
     for raw in form.split_whitespace().filter(|raw| *raw != "|") {
@@ -41,7 +41,7 @@ fn tokens(form: &'static str) -> Vec<Token> {
 }
 
 impl Token {
-    /// Whether a word can stand for it; names of things can be anything.
+    /// Whether an argument matches the token. A placeholder matches anything.
     fn takes(self, word: &str) -> bool {
         self.text.split('|').any(|one| match one.split_once('=') {
             _ if !one.starts_with(|c: char| c.is_ascii_lowercase()) => true,
@@ -51,10 +51,10 @@ impl Token {
     }
 }
 
-/// The words of a form that may come next, behind the given ones.
+/// The tokens of a usage line that may follow the given arguments.
 pub(super) fn next(form: &'static str, given: &[&str]) -> Vec<&'static str> {
     let tokens = tokens(form);
-    // Where one may stand behind a place: what may be left out is passed over.
+    // The positions reachable from `from` by skipping optional tokens.
     let reachable = |from: usize| {
         let passed = tokens[from..].iter().take_while(|token| token.optional).count();
         from..=(from + passed).min(tokens.len().saturating_sub(1))
@@ -83,7 +83,7 @@ mod tests {
     use super::next;
 
     #[test]
-    fn what_may_come_next_is_read_from_the_form() {
+    fn next_tokens_follow_the_usage_line() {
         let create =
             "ID [CLASS:[PROVIDER:]]AGENT [NAME=VALUE…] [op ACTION NAME=VALUE…]… [--group GROUP]";
         assert_eq!(next(create, &[]), ["ID"]);

@@ -57,7 +57,7 @@ pub fn help_topic<'a>(commands: &[&Syntax], args: &'a [String]) -> Option<Vec<&'
     let Some(at) = keyword.map(|at| places[at]).or(flag) else {
         return args.is_empty().then(Vec::new);
     };
-    // Further back, the request is for the tool that a raw command runs.
+    // A later help flag is meant for the tool that a raw command runs.
     if let Ok((index, length)) = find(commands, &words)
         && commands[index].style == Style::Raw
         && at > places[length - 1] + 1

@@ -142,13 +142,13 @@ impl Syntax {
         options
     }
 
-    /// How many words it takes at most; none if there is no limit.
+    /// The maximum number of positional arguments; `None` if unlimited.
     pub(super) fn words_max(&self) -> Option<usize> {
         self.takes.lines().map(words_in).try_fold(0, |most, count| Some(count?.max(most)))
     }
 }
 
-/// How many words a form has that are neither options nor their values; none if one is repeated.
+/// The number of positional arguments in a usage line; `None` if one is repeatable.
 fn words_in(form: &str) -> Option<usize> {
     let (mut count, mut after_option) = (0, false);
     for token in form.split_whitespace().map(|token| token.trim_start_matches(['[', '('])) {

@@ -1,4 +1,4 @@
-//! What the daemons themselves go by.
+//! Cluster-wide daemon settings.
 
 use rota_wire::admin::{AgreedReply, AgreedRequest};
 
@@ -6,7 +6,7 @@ use super::Client;
 use crate::error::Error;
 
 impl Client {
-    /// The detection time, and the levels of all nodes.
+    /// The failure detection time, and the feature levels of all nodes.
     ///
     /// # Errors
     /// When the daemon cannot answer.

@@ -1,4 +1,4 @@
-//! The daemon's socket, at which nobody may listen for a moment.
+//! Connects to the daemon's socket, waiting through a restart.
 
 use std::io::{ErrorKind, Result};
 use std::path::Path;
@@ -11,14 +11,13 @@ use tokio::time::sleep;
 /// How long a daemon may take to listen again, or to show that it is reloading.
 const RESTARTS_WITHIN: Duration = Duration::from_secs(2);
 
-/// Between two tries.
+/// The delay between attempts.
 const AGAIN_AFTER: Duration = Duration::from_millis(50);
 
-/// Connects. An upgrade replaces the daemon, and its supervisor starts it again when it dies: whoever calls
-/// in that moment waits for it instead of failing.
+/// Connects, and waits if the daemon is being reloaded or restarted by its supervisor.
 ///
 /// # Errors
-/// When nobody has listened in all that time, there is no socket, or this user may not use it.
+/// When the wait times out, the socket does not exist, or access is denied.
 pub async fn connect(path: &Path) -> Result<UnixStream> {
     let began = Instant::now();
     let mut deadline = began + RESTARTS_WITHIN;

@@ -11,14 +11,14 @@ use super::{Client, Histories, report};
 use crate::error::Error;
 
 impl Client {
-    /// Returns when this node knows all that anybody has been told is done: only the leader can say that a change
-    /// of nothing is one, and its word is passed on when this node has applied as much.
+    /// Waits until this node has applied every acknowledged change. It submits an empty change, whose reply is held
+    /// until this node has caught up with the leader.
     ///
     /// # Errors
     /// When the cluster has no quorum.
     pub fn catch_up(&mut self) -> Result<(), Error> {
         match self.change(&Change::Configure(Configure::default())) {
-            // Whom access rules bind has each change tied to this node's version. A refusal is as late as a yes.
+            // Under ACLs each change is tied to this node's version. A refusal is held as long as a success.
             Ok(_) | Err(Error::Stale(_)) => Ok(()),
             Err(error) => Err(error),
         }
@@ -49,7 +49,7 @@ impl Client {
         self.cib_as_asked(request(histories))
     }
 
-    /// The CIB, and what the cluster looks like from here; the daemon works on both at once.
+    /// Fetches the CIB and the status concurrently.
     ///
     /// # Errors
     /// When the daemon cannot answer.
@@ -57,13 +57,14 @@ impl Client {
         let cib = self.read_async(async |mut admin| admin.cib(request(Histories::Wanted)).await);
         let status =
             self.read_async(async |mut admin| admin.status(StatusRequest::default()).await);
-        // The one that is ready first is read while the other one is made.
+        // The first reply is parsed while the daemon prepares the other.
         let cib = async { read(&cib.await?) };
         let status = async { report(&status.await?.json) };
         self.runtime.block_on(async { tokio::try_join!(cib, status) })
     }
 
-    /// The same without histories, and perhaps no more than [`rota_cib::Config::excerpt`] of these resources.
+    /// Like [`Client::cib_and_name`] without operation history. The daemon may return only the
+    /// [`rota_cib::Config::excerpt`] for these resources.
     ///
     /// # Errors
     /// When the daemon cannot answer.
@@ -71,7 +72,7 @@ impl Client {
         self.cib_as_asked(CibRequest { about, ..request(Histories::LeftOut) })
     }
 
-    /// What a plan of this node was made from.
+    /// The scheduler input of a transition that this node computed.
     ///
     /// # Errors
     /// When the node does not have it.
@@ -104,12 +105,12 @@ fn read(reply: &CibReply) -> Result<Cib, Error> {
         Error::Refused(format!("the daemon's CIB cannot be read: {error}"))
     };
     let document = || xml::read_known(&reply.xml).map_err(|error| unreadable(&error));
-    // An older daemon leaves it in the document.
+    // An older daemon sends the status inside the XML.
     if reply.status.is_empty() {
         return document();
     }
     std::thread::scope(|both| {
-        // Agents ask as well, also on a host that has no thread left.
+        // Agents call this too, so it must work when no thread can be spawned.
         let aside = std::thread::Builder::new().spawn_scoped(both, document);
         let status = Status::decode(&reply.status).map_err(|error| unreadable(&error))?;
         let cib = aside.ok().and_then(|aside| aside.join().ok()).unwrap_or_else(document)?;

@@ -9,14 +9,14 @@ use super::calls::{RETRIES_MAX, RETRY_DELAY};
 use super::{Client, answer, is_cut_short};
 use crate::error::Error;
 
-/// Which part of the past is wanted.
+/// The range of history records to read.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Remembered {
     /// The first record.
     pub from: Place,
-    /// Only the newest so many; all, if none.
+    /// Limits the result to this many of the newest records.
     pub newest: Option<u32>,
-    /// Whether to go on with what happens.
+    /// Whether to keep streaming new records.
     pub follow: bool,
 }
 

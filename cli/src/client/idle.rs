@@ -7,18 +7,18 @@ use rota_wire::admin::WaitRequest;
 use super::{Client, answer, is_cut_short, millis};
 use crate::error::Error;
 
-/// How long a daemon that has died is waited for: its supervisor starts it again.
+/// How long to wait for the supervisor to restart a crashed daemon.
 const BACK_WITHIN: Duration = Duration::from_secs(10);
 
-/// Between two tries to reach it then.
+/// The delay between reconnection attempts.
 const ASKS_AGAIN_AFTER: Duration = Duration::from_millis(100);
 
 impl Client {
-    /// Waits until there is nothing left to do, also when the daemon is started anew meanwhile: whoever waits may
-    /// have constraints to take back, and the service would stay down.
+    /// Waits until the cluster is idle, even across a daemon restart: the caller may still have to remove temporary
+    /// constraints that keep a service down.
     ///
     /// # Errors
-    /// When that has not come about in time; the text says what is still going on.
+    /// On timeout; the message lists the pending actions.
     pub fn wait_idle(&mut self, patience: Duration) -> Result<(), Error> {
         let began = Instant::now();
         let mut went: Option<Instant> = None;

@@ -1,4 +1,4 @@
-//! The daemon on this host, reached by its socket.
+//! The client for the local daemon's socket.
 
 mod agreed;
 mod calls;
@@ -38,13 +38,13 @@ use connect::connect;
 
 const MESSAGE_MAX: usize = 256 << 20;
 
-/// Of HTTP/2. With the usual 16 kB a large CIB takes hundreds of calls of the kernel on each side.
+/// The HTTP/2 frame size. With the default of 16 kB, a large CIB needs hundreds of system calls on each side.
 const FRAME_BYTES: u32 = 256 << 10;
 
 const SHADOW: &str = "CIB_shadow is set, but this command would act on the live cluster. Unset it, or work on the \
  shadow copy: rota -f \"$(crm_shadow --file)\"";
 
-/// Where the daemon listens: `ROTA_SOCKET`, where the settings in `ROTA_CONFIG` have it, or the usual place.
+/// The daemon's socket: `ROTA_SOCKET`, else the one from the settings in `ROTA_CONFIG`, else the default.
 pub fn socket_path() -> PathBuf {
     let of_settings = || {
         crate::host::chosen_directory()?;
@@ -54,12 +54,12 @@ pub fn socket_path() -> PathBuf {
     named.or_else(of_settings).unwrap_or_else(|| "/run/rota/rota.sock".into())
 }
 
-/// Whether a CIB is to hold what agents did.
+/// Whether a CIB includes operation history.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Histories {
-    /// It is.
+    /// Include it.
     Wanted,
-    /// It need not; it then is much smaller.
+    /// Omit it, which makes the CIB much smaller.
     LeftOut,
 }
 
@@ -79,19 +79,19 @@ pub struct Client {
 }
 
 impl Client {
-    /// Connects.
+    /// Connects to the local daemon.
     ///
     /// # Errors
-    /// When nobody listens, or this user may not.
+    /// When the daemon is not running, or access is denied.
     pub fn connect() -> Result<Self, Error> {
-        // Whoever works on a shadow copy believes that nothing happens to the cluster.
+        // The user of a shadow CIB expects the live cluster to stay untouched.
         if std::env::var_os("CIB_shadow").is_some_and(|name| !name.is_empty()) {
             return Err(Error::Refused(SHADOW.to_owned()));
         }
         Self::connect_to(&socket_path())
     }
 
-    /// Connects to the daemon that listens there.
+    /// Connects to the daemon at `path`.
     ///
     /// # Errors
     /// As [`Client::connect`].
@@ -139,7 +139,7 @@ impl Client {
         })
     }
 
-    /// What the cluster looks like from here.
+    /// The cluster status as this node sees it.
     ///
     /// # Errors
     /// When the daemon cannot answer.
@@ -147,7 +147,7 @@ impl Client {
         report(&self.status_json()?)
     }
 
-    /// The same, with the links as all members see them.
+    /// The cluster status, with every member's link states.
     ///
     /// # Errors
     /// When the daemon cannot answer.
@@ -157,7 +157,7 @@ impl Client {
         report(&reply.json)
     }
 
-    /// The same as the daemon writes it.
+    /// The cluster status as unparsed JSON.
     ///
     /// # Errors
     /// When the daemon cannot answer.
@@ -196,7 +196,7 @@ impl Client {
         version(reply)
     }
 
-    /// Writes an attribute whose changes wait for more, or changes that delay alone.
+    /// Writes a dampened attribute, or changes only its delay.
     ///
     /// # Errors
     /// When it is refused. Nothing was changed then.
@@ -227,7 +227,7 @@ impl Client {
         self.read(async |mut admin| admin.private(PrivateRequest {}).await)
     }
 
-    /// Has a node fenced, or confirms by hand that it is off. What came of it.
+    /// Fences a node or confirms its fencing manually. Returns the daemon's message.
     ///
     /// # Errors
     /// When it is refused, or was not done in time.
@@ -241,11 +241,11 @@ impl Client {
         if reply.done { Ok(reply.message) } else { Err(Error::Refused(reply.message)) }
     }
 
-    /// Has a node try fence devices (all, if none is named), and says what is known of all nodes;
-    /// without a node nothing is tried.
+    /// Tests fence devices from `node` (all devices if none is named), and returns the latest results of all nodes. An
+    /// empty `node` tests nothing.
     ///
     /// # Errors
-    /// When the node cannot be asked.
+    /// When the node is unreachable.
     pub fn try_devices(&mut self, node: &str, devices: &[String]) -> Result<Reach, Error> {
         let request = TryDevicesRequest { node: node.to_owned(), devices: devices.to_vec() };
         let call = self.repeat(async |mut admin| admin.try_devices(request.clone()).await);
@@ -254,7 +254,7 @@ impl Client {
             .map_err(|error| Error::Refused(format!("could not parse the daemon's reply: {error}")))
     }
 
-    /// Asks the node to empty itself and leave.
+    /// Requests a graceful shutdown of this node.
     ///
     /// # Errors
     /// When that is refused.
@@ -264,7 +264,7 @@ impl Client {
         if reply.stopped { Ok(()) } else { Err(Error::Refused(reply.message)) }
     }
 
-    /// Takes a node out of the cluster for good.
+    /// Removes a node from the cluster permanently.
     ///
     /// # Errors
     /// When it is up, unclean or unknown.
@@ -280,7 +280,7 @@ impl Client {
         Ok(())
     }
 
-    /// Changes what the daemons themselves go by.
+    /// Changes a cluster-wide daemon setting.
     ///
     /// # Errors
     /// When it is refused, or the cluster has no quorum.
@@ -346,7 +346,7 @@ fn is_closed(error: &(dyn std::error::Error + 'static)) -> bool {
     causes.any(|cause| matches!(cause.kind(), BrokenPipe | ConnectionReset))
 }
 
-/// Whether the connection broke under a call. What the daemon itself says has no source.
+/// Whether the connection broke during a call. Errors returned by the daemon itself have no source.
 fn is_cut_short(status: &tonic::Status) -> bool {
     status.code() != tonic::Code::Unavailable && std::error::Error::source(status).is_some()
 }

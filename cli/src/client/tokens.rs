@@ -1,4 +1,4 @@
-//! What lets others in: hosts by a token, browsers by a link.
+//! Join tokens and web UI sign-in links.
 
 use std::time::Duration;
 
@@ -20,7 +20,7 @@ impl Client {
         Ok(self.write(async |mut admin| admin.remote_token(request).await)?.join_line)
     }
 
-    /// A new join line.
+    /// A new join token for a member.
     ///
     /// # Errors
     /// When the cluster has no quorum.
@@ -30,10 +30,10 @@ impl Client {
         Ok(reply.join_line)
     }
 
-    /// A link by which a browser signs in, and the digest of the certificate that it is shown.
+    /// A sign-in link for the web UI, and the fingerprint of its certificate.
     ///
     /// # Errors
-    /// When there is no page.
+    /// When the web UI is disabled.
     pub fn web_link(&mut self) -> Result<(String, String), Error> {
         let reply = self.read(async |mut admin| admin.web_link(WebLinkRequest {}).await)?;
         Ok((reply.link, reply.fingerprint))

@@ -67,7 +67,7 @@ pub(super) const OLD: &[Command] = &[
     Command::renamed("status pcsd", "host auth"),
 ];
 
-/// Commands of `crmsh`, and those that one tries first.
+/// Commands of `crmsh`, and common guesses.
 pub(super) const CRMSH: &[Command] = &[
     Command::renamed("resource start", "resource enable"),
     Command::renamed("resource stop", "resource disable"),

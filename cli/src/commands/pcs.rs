@@ -1,6 +1,5 @@
-//! Called as `pcs` (`rota compat install DIR pcs`), the program says what scripts look for there: the
-//! state of the cluster and of its resources in the text of `crm_mon`, and nodes under the titles that they
-//! know.
+//! Output for scripts that call the program as `pcs` (`rota compat install DIR pcs`): status in the format of
+//! `crm_mon`, and nodes under pcs's headings.
 
 use std::process::ExitCode;
 
@@ -12,8 +11,7 @@ use crate::compat::{Only, resource_list};
 use crate::edit::Request;
 use crate::error::Error;
 
-/// `pcs status [--full] [--hide-inactive]` and `pcs cluster status`; none where the words ask for what
-/// only Rota shows.
+/// `pcs status [--full] [--hide-inactive]` and `pcs cluster status`. Returns `None` for Rota-only arguments.
 ///
 /// # Errors
 /// When the daemon cannot answer.
@@ -31,7 +29,7 @@ pub fn status(words: &Words<'_>) -> Result<Option<ExitCode>, Error> {
     Ok(Some(crate::compat::run("crm_mon", &args)))
 }
 
-/// `pcs status nodes [corosync | both | config]`; none for other words.
+/// `pcs status nodes [corosync | both | config]`. Returns `None` for other arguments.
 pub fn nodes(report: &StatusReport, which: &[&str]) -> Option<String> {
     let members = || format!("Corosync Nodes:\n{}", by_state(report, &report.nodes, &MEMBERS));
     let remotes: Vec<NodeReport> =
@@ -57,8 +55,8 @@ pub fn nodes(report: &StatusReport, which: &[&str]) -> Option<String> {
     })
 }
 
-/// `pcs resource [status] [ID | TAG] [node=NODE]` and `pcs stonith …`, as `crm_mon` lists them; none for other
-/// words, and where nothing of that name is shown: Rota has more to say then.
+/// `pcs resource [status] [ID | TAG] [node=NODE]` and `pcs stonith …`, in `crm_mon` format. Returns `None` for other
+/// arguments or when nothing matches, since Rota's own output explains more.
 pub fn resources(request: &Request) -> Option<Result<ExitCode, Error>> {
     let words = request.arguments.words();
     let wants_devices = match request.verb.syntax.name {
@@ -70,7 +68,7 @@ pub fn resources(request: &Request) -> Option<Result<ExitCode, Error>> {
     list(wants_devices, !words.has("--hide-inactive"), only).transpose()
 }
 
-/// What `[ID | TAG] [node=NODE]` names; none for other words.
+/// Parses `[ID | TAG] [node=NODE]`.
 fn only<'a>(words: &[&'a str]) -> Option<Only<'a>> {
     let mut only = Only::default();
     for word in words.iter().copied() {
@@ -95,13 +93,13 @@ fn list(wants_devices: bool, inactive: bool, only: Only<'_>) -> Result<Option<Ex
     Ok(Some(ExitCode::SUCCESS))
 }
 
-/// Only fence devices, or all but these.
+/// The lines of fence devices, or those of all other resources.
 fn of_kind(list: &str, devices: bool) -> String {
     let is_wanted = |line: &&str| line.contains("\t(stonith:") == devices;
     list.lines().filter(is_wanted).map(|line| format!("{line}\n")).collect()
 }
 
-/// Which nodes a title stands for; the second says whether something runs there.
+/// A heading and its node filter, whose second argument says whether the node runs resources.
 type Title = (&'static str, fn(&NodeReport, bool) -> bool);
 
 const MEMBERS: [Title; 2] =
@@ -165,7 +163,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nodes_stand_under_the_titles_that_scripts_know() {
+    fn nodes_are_listed_under_pcs_headings() {
         let node = |id: u32, state: &str| {
             serde_json::json!({ "id": id, "name": format!("n{id}"), "state": state, "votes": true,
                                 "life": null })
@@ -201,7 +199,7 @@ mod tests {
     }
 
     #[test]
-    fn fence_devices_are_no_services() {
+    fn fence_devices_are_listed_apart_from_resources() {
         let list = "  * f1\t(stonith:fence_x):\t Started n1\n  * vip\t(ocf:heartbeat:IPaddr2):\t Started n1\n";
         assert_eq!(of_kind(list, true).lines().count(), 1);
         assert!(of_kind(list, false).starts_with("  * vip\t"));

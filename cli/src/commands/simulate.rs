@@ -1,4 +1,4 @@
-//! `rota simulate --explain`, `--plan` and `--output-format`: a plan with its reasons.
+//! `rota simulate --explain`, `--plan` and `--output-format`: a transition with its reasons.
 //!
 //! All other options are those of `crm_simulate`; without one that names a CIB the live cluster's
 //! is taken.
@@ -29,7 +29,7 @@ pub const COMMANDS: &[Command] = &[Command::with_code(
 .raw()
 .on(Target::Any)];
 
-/// How a plan is shown.
+/// The output format.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Format {
     Text,
@@ -85,7 +85,7 @@ fn run(args: &[String]) -> Option<Result<(), Error>> {
     Some(past.map(plan_id).transpose().and_then(|past| show(&rest, format, past)))
 }
 
-/// A plan as the history names it.
+/// Parses a transition id: `TERM/NUMBER`.
 fn plan_id(text: &str) -> Result<PlanId, Error> {
     let numbers = text.split_once('/').map(|(term, number)| (term.parse(), number.parse()));
     let Some((Ok(term), Ok(number))) = numbers else {
@@ -131,7 +131,7 @@ fn show(args: &[String], format: Format, past: Option<PlanId>) -> Result<(), Err
     Ok(())
 }
 
-/// The plan as one object: what it changes, why, and the graph itself.
+/// The transition as JSON: changes, reasons and graph.
 fn json(plan: &Plan) -> Result<String, Error> {
     let placements: Vec<_> = plan
         .placements
@@ -158,7 +158,7 @@ fn json(plan: &Plan) -> Result<String, Error> {
     serde_json::to_string_pretty(&all).map_err(|error| Error::Refused(error.to_string()))
 }
 
-/// The plan for people.
+/// The transition as text.
 fn text(plan: &Plan) -> String {
     let mut out = String::new();
     // Writing into a String cannot fail.
@@ -190,7 +190,7 @@ fn write_text(out: &mut String, plan: &Plan) -> std::fmt::Result {
     Ok(())
 }
 
-/// Actions with the same cause stand together, in the order of the first of them.
+/// Groups actions by cause, in order of first occurrence.
 fn grouped(all: &[Explained]) -> Vec<(String, &str)> {
     let mut groups: Vec<(String, &str)> = Vec::new();
     for action in all {

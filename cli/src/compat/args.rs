@@ -1,5 +1,5 @@
-//! Options as the real tools take them: bundled letters, `--name=value`, values that begin with
-//! a dash, optional values.
+//! Option parsing as in Pacemaker's tools: bundled letters, `--name=value`, values that begin with a dash, and optional
+//! values.
 
 use std::time::Duration;
 
@@ -18,7 +18,7 @@ pub enum Takes {
     Refused(&'static str),
 }
 
-/// An option: its key, the letters that mean it, the long names that mean it, what follows it.
+/// An option: its key, short names, long names and argument.
 pub type Spec = (&'static str, &'static str, &'static [&'static str], Takes);
 
 /// Options that every tool takes. A tool's own letters come first: some have another `-h`.
@@ -28,17 +28,17 @@ const COMMON: &[Spec] = &[
     ("help", "?h", &["help", "help-all"], Takes::Nothing),
 ];
 
-/// A command line, sorted.
+/// A parsed command line.
 #[derive(Clone, Debug, Default)]
 pub struct Args {
     given: Vec<(&'static str, Option<String>)>,
     specs: &'static [Spec],
-    /// What is no option.
+    /// The positional arguments.
     pub words: Vec<String>,
 }
 
 impl Args {
-    /// Sorts the words behind a tool's name.
+    /// Parses the arguments after a tool's name.
     ///
     /// # Errors
     /// With code 64, for unknown options and missing values.
@@ -95,7 +95,7 @@ impl Args {
         Ok(args)
     }
 
-    /// A slip in a key would be an option that nobody can give.
+    /// Whether `key` is declared. A mistyped key would never match.
     fn is_key(&self, key: &str) -> bool {
         self.specs.iter().chain(COMMON).any(|spec| spec.0 == key)
     }
@@ -147,15 +147,14 @@ impl Args {
         self.value(key).map(parse).transpose()
     }
 
-    /// The last option given of some, with its value.
+    /// The last given option among `keys`, with its value.
     pub fn last_of(&self, keys: &[&str]) -> Option<(&'static str, Option<&str>)> {
         let found = self.given.iter().rev().find(|(known, _)| keys.contains(known));
         found.map(|(key, value)| (*key, value.as_deref()))
     }
 }
 
-/// The options of a tool, as `--help` and `--help-all` list them: clients look there for what a tool
-/// can do.
+/// The text of `--help` and `--help-all`, which clients parse to detect features.
 pub fn help(tool: &str, specs: &[Spec]) -> String {
     let version = super::VERSION;
     let mut text = format!(
@@ -224,7 +223,7 @@ mod tests {
     }
 
     #[test]
-    fn a_tool_s_own_letter_comes_before_that_for_help() {
+    fn own_short_option_overrides_help() {
         const OWN: &[Spec] = &[("last", "h", &["last"], Takes::Value)];
         assert!(parse("-X -h").unwrap().has("help"));
         let args = Args::parse("tool", &["-h".to_owned(), "n1".to_owned()], OWN).unwrap();
@@ -235,7 +234,7 @@ mod tests {
     }
 
     #[test]
-    fn unknown_options_and_missing_values_are_wrong_usage() {
+    fn unknown_options_and_missing_values_are_usage_errors() {
         for line in ["--bogus", "-z", "-1z", "-v", "--update"] {
             assert_eq!(parse(line).unwrap_err().code, USAGE, "{line}");
         }

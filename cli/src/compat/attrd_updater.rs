@@ -1,4 +1,4 @@
-//! `attrd_updater`: transient attributes of nodes, as agents set and ask them.
+//! `attrd_updater`: sets and queries transient node attributes.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -15,7 +15,7 @@ use super::source::Source;
 use crate::client::Client;
 use crate::view::known_name;
 
-/// Its options.
+/// The tool's options.
 pub const SPECS: &[Spec] = &[
     ("name", "n", &["name", "attr-name"], Value),
     ("update", "Uv", &["update", "attr-value"], Value),
@@ -59,10 +59,10 @@ pub fn run(words: &[String]) -> Outcome {
         .value("name")
         .map(Into::into)
         .ok_or_else(|| Failure::new(USAGE, format!("{TOOL}: Command requires --name argument")))?;
-    // Attributes are the daemon's to keep, also for a caller that looks at a file.
+    // Always use the daemon, even if `CIB_file` is set.
     let mut source = Source::cluster()?;
     let cib = source.cib_without_history()?;
-    // Agents without a name to give mean their own host.
+    // An empty name means the local node.
     let given = args.value("node").filter(|name| !name.is_empty());
     let value = match command {
         Some(("query", _)) | None => {
@@ -83,11 +83,11 @@ pub fn run(words: &[String]) -> Outcome {
     };
     let node = known_name(&cib, &source.node_or_local(given)?);
     let done = write(&mut source, &cib, (node, name), &args, &value);
-    // What is private is told to other agents, and these may be waited for.
+    // Other agents may be waiting for a private attribute, so its failure is not ignored.
     if args.has("private") { done } else { but_agents_go_on(TOOL, done) }
 }
 
-/// All values are in the CIB already, but for those that wait for their delay.
+/// Only warns about dampened values: all others are already in the CIB.
 fn refresh() -> Outcome {
     let kept = Source::cluster()?.client().map(Client::private).transpose()?.unwrap_or_default();
     for name in kept.waiting.iter().map(|waits| &waits.name).collect::<BTreeSet<_>>() {
@@ -121,7 +121,7 @@ fn write(
     {
         attribute::known_node(TOOL, cib, &node)?;
         if sets_delay && delay.is_zero() {
-            // What has waited comes out with the end of the delay, and must not come after the new value.
+            // Clearing the delay flushes pending values, which must not overwrite the new one.
             client.set_delayed(&name, delay, true, None)?;
         }
         client.set_delayed(&name, delay, sets_delay, Some((&node, value)))?;
@@ -132,8 +132,7 @@ fn write(
     attribute::set(TOOL, source, cib, &scope, &filter, value)
 }
 
-/// How long changes wait for more. A command that should say so and does not is warned, as by the
-/// real tool, and goes on without.
+/// The dampening delay. As in Pacemaker, a missing `--delay` is only a warning.
 fn delay(args: &Args, command: &str) -> Result<Option<Duration>, Failure> {
     let Some(word) = args.value("delay") else {
         eprintln!("Warning: '{command}' command given without required --delay");

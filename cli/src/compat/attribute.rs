@@ -1,5 +1,4 @@
-//! Finding and changing attributes of nodes and options of the cluster, as `crm_attribute` and its
-//! kin mean them.
+//! Reads and changes node attributes and cluster options for `crm_attribute` and related tools.
 
 use rota_cib::change::{
     AttributeChange, AttributeKind, Change, Configure, Edit, Item, Lifetime, NewValue, Place,
@@ -12,7 +11,7 @@ use super::fail::{Failure, MULTIPLE, NO_SUCH, Outcome, QUORUM};
 use super::source::Source;
 use crate::view::node_id;
 
-/// Which attributes are meant.
+/// Where attributes are stored.
 #[derive(Clone, Debug)]
 pub enum Scope {
     /// Properties of the cluster.
@@ -44,12 +43,12 @@ impl Scope {
         }
     }
 
-    /// Whether it is attributes of a node.
+    /// Whether these are node attributes.
     pub const fn is_node(&self) -> bool {
         matches!(self, Self::Node { .. })
     }
 
-    /// Whether it ends with the node's boot.
+    /// Whether these attributes last only until the node reboots.
     pub const fn is_transient(&self) -> bool {
         matches!(self, Self::Node { lifetime: Lifetime::UntilReboot, .. })
     }
@@ -64,7 +63,7 @@ impl Scope {
     }
 }
 
-/// What narrows the search inside a scope.
+/// Selects attributes within a scope.
 #[derive(Clone, Debug, Default)]
 pub struct Filter {
     /// The attribute's name; all, if none.
@@ -88,7 +87,7 @@ impl Filter {
     }
 }
 
-/// The identity of a node.
+/// The id of a node.
 ///
 /// # Errors
 /// With code 105, if there is no such node.
@@ -98,9 +97,8 @@ pub fn known_node(tool: &str, cib: &Cib, name: &str) -> Result<Text, Failure> {
     })
 }
 
-/// An agent without a quorum is there to take its service down, and some write a score before anything else,
-/// again and again until that is taken. (A primary that was cut off took writes for two minutes.) Nor must the stop of one
-/// fail for it: its host would be shot when the others are back.
+/// Ignores a missing quorum when an agent is the caller. The agent is then stopping its service, and some retry a score
+/// update first, which would keep an isolated primary writable. A failed stop would also get the node fenced.
 pub fn but_agents_go_on(tool: &str, done: Outcome) -> Outcome {
     match done {
         Err(failure)
@@ -113,20 +111,20 @@ pub fn but_agents_go_on(tool: &str, done: Outcome) -> Outcome {
     }
 }
 
-/// The pairs that a filter takes.
+/// The pairs that match a filter.
 pub fn find<'c>(cib: &'c Cib, scope: &Scope, filter: &Filter) -> Vec<&'c NvPair> {
     places(cib, scope, filter).into_iter().map(|(_, pair)| pair).collect()
 }
 
-/// The same with the sets that they stand in.
+/// The matching pairs with their sets.
 fn places<'c>(cib: &'c Cib, scope: &Scope, filter: &Filter) -> Vec<(&'c NvSet, &'c NvPair)> {
     let all = sets(cib, scope).into_iter().flatten();
     let all = all.flat_map(|set| set.pairs.iter().map(move |pair| (set, pair)));
     all.filter(|(set, pair)| filter.takes(set, pair)).collect()
 }
 
-/// What is refused where a value stands in several places: which of them counts depends on scores and rules,
-/// and a change of another one would change nothing.
+/// The error for a name that is set in several places. Scores and rules decide which applies, so changing an arbitrary
+/// one might have no effect.
 pub fn several(tool: &str, name: &str, found: &[(&NvSet, &NvPair)]) -> Failure {
     let mut words = format!("{tool}: '{name}' is set in several places; select one by its id:");
     for (set, pair) in found {
@@ -160,10 +158,10 @@ fn sets<'c>(cib: &'c Cib, scope: &Scope) -> Option<&'c Vec<NvSet>> {
     }
 }
 
-/// Gives an attribute a value, or takes it from it.
+/// Sets or deletes an attribute.
 ///
 /// # Errors
-/// When the change is refused, the node or the id is not known, or several attributes are meant.
+/// When the change is refused, the node or id is unknown, or several attributes match.
 pub fn set(
     tool: &str,
     source: &mut Source,
@@ -175,14 +173,14 @@ pub fn set(
     let found = places(cib, scope, filter);
     let first = found.first().copied();
     let named = filter.name.clone().or_else(|| first.and_then(|(_, pair)| pair.name.clone()));
-    // Of a name that stands elsewhere another id is meant.
+    // If the name exists under another id, the given id is wrong.
     let is_elsewhere = |name: &Text| !find(cib, scope, &Filter::named(name.clone())).is_empty();
     let name = named.filter(|name| first.is_some() || filter.id.is_none() || !is_elsewhere(name));
     let Some(name) = name else {
         let id = filter.id.as_deref().unwrap_or_default();
         return Err(Failure::new(NO_SUCH, format!("{tool}: there is no such attribute: id={id}")));
     };
-    // What ends with the boot has one value, and agents set it all the time.
+    // A transient attribute has one value, and agents set it constantly.
     if found.len() > 1 && !scope.is_transient() {
         return Err(several(tool, &name, &found));
     }
@@ -213,8 +211,8 @@ pub fn set(
     source.change(&change)
 }
 
-/// The set that a node's attribute is put into for the first time, where that is not the one that a
-/// change takes by itself: for utilization its name differs, and it may belong to another node.
+/// The set for a new node attribute, if the default does not fit: utilization sets are named differently, and the
+/// default id may belong to another node.
 fn new_set(cib: &Cib, scope: &Scope, change: &AttributeChange) -> Option<Text> {
     if !find(cib, scope, &Filter::named(change.name.clone())).is_empty() {
         return None;
@@ -272,7 +270,7 @@ fn option_change(
             .unwrap_or_else(|| NvSet { id: Some(set_id.clone()), ..NvSet::default() }),
     };
     let old = set.pairs.iter().position(|pair| filter.takes(&set, pair));
-    // Counted here: the change is refused if the value is not the newest any more.
+    // Incrementing here is safe: the change is refused if the value is stale.
     let counted = |step: i32| {
         let now = old.and_then(|at| set.pairs[at].value.as_deref()?.parse::<i64>().ok());
         NewValue::Set(now.unwrap_or(0).saturating_add(step.into()).to_string().into())
@@ -307,7 +305,7 @@ fn option_change(
     Some(Change::Configure(Configure { edits, ..Configure::default() }))
 }
 
-/// What a value on the command line means: `NAME++`, `NAME+=5` and `value++` count up.
+/// Parses a value. `NAME++`, `NAME+=5` and `value++` are increments.
 pub fn new_value(name: &str, value: &str) -> NewValue {
     let behind = value.strip_prefix(name).or_else(|| value.strip_prefix("value"));
     let step = match behind {
@@ -318,7 +316,7 @@ pub fn new_value(name: &str, value: &str) -> NewValue {
     step.map_or_else(|| NewValue::Set(value.into()), NewValue::Add)
 }
 
-/// The attribute in which a resource's promotion score stands.
+/// The attribute that holds a resource's promotion score.
 pub fn promotion_name(resource: &str) -> Text {
     format!("master-{resource}").into()
 }
@@ -328,7 +326,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn values_count_up_only_under_their_own_name() {
+    fn increment_syntax_must_name_the_attribute() {
         assert_eq!(new_value("a", "a++"), NewValue::Add(1));
         assert_eq!(new_value("a", "value++"), NewValue::Add(1));
         assert_eq!(new_value("a", "a+=7"), NewValue::Add(7));

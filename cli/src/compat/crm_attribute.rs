@@ -12,7 +12,7 @@ use super::source::Source;
 use crate::view::known_name;
 use rota_tree::element;
 
-/// Its options.
+/// The tool's options.
 pub const SPECS: &[Spec] = &[
     ("id", "i", &["id"], Value),
     ("name", "n", &["name", "attr-name"], Value),
@@ -34,7 +34,7 @@ pub const SPECS: &[Spec] = &[
     ("pattern", "P", &["pattern"], Value),
 ];
 
-/// Its options.
+/// The options of `crm_master`.
 pub const MASTER: &[Spec] = &[
     ("delete", "D", &["delete", "delete-attr"], Nothing),
     ("query", "G", &["query", "get-value"], Nothing),
@@ -47,7 +47,7 @@ pub const MASTER: &[Spec] = &[
     ("quiet", "qQ", &["quiet"], Nothing),
 ];
 
-/// Its options.
+/// The options of `crm_standby`.
 pub const STANDBY: &[Spec] = &[
     ("delete", "D", &["delete", "delete-attr"], Nothing),
     ("query", "G", &["query", "get-value"], Nothing),
@@ -60,7 +60,7 @@ pub const STANDBY: &[Spec] = &[
 
 const TOOL: &str = "crm_attribute";
 
-/// One call, understood.
+/// A parsed request.
 #[derive(Clone)]
 struct Asked<'a> {
     scope: Scope,
@@ -111,7 +111,7 @@ pub fn master(words: &[String]) -> Outcome {
         .ok_or_else(|| Failure::new(ERROR, "error: No resource specified"))?;
     let mut source = Source::open()?;
     let node = source.node_or_local(args.value("node"))?;
-    // Without a word on its life a promotion score is part of the configuration.
+    // Without `--lifetime` the score is permanent.
     let lifetime = lifetime(args.value("lifetime").unwrap_or("forever"))?;
     let scope = Scope::Node { node, lifetime, kind: AttributeKind::Plain };
     let filter =
@@ -188,7 +188,7 @@ fn execute_matching(
     })
 }
 
-/// How long an attribute lasts, in the words that `--lifetime` takes.
+/// Parses the value of `--lifetime`.
 pub fn lifetime(word: &str) -> Result<Lifetime, Failure> {
     match word {
         "reboot" | "status" => Ok(Lifetime::UntilReboot),
@@ -232,7 +232,7 @@ fn execute(source: &mut Source, asked: &Asked<'_>, args: &Args) -> Outcome {
             but_agents_go_on(TOOL, done)?;
             Ok(())
         }
-        // Nobody means all of them.
+        // Never delete all attributes.
         Some(("delete", _)) if asked.filter.name.is_none() && asked.filter.id.is_none() => {
             Err(Failure::new(USAGE, format!("{TOOL}: Need -n NAME for a deletion")))
         }
@@ -268,7 +268,7 @@ fn query(found: &[&NvPair], asked: &Asked<'_>) -> Outcome {
         (pair.name.as_deref().unwrap_or_default(), pair.value.as_deref().unwrap_or_default())
     });
     let name = asked.filter.name.as_deref().unwrap_or_default();
-    // The id that was asked for is not that of a default.
+    // A default value has no id.
     let id = asked.filter.id.as_deref().filter(|_| !found.is_empty());
     let instead = asked.default.filter(|_| found.is_empty()).map(|value| (name, value));
     let pairs: Vec<(&str, &str)> = pairs.chain(instead).collect();

@@ -1,11 +1,11 @@
-//! `crm_diff`: what leads from one CIB to another, and that applied.
+//! `crm_diff`: creates and applies CIB patches.
 
 use super::args::{Args, Spec, Takes::Nothing, Takes::Value};
 use super::fail::{DATA, ERROR, Failure, Outcome};
 use crate::document::patchset::{Refused, Versions, apply, between};
 use rota_tree::Element;
 
-/// Its options.
+/// The tool's options.
 pub const SPECS: &[Spec] = &[
     ("original", "o", &["original"], Value),
     ("original-text", "O", &["original-string"], Value),
@@ -18,7 +18,7 @@ pub const SPECS: &[Spec] = &[
     ("no-version", "u", &["no-version"], Nothing),
 ];
 
-/// The exit code of an older document.
+/// The exit code for an outdated patch.
 const OLD: u8 = 103;
 
 /// Runs the tool: 0 for equal documents and applied patches, 1 for a difference.
@@ -54,7 +54,7 @@ pub fn run(words: &[String]) -> Outcome {
     Err(Failure::silent(ERROR))
 }
 
-/// The document of a file (`-`: standard input), or a text that is one.
+/// Parses a document from `text`, or else from a file (`-` is standard input).
 fn read(path: Option<&str>, text: Option<&str>, which: &str) -> Result<Element, Failure> {
     let wrong = |why: String| {
         Failure::new(DATA, format!("Could not parse the {which} XML fragment: {why}"))

@@ -7,7 +7,7 @@ use rota_tree::element;
 use super::args::{Args, Spec, Takes::Nothing, Takes::Value};
 use super::fail::{CODES, Failure, Outcome, USAGE, meaning};
 
-/// Its options.
+/// The tool's options.
 pub const SPECS: &[Spec] = &[
     ("name", "n", &["name"], Nothing),
     ("list", "l", &["list"], Nothing),
@@ -88,7 +88,7 @@ fn table(args: &Args) -> BTreeMap<i32, (String, String)> {
     own.chain(system).chain([(0, (ok.to_owned(), system_text(0)))]).collect()
 }
 
-/// The system's words for an error number.
+/// The system's description of an errno value.
 fn system_text(number: i32) -> String {
     if number == 0 {
         return "OK".to_owned();

@@ -11,7 +11,7 @@ use super::attribute::known_node;
 use super::fail::{Failure, NO_SUCH, Outcome, USAGE};
 use super::source::Source;
 
-/// Its options.
+/// The tool's options.
 pub const SPECS: &[Spec] = &[
     ("query", "G", &["query", "get-value"], Nothing),
     ("delete", "D", &["delete", "delete-attr"], Nothing),
@@ -40,7 +40,7 @@ pub fn run(words: &[String]) -> Outcome {
     let node_id = known_node(TOOL, &cib, &node)?;
     if command == "delete" {
         let is_configured = cib.config.resource_holding(leaf(resource)).is_some();
-        // What was deleted may have left its failures.
+        // A deleted resource may still have failures.
         if !is_configured && count(&cib, resource, &node, None) == Score::ZERO {
             let words = format!("{TOOL}: there is no resource '{resource}', and no failure of one");
             return Err(Failure::new(NO_SUCH, words));

@@ -1,4 +1,4 @@
-//! `crm_node`: who is here.
+//! `crm_node`: membership queries.
 
 use rota_node::report::{NodeCondition, NodeReport, StatusReport};
 
@@ -6,7 +6,7 @@ use super::args::{Args, Spec, Takes::Nothing, Takes::Value};
 use super::fail::{ERROR, Failure, NO_SUCH, Outcome, USAGE};
 use super::source::Source;
 
-/// Its options.
+/// The tool's options.
 pub const SPECS: &[Spec] = &[
     ("id", "i", &["cluster-id"], Nothing),
     ("list", "l", &["list"], Nothing),
@@ -27,8 +27,8 @@ pub fn run(words: &[String]) -> Outcome {
     let Some((command, value)) = args.last_of(COMMANDS) else {
         return Err(Failure::new(USAGE, "crm_node: give one of -n -i -l -p -q -N ID -R NAME"));
     };
-    // An agent is told by its environment, for a remote node too, and also while the daemon is replaced: one of MySQL
-    // that got no answer forgot its replication.
+    // An agent's environment has the name, also on a remote node and during a daemon reload. The MySQL agent loses its
+    // replication settings if it gets no answer.
     if command == "name"
         && let Ok(name) = std::env::var("OCF_RESKEY_CRM_meta_on_node")
     {
@@ -50,7 +50,7 @@ pub fn run(words: &[String]) -> Outcome {
             }
         }
         "partition" => {
-            // Agents split this at blanks and trust that there is one behind each name.
+            // Agents rely on a space after every name.
             let members = report.nodes.iter().filter(|node| is_member(node));
             let names: String = members.map(|node| format!("{} ", node.name)).collect();
             out!("{names}");

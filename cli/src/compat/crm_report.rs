@@ -1,4 +1,4 @@
-//! `crm_report`: the archive of `rota cluster report`, under the name that runbooks have.
+//! `crm_report`: `rota cluster report` under Pacemaker's name.
 
 use std::path::Path;
 
@@ -7,13 +7,13 @@ use super::fail::{Failure, Outcome, UNWRITABLE, USAGE};
 use crate::host;
 use crate::report;
 
-/// Its options.
+/// The tool's options.
 pub const SPECS: &[Spec] = &[
     ("from", "f", &["from"], Value),
     ("to", "t", &["to"], Value),
     ("dest", "", &["dest"], Value),
     ("nodes", "n", &["nodes"], Value),
-    // No other host is asked in any case.
+    // A report always covers only this host.
     ("single", "S", &["single-node"], Nothing),
 ];
 

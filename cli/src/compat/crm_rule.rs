@@ -12,7 +12,7 @@ use super::source::{Source, read};
 use crate::host::clock::now;
 use rota_tree::element;
 
-/// Its options.
+/// The tool's options.
 pub const SPECS: &[Spec] = &[
     ("check", "c", &["check"], Nothing),
     ("rule", "r", &["rule"], Value),
@@ -87,7 +87,7 @@ fn has_date(rule: &Rule) -> bool {
     })
 }
 
-/// The exit code for a rule, and what is said of it.
+/// The exit code and message for a rule.
 fn check(cib: &Cib, id: &str, at: WallTime) -> (u8, String) {
     let unclear = |why| format!("Could not determine whether rule {id} is in effect: {why}");
     let index = Index::new(&cib.config);

@@ -12,7 +12,7 @@ use crate::document::patchset::{Versions, apply, between};
 use crate::host::files::write_private;
 use rota_tree::Element;
 
-/// Its options.
+/// The tool's options.
 pub const SPECS: &[Spec] = &[
     ("which", "w", &["which"], Nothing),
     ("display", "p", &["display"], Nothing),
@@ -69,7 +69,7 @@ pub fn run(words: &[String]) -> Outcome {
     }
 }
 
-/// Questions about the copy that is worked on.
+/// The commands that use the active shadow copy.
 fn asked(command: &str, active: &str) -> Outcome {
     let path = shadow_file(active);
     match command {
@@ -151,7 +151,7 @@ fn current() -> Result<String, Failure> {
     Ok(document(&mut Source::active()?)?.text())
 }
 
-/// What a copy was made from, kept beside it: what others change meanwhile is not undone.
+/// The file with the CIB that a copy was made from, so that a commit keeps concurrent changes.
 fn origin(name: &str) -> PathBuf {
     shadow_file(name).with_file_name(format!(".origin.{name}"))
 }
@@ -177,7 +177,7 @@ fn write(path: &Path, text: &str) -> Outcome {
         .map_err(|error| Failure::new(CANNOT_CREATE, format!("{}: {error}", path.display())))
 }
 
-/// A shell that works on the copy; where there is no terminal, the words that lead there.
+/// Starts a shell that uses the copy. In batch mode or without a terminal, prints instructions instead.
 fn enter(name: &str, args: &Args, title: &str) -> Outcome {
     out!("Setting up shadow instance");
     if args.has("batch") || !std::io::stdin().is_terminal() {
@@ -200,7 +200,7 @@ fn leave(name: &str) {
     }
 }
 
-/// Makes the changes that were made on the copy on the cluster, whatever it has become meanwhile.
+/// Applies the copy's changes to the cluster's current configuration.
 fn upload(name: &str) -> Outcome {
     let copy = read(&shadow_file(name), name)?;
     let mut cluster = Source::active()?;
@@ -226,6 +226,6 @@ fn upload(name: &str) -> Outcome {
     if new != old {
         commit(&mut cluster, "replace", &old, new)?;
     }
-    // What was brought over is no news the next time.
+    // The next commit must not apply these changes again.
     write(&origin(name), &copy.text())
 }

@@ -14,7 +14,7 @@ use super::source::Source;
 use crate::host::clock::ctime;
 use rota_tree::Element;
 
-/// Its options.
+/// The tool's options.
 pub const SPECS: &[Spec] = &[
     ("info", "l", &["info"], Nothing),
     ("details", "L", &["details"], Nothing),
@@ -39,7 +39,7 @@ pub const SPECS: &[Spec] = &[
     ("nvpair", "i", &["nvpair"], Value),
 ];
 
-/// What asks. It wins over what changes.
+/// The query options, which take precedence over changes.
 const QUERIES: &[&str] = &["info", "details", "raw", "xml", "constraints", "get"];
 
 const CHANGES: &[&str] = &["grant", "revoke", "standby", "activate", "set", "delete", "cleanup"];
@@ -78,7 +78,7 @@ fn answer(command: &str, attribute: &str, args: &Args) -> Outcome {
     let is_wanted = |id: &Text| wanted.is_none_or(|wanted| id == wanted);
     let known: Vec<&TicketState> =
         cib.status.tickets.iter().filter(|ticket| is_wanted(&ticket.id)).collect();
-    // What needs a ticket that nobody has had yet makes it known, too.
+    // Include tickets that appear only in constraints.
     let mut all = cib.status.tickets.clone();
     for constraint in &cib.config.constraints {
         let Constraint::Ticket(one) = constraint else { continue };
@@ -108,7 +108,7 @@ fn no_such(id: &str) -> Failure {
     Failure::new(NO_SUCH, format!("crm_ticket: No such ticket '{id}'"))
 }
 
-/// What needs a ticket, as it is written: whoever takes it away looks there first.
+/// Prints the XML of the constraints that depend on a ticket.
 fn constraints(source: &mut Source, wanted: Option<&str>) -> Outcome {
     let root = document(source)?;
     let section = root.find(&|element| element.name == "constraints");
@@ -130,8 +130,7 @@ fn constraints(source: &mut Source, wanted: Option<&str>) -> Outcome {
     Ok(())
 }
 
-/// What is to become of a ticket, in the order in which it was asked for: whoever grants one may say more of
-/// it in the same call. Each `-S` has its `-v`.
+/// The ticket actions in command-line order. Each `-S` is paired with a `-v`.
 fn actions(args: &Args) -> Result<Vec<TicketAction>, Failure> {
     let (mut name, mut value) = (None, None);
     let mut actions = Vec::new();
@@ -157,7 +156,7 @@ fn actions(args: &Args) -> Result<Vec<TicketAction>, Failure> {
     }
 }
 
-/// What it means that an attribute gets a value, or none.
+/// The action for setting or deleting a ticket attribute.
 fn attribute(name: &str, value: Option<&str>) -> Result<TicketAction, Failure> {
     let is_true = value.and_then(parse_bool) == Some(true);
     Ok(match name {
@@ -172,7 +171,7 @@ fn attribute(name: &str, value: Option<&str>) -> Result<TicketAction, Failure> {
     })
 }
 
-/// Refuses what moves a ticket. To forget one that is granted takes it away as well.
+/// Refuses unforced grants and revocations. Cleaning up a granted ticket revokes it.
 fn allowed(action: &TicketAction, ticket: Option<&TicketState>, id: &str) -> Outcome {
     match (action, ticket) {
         (TicketAction::Grant, _) => Err(not_allowed("grant", id)),
@@ -185,7 +184,7 @@ fn allowed(action: &TicketAction, ticket: Option<&TicketState>, id: &str) -> Out
     }
 }
 
-/// Tickets are moved by those who know that the other site no longer has it.
+/// The refusal without `--force`: only the user can verify that no other site holds the ticket.
 fn not_allowed(command: &str, id: &str) -> Failure {
     out!(
         "This command cannot help you verify whether '{id}' has been already granted elsewhere, \

@@ -13,7 +13,7 @@ use crate::host::clock::now;
 use crate::host::files::write_private;
 use crate::host::input;
 
-/// Its options.
+/// The tool's options.
 pub const SPECS: &[Spec] = &[
     ("live", "L", &["live-check"], Nothing),
     ("xml-file", "x", &["xml-file"], Value),
@@ -26,8 +26,7 @@ pub const SPECS: &[Spec] = &[
     ("text-fancy", "", &["text-fancy"], Nothing),
 ];
 
-/// Whether a value was written of which nothing comes: whoever asks before a change wants to hear it. Numbers
-/// are read as far as they go.
+/// Whether an invalid value is ignored entirely. One with a numeric prefix is still used.
 fn means_nothing(problem: &Problem) -> bool {
     matches!(problem, Problem::BadValue { value, .. } if lenient_score(value).is_none())
 }

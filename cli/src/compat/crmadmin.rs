@@ -1,4 +1,4 @@
-//! `crmadmin`: who decides, and whether a node's controller answers.
+//! `crmadmin`: the DC, the node list and controller status.
 
 use rota_tree::element;
 
@@ -8,7 +8,7 @@ use super::fail::{Failure, NO_SUCH, Outcome, TIMEOUT, USAGE};
 use super::result;
 use super::source::Source;
 
-/// Its options.
+/// The tool's options.
 pub const SPECS: &[Spec] = &[
     ("status", "S", &["status"], Value),
     ("pacemakerd", "P", &["pacemakerd"], Nothing),

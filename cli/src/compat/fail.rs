@@ -1,12 +1,12 @@
-//! How a tool fails: with which exit code (after crm_error(8)) and which words on stderr.
+//! Tool failures: exit codes (see crm_error(8)) and messages.
 
 use crate::error::Error;
 
-/// Something went wrong that no other code tells of.
+/// A generic error.
 pub const ERROR: u8 = 1;
 /// ACLs forbid it.
 pub const DENIED: u8 = 4;
-/// The words of the command are wrong.
+/// The command line is invalid.
 pub const USAGE: u8 = 64;
 /// The data given cannot be read.
 pub const DATA: u8 = 65;
@@ -14,19 +14,19 @@ pub const DATA: u8 = 65;
 pub const UNWRITABLE: u8 = 73;
 /// The configuration is not valid.
 pub const CONFIG: u8 = 78;
-/// Nobody answers at the daemon's socket.
+/// The daemon is unreachable.
 pub const DISCONNECTED: u8 = 102;
-/// What was asked for is not there.
+/// The object does not exist.
 pub const NO_SUCH: u8 = 105;
 /// This host has no quorum.
 pub const QUORUM: u8 = 106;
-/// It is dangerous and was not forced.
+/// The operation needs `--force`.
 pub const UNSAFE: u8 = 107;
-/// It is there already.
+/// The object already exists.
 pub const EXISTS: u8 = 108;
-/// Several are meant where one is wanted.
+/// More than one object matches.
 pub const MULTIPLE: u8 = 109;
-/// It was not finished in time.
+/// The operation timed out.
 pub const TIMEOUT: u8 = 124;
 
 /// All codes that have a name: number, name, meaning.
@@ -81,30 +81,30 @@ pub fn meaning(code: u8) -> &'static str {
     CODES.iter().find(|(known, ..)| *known == code).map_or("Unknown exit status", |(.., text)| text)
 }
 
-/// A tool's end that is no success.
+/// A tool's failure.
 #[derive(Debug)]
 pub struct Failure {
     /// The exit code.
     pub code: u8,
-    /// What is printed on stderr, as it stands; nothing, if empty.
+    /// The message for standard error; may be empty.
     pub words: String,
-    /// Whether the tool was overtaken by another change, and had better be run again.
+    /// Whether a concurrent change caused it, so that the tool should be retried.
     pub is_stale: bool,
 }
 
 impl Failure {
-    /// A failure with words of its own.
+    /// A failure with a message.
     pub fn new(code: u8, words: impl Into<String>) -> Self {
         Self { code, words: words.into(), is_stale: false }
     }
 
-    /// A failure whose code says everything.
+    /// A failure without a message.
     pub const fn silent(code: u8) -> Self {
         Self { code, words: String::new(), is_stale: false }
     }
 }
 
-/// What a tool gives: the code is 0 unless it says otherwise.
+/// A tool's result. `Ok` means exit code 0.
 pub type Outcome = Result<(), Failure>;
 
 impl From<Error> for Failure {

@@ -1,16 +1,15 @@
-//! `rota compat install DIR [pcs]`: links under the names that agents, monitors and people call.
+//! `rota compat install DIR [pcs]`: creates symlinks for the compatibility tools.
 
 use std::io::ErrorKind;
 use std::path::Path;
 
 use super::fail::{ERROR, EXISTS, Failure, Outcome, USAGE};
 
-/// Makes a link to this program for every tool, and for `pcs` if that is asked for: many have the real
-/// one, which works with the others. Files of others are left alone: all names are looked at before the
-/// first link is made.
+/// Links every tool to this program. `pcs` is optional, because the real one works with these tools. Foreign files are
+/// never replaced, and all names are checked before the first link is created.
 pub fn run(words: &[String]) -> Outcome {
     let (directory, people) = match words {
-        // `--help` is no directory.
+        // Do not take an option for a directory.
         [directory, ..] if directory.starts_with('-') => return Err(usage()),
         [directory] => (directory, None),
         [directory, name] if name == super::PCS => (directory, Some(super::PCS)),
@@ -25,7 +24,7 @@ fn usage() -> Failure {
     Failure::new(USAGE, "rota compat install TARGET_DIRECTORY [pcs]")
 }
 
-/// The same without a word; how many links were missing.
+/// Creates the missing links, and returns their number.
 pub fn links(directory: &Path, people: Option<&'static str>) -> Result<usize, Failure> {
     let program = std::env::current_exe().map_err(|error| {
         Failure::new(ERROR, format!("could not find the path of this program: {error}"))

@@ -6,7 +6,7 @@ use super::args::{Args, Spec, Takes::Nothing, Takes::Value};
 use super::fail::{ERROR, Failure, Outcome};
 use crate::host::clock::now;
 
-/// Its options.
+/// The tool's options.
 pub const SPECS: &[Spec] = &[
     ("now", "n", &["now"], Nothing),
     ("date", "d", &["date"], Value),
@@ -20,10 +20,10 @@ pub const SPECS: &[Spec] = &[
     ("week", "W", &["week"], Nothing),
 ];
 
-/// The exit code for what cannot be read.
+/// The exit code for invalid input.
 const INVALID: u8 = 2;
 
-/// The letters of a duration, before and behind its `T`, and what they mean.
+/// Duration units: whether the letter follows `T`, the letter, and the unit's name.
 const UNITS: &[(bool, char, &str)] = &[
     (false, 'Y', "years"),
     (false, 'M', "months"),
@@ -51,7 +51,7 @@ pub fn run(words: &[String]) -> Outcome {
     };
     let is_local = args.has("local");
     let begin = match args.value("date").or(args.has("now").then_some("now")) {
-        // Of a period its beginning.
+        // For a period, use its start.
         Some(text) => {
             let first = text.split('/').next().unwrap_or_default();
             let moment = moment(first).ok_or_else(|| invalid("date/time", text))?;
@@ -118,7 +118,7 @@ fn seconds(text: &str) -> Option<i64> {
     }
 }
 
-/// Beginning and end of a period, one of which may be given by how far it is from the other.
+/// Parses a period into start and end. Either may be given as a duration.
 fn period(text: &str) -> Option<(Moment, Moment)> {
     let (first, second) = text.split_once('/')?;
     if let Some(before) = parts(first) {
@@ -158,7 +158,7 @@ fn shown(Moment { at, offset }: Moment, is_local: bool, args: &Args) -> String {
     }
 }
 
-/// Longer numbers are no length of time.
+/// The maximum length of a number in a duration.
 const DIGITS_MAX: usize = 9;
 
 /// The parts of `P1DT2H`, as [`date::add`] takes them; none if it is no duration.

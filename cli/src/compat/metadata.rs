@@ -1,4 +1,4 @@
-//! `pacemaker-based metadata` and its kin: which options there are, as agents describe theirs.
+//! `pacemaker-based metadata` and similar commands: cluster options in agent metadata format.
 
 use rota_cib::options::{CLUSTER, FENCE_DEVICE, Kind, Known};
 
@@ -10,10 +10,10 @@ use rota_tree::{Element, element};
 /// These daemons have commands, and no options.
 pub const SPECS: &[Spec] = &[];
 
-/// Options that are asked of the daemon that keeps the configuration.
+/// The options that `pacemaker-based` lists.
 const OF_BASED: &[&str] = &["enable-acl", "cluster-ipc-limit"];
 
-/// Options that are asked of the daemon that decides when.
+/// The options that `pacemaker-controld` lists.
 const OF_CONTROLD: &[&str] = &[
     "dc-version",
     "cluster-infrastructure",

@@ -1,4 +1,4 @@
-//! The names that agents, monitors and people already call.
+//! Replacements for Pacemaker's and Corosync's tools.
 //!
 //! One file a tool; each parses its own arguments as the real tool does and answers in its
 //! format. Start-up time matters here: agents call these several times per operation.
@@ -42,7 +42,7 @@ pub use crm_mon::Only;
 pub use crm_simulate::prepared as prepared_for_simulation;
 use fail::Outcome;
 
-/// How a tool is run.
+/// A tool's entry point.
 type Run = fn(&[String]) -> Outcome;
 
 /// A tool: its name, its options, how it is run.
@@ -80,10 +80,10 @@ const TOOLS: &[Known] = &[
     ("stonith_admin", stonith_admin::SPECS, stonith_admin::run),
 ];
 
-/// How often a tool is run before it gives way to others who change the configuration.
+/// The maximum number of attempts when other clients change the configuration concurrently.
 const ATTEMPTS: usize = 20;
 
-/// A tool of another cluster manager that Rota answers for.
+/// A Pacemaker or Corosync tool that Rota emulates.
 #[derive(Clone, Copy)]
 pub struct Tool(&'static Known);
 
@@ -96,8 +96,7 @@ impl Tool {
     /// Runs the tool with the arguments after its name.
     pub fn run(self, args: &[String]) -> ExitCode {
         let (name, specs, run) = *self.0;
-        // Whoever asks what a command does must not learn it from its being done, wherever the question
-        // stands. The first word also counts beside what cannot be parsed.
+        // A help or version flag anywhere prevents execution. As the first argument it works even if parsing fails.
         let parsed = args::Args::parse(name, args, specs).ok();
         let asks = |key: &str, words: &[&str]| {
             parsed.as_ref().is_some_and(|parsed| parsed.has(key))
@@ -114,12 +113,12 @@ impl Tool {
             out_part!("{}", args::help(name, specs));
             return ExitCode::SUCCESS;
         }
-        // A page that is written again and again is `crm_mon`'s own affair.
+        // `crm_mon` manages its own output, because it rewrites it repeatedly.
         let framed = parsed.filter(|_| name != "crm_mon");
         if let Some(Err(failure)) = framed.map(|parsed| result::prepare(name, &parsed)) {
             return exit_code(Err(failure));
         }
-        // Whoever is overtaken by somebody else's change works it out again on the result.
+        // Retry after a concurrent change.
         let mut attempts = (1..ATTEMPTS).map(|_| run(args));
         let done = attempts.find(|done| !matches!(done, Err(failure) if failure.is_stale));
         exit_code(result::finish(name, args, done.unwrap_or_else(|| run(args))))
@@ -134,16 +133,15 @@ pub fn names() -> impl Iterator<Item = &'static str> {
 /// Makes links for all tools in a directory.
 ///
 /// # Errors
-/// In words, when it cannot be written.
+/// When the directory cannot be written.
 pub fn install(directory: &std::path::Path) -> Result<(), String> {
     install::links(directory, None).map(drop).map_err(|failure| failure.words)
 }
 
-/// The resources of the cluster as `crm_mon` lists them, with what is not active if that is wanted; only one, or
-/// those on a node, if it is named.
+/// The resource list in `crm_mon` format, filtered by `only` and optionally with inactive resources.
 ///
 /// # Errors
-/// In words, when the daemon cannot answer.
+/// When the daemon cannot answer.
 pub fn resource_list(inactive: bool, only: Only<'_>) -> Result<String, String> {
     let view = source::Source::cluster().and_then(|mut source| source.view());
     let wanted = crm_mon::Wanted { inactive, ..crm_mon::Wanted::resources() };

@@ -1,11 +1,11 @@
-//! `pacemakerd`: which release the tools speak for, and whether the daemon answers.
+//! `pacemakerd`: the emulated Pacemaker version and the daemon's status.
 
 use super::args::{Args, Spec, Takes::Nothing};
 use super::fail::{Failure, Outcome, USAGE};
 use super::source::Source;
 use super::{BUILD, FEATURE_SET, VERSION};
 
-/// Its options. `--status` is Rota's own: there `-S` ends everything on the host.
+/// The tool's options. `--status` is Rota's addition, and has no `-S`, which means shutdown in Pacemaker.
 pub const SPECS: &[Spec] = &[
     ("features", "F", &["features"], Nothing),
     ("shutdown", "S", &["shutdown"], Nothing),

@@ -1,4 +1,4 @@
-//! The frame of answers in XML (`--output-as=xml`), the same for all tools.
+//! The XML envelope (`--output-as=xml`) that all tools share.
 
 use std::cell::RefCell;
 
@@ -15,13 +15,13 @@ thread_local! {
     static PENDING: RefCell<Option<Vec<Element>>> = const { RefCell::new(None) };
 }
 
-/// An answer to a tool's call, without its end.
+/// The root element, without its status.
 pub fn begin(tool: &str, words: &[String]) -> Element {
     let request = format!("{tool} {}", words.join(" "));
     element("pacemaker-result", &[("api-version", API), ("request", request.trim_end())])
 }
 
-/// Adds how the tool ends, with what it has to say of that.
+/// Appends the `status` element.
 pub fn close(answer: &mut Element, code: u8, why: &str) {
     let number = code.to_string();
     let mut status = element("status", &[("code", &number), ("message", meaning(code))]);
@@ -95,10 +95,10 @@ pub fn finish(tool: &str, args: &[String], outcome: Outcome) -> Outcome {
     end(Element { children, ..begin(tool, args) }, code, &why)
 }
 
-/// Prints an answer, and ends with a code.
+/// Prints the result with its status.
 ///
 /// # Errors
-/// With a code that is not 0, and without further words.
+/// A silent failure, if `code` is not 0.
 pub fn end(mut answer: Element, code: u8, why: &str) -> Outcome {
     PENDING.take();
     output::mute(false);

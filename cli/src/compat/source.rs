@@ -1,4 +1,4 @@
-//! Where a tool looks and what it changes: the cluster, or a file named by `CIB_file`.
+//! The CIB that a tool works on: the cluster's, or the file in `CIB_file`.
 
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
@@ -27,9 +27,9 @@ pub enum Source {
     Cluster {
         /// The connection.
         client: Client,
-        /// The version that was read last: what is changed was worked out on it.
+        /// The version last read, which is the base of the next change.
         seen: Option<Version>,
-        /// What was read last without histories, and the name of the node that gave it.
+        /// The cached CIB without operation history, and the local node's name.
         light: Option<Box<(Cib, String)>>,
     },
 }
@@ -62,9 +62,8 @@ impl Source {
         }
     }
 
-    /// The file that `CIB_file` names, or else the daemon. A pipe (`CIB_file=<(cibadmin -Q …)`, as
-    /// the OCF shell library does) is a copy of what the daemon knows better, so it is asked only
-    /// if there is no daemon.
+    /// The file in `CIB_file`, or else the daemon. A pipe (`CIB_file=<(cibadmin -Q …)`, as in the OCF shell library)
+    /// only copies the live CIB, so it is read only if there is no daemon.
     ///
     /// # Errors
     /// When the daemon does not answer.
@@ -105,10 +104,10 @@ impl Source {
         }
     }
 
-    /// The Cib.
+    /// The parsed CIB.
     ///
     /// # Errors
-    /// When it cannot be had or read.
+    /// When it cannot be read or parsed.
     pub fn cib(&mut self) -> Result<Cib, Failure> {
         match self {
             Self::File { .. } => read(&self.text()?),
@@ -130,8 +129,7 @@ impl Source {
         Ok(View::new(cib, Some(report)))
     }
 
-    /// The Cib without what agents did, where that does not matter: it is much smaller. (A file is
-    /// given whole.)
+    /// The CIB without operation history, which is much smaller. A file is read whole.
     ///
     /// # Errors
     /// As [`Source::cib`].
@@ -148,7 +146,7 @@ impl Source {
         }
     }
 
-    /// The Cib without histories and who gave it, read at most once; none for a file.
+    /// The cached CIB without history and the local node's name; `None` for a file.
     fn light(&mut self) -> Result<Option<&(Cib, String)>, Failure> {
         let Self::Cluster { client, light, .. } = self else { return Ok(None) };
         let known = match light.take() {
@@ -177,8 +175,7 @@ impl Source {
         }
     }
 
-    /// Makes a change. One of the configuration is refused when somebody else has changed the
-    /// configuration since it was read here.
+    /// Commits a change. A configuration change is refused if the configuration has changed since it was read.
     ///
     /// # Errors
     /// When it is refused.
@@ -200,7 +197,7 @@ impl Source {
                 let text = self.text()?;
                 let mut cib = read(&text)?;
                 let before = xml::write(&cib);
-                // A file keeps the word on who last changed it on a cluster.
+                // Keep the file's record of its last writer.
                 let other = cib.header.other.clone();
                 let doubled = doubled(&cib, change);
                 let done = match doubled.is_empty() {
@@ -214,10 +211,10 @@ impl Source {
         }
     }
 
-    /// There was nothing to change in this: see [`crate::transaction::nothing_since`].
+    /// Confirms that a no-op was based on the current configuration: see [`crate::transaction::nothing_since`].
     ///
     /// # Errors
-    /// When the cluster's configuration is another by now, or nobody can say.
+    /// When the configuration has changed, or that cannot be verified.
     pub fn is_so_already(&mut self, cib: &Cib) -> Result<(), Failure> {
         match self {
             Self::Cluster { .. } => self.change(&crate::transaction::nothing_since(cib)),
@@ -225,8 +222,7 @@ impl Source {
         }
     }
 
-    /// Writes the whole document into the file. It stays the same file: clients keep it open while
-    /// tools work on it, and read the result from there.
+    /// Rewrites the file in place, because clients keep it open and read the result from their handle.
     ///
     /// # Errors
     /// When it cannot be written. On a cluster nothing is written.
@@ -243,8 +239,8 @@ impl Source {
             .map_err(|error| Failure::new(74, format!("{}: {error}", path.display())))
     }
 
-    /// The name of a node: the one given, or the one that this runs on. An empty name is a variable of a
-    /// script that has none, and no node.
+    /// The given node name, or the local node's. An empty name, as from an unset script variable, is not the local
+    /// node.
     ///
     /// # Errors
     /// When the daemon cannot answer.
@@ -260,7 +256,7 @@ impl Source {
         {
             return Ok(host.into());
         }
-        // Agents run for a remote node are told on whose behalf.
+        // An agent's environment names its node, which may be a remote node.
         if let Ok(name) = std::env::var("OCF_RESKEY_CRM_meta_on_node") {
             return Ok(name.into());
         }
@@ -282,12 +278,12 @@ fn stored(path: &Path) -> Result<String, Failure> {
 /// Reads a document.
 ///
 /// # Errors
-/// When it is no CIB.
+/// When it is not a valid CIB.
 pub fn read(text: &str) -> Result<Cib, Failure> {
     xml::read(text.as_bytes()).map_err(unreadable)
 }
 
-/// Reads a document that a cluster gave of itself.
+/// Parses a document that came from a cluster.
 ///
 /// # Errors
 /// As [`read`].
@@ -295,7 +291,7 @@ pub fn read_known(text: &str) -> Result<Cib, Failure> {
     xml::read_known(text.as_bytes()).map_err(unreadable)
 }
 
-/// Where a document is wrong, and what is.
+/// The failure for a parse error.
 fn unreadable(error: xml::Error) -> Failure {
     Failure::new(CONFIG, format!("{error}: {}", error.problem))
 }

@@ -15,7 +15,7 @@ pub fn of_configs(a: &Config, b: &Config) -> String {
     of_edits(&diff(a, b), &diff(b, a))
 }
 
-/// What edits change; `back` are those that undo them.
+/// Describes edits. `back` holds their inverses.
 pub fn of_edits(edits: &[Edit], back: &[Edit]) -> String {
     let mut text = String::new();
     for edit in edits {
@@ -46,8 +46,7 @@ pub fn of_edits(edits: &[Edit], back: &[Edit]) -> String {
     text
 }
 
-/// Hides the passwords in a record for programs, wherever an edit has them: beside their names in an
-/// object, or behind them in a pair.
+/// Redacts passwords in a JSON record, both in name/value objects and in pairs.
 pub fn hide_secrets(value: &mut Value) {
     match value {
         Value::Object(fields) => {
@@ -98,7 +97,7 @@ fn lines(item: &Item) -> Vec<String> {
     text.lines().filter(|line| !is_section(line)).map(masked).collect()
 }
 
-/// What stands around items and says nothing of them.
+/// The container elements that diffs omit.
 const SECTIONS: [&str; 12] = [
     "configuration",
     "crm_config",
@@ -142,7 +141,7 @@ mod tests {
     use super::{changed, masked};
 
     #[test]
-    fn only_what_differs_is_shown_and_no_password() {
+    fn diff_shows_changed_lines_and_redacts_passwords() {
         let lines = |text: &str| text.split(' ').map(str::to_owned).collect::<Vec<_>>();
         assert_eq!(changed(&lines("a b c d"), &lines("a x c d e")), "- b\n+ x\n+ e\n");
         assert_eq!(changed(&[], &lines("a")), "+ a\n");

@@ -10,8 +10,8 @@ use patchset::Versions;
 use rota_cib::{Cib, xml};
 use rota_tree::Element;
 
-/// The text of a changed Cib with everything else as somebody wrote it: only what differs from
-/// `before`, the old Cib in our own words, is changed in the old `text`.
+/// Serializes `cib`, keeping the rest of `text` as written. Only the differences from `before`, Rota's serialization of
+/// the old CIB, are applied to it.
 pub fn edited(text: &str, before: &str, cib: &Cib) -> String {
     let after = xml::write(cib);
     let patched = || {

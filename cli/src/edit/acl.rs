@@ -1,4 +1,4 @@
-//! `rota acl …`: who may see and change what.
+//! `rota acl …`: access control lists.
 
 use rota_cib::acl::{AclRole, AclSubject, are_enforced};
 use rota_cib::{Config, Text};
@@ -10,7 +10,7 @@ use super::verb::{Needs, Verb};
 use super::work::{Format, Work};
 use crate::error::UserError;
 
-/// What `rota acl` knows.
+/// The `rota acl` commands.
 pub(super) const VERBS: &[Verb] = &[
     Verb::question(
         "acl [config|show]",
@@ -205,7 +205,7 @@ fn delete_subject(work: &mut Work<'_>, words: &[&str], kind: Kind) -> Result<(),
     Ok(())
 }
 
-/// Where a user or group stands; a user, if both have the name and nobody says which is meant.
+/// The index of a user or group. Without `kind`, a user takes precedence.
 fn position(config: &Config, name: &str, kind: Option<Kind>) -> Result<usize, UserError> {
     let subjects = &config.acls.subjects;
     let find = |kind: Kind| {
@@ -220,7 +220,7 @@ fn position(config: &Config, name: &str, kind: Option<Kind>) -> Result<usize, Us
     found.ok_or_else(|| UserError::not_found(word, name, known))
 }
 
-/// `ROLE [to | from] [user | group] NAME`: the role, and where whoever is meant stands.
+/// Parses `ROLE [to | from] [user | group] NAME` into the role and the subject's index.
 fn pair<'w>(
     work: &mut Work<'_>,
     words: &[&'w str],
@@ -264,7 +264,7 @@ fn unassign(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserError> {
     Ok(())
 }
 
-/// What there is, for people and programs.
+/// `rota acl config`
 pub(super) fn config(work: &mut Work<'_>, _: &[&str]) -> Result<(), UserError> {
     work.format(&[Format::Text])?;
     let config = work.config.clone();

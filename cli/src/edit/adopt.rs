@@ -1,4 +1,4 @@
-//! What of a Pacemaker cluster's configuration holds here, and words for all that does not.
+//! Adapts a Pacemaker configuration for import.
 
 use std::collections::BTreeSet;
 
@@ -11,7 +11,7 @@ use rota_ids::WallTime;
 use super::agents::AgentMetadata;
 use super::{idle, refs, resource};
 
-/// The configuration without what Rota cannot run, and a line for all that will not be as it was.
+/// The configuration without its unsupported parts, and a message for each difference in behaviour.
 pub fn adopt(theirs: &Config, agents: &dyn AgentMetadata) -> (Config, Vec<String>) {
     let mut cib = Cib { config: theirs.clone(), ..Cib::default() };
     rota_node::unreachable::leave_out_invalid(&mut cib);

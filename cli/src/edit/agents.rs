@@ -1,10 +1,10 @@
-//! What is known of agents: their names, parameters and operations.
+//! Agent metadata: names, parameters and operations.
 
 use rota_fencing_devices::Kind;
 
 use crate::error::UserError;
 
-/// A source of knowledge about agents.
+/// A source of agent metadata.
 pub trait AgentMetadata {
     /// All agents of a class, sorted.
     fn all(&self, class: &str) -> Vec<AgentSpec>;
@@ -12,13 +12,13 @@ pub trait AgentMetadata {
     /// All agents of this bare name, such as `ocf:heartbeat:IPaddr2` for `IPaddr2`.
     fn find(&self, agent: &str) -> Vec<AgentSpec>;
 
-    /// Has an agent look at parameters. What it says against them, if anything.
+    /// Has an agent validate parameters, and returns its error, if any.
     fn objection(&self, agent: &AgentSpec, parameters: &[(&str, &str)]) -> Option<String>;
 
-    /// What an agent says of itself; none if it is not installed here.
+    /// An agent's metadata; `None` if it is not installed here.
     fn describe(&self, agent: &AgentSpec) -> Option<AgentInfo>;
 
-    /// Whether a file may be a program, as the agent of an alert has to.
+    /// Whether a file may be executable, as an alert agent must be.
     fn is_program(&self, _path: &str) -> bool {
         true
     }
@@ -44,31 +44,30 @@ impl std::fmt::Display for AgentSpec {
     }
 }
 
-/// What an agent says of itself.
+/// An agent's metadata.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AgentInfo {
-    /// What it is for, in a few words.
+    /// The short description.
     pub summary: String,
-    /// The same at length.
+    /// The long description.
     pub description: String,
     /// Its parameters.
     pub parameters: Vec<Parameter>,
     /// Its operations.
     pub actions: Vec<Action>,
-    /// Whether a fence agent has to let nodes in when they join, as those of disks do.
+    /// Whether a fence agent must unfence joining nodes, as storage agents do.
     pub unfences: bool,
-    /// Whether no host can count as off by the word of this fence agent.
+    /// Whether this fence agent cannot confirm that a host is off.
     pub is_blind: bool,
-    /// Where this host starts the service by itself at each boot: the command that ends that.
+    /// If this host starts the service at boot, the command that disables that.
     pub at_boot: Option<String>,
 }
 
 impl AgentInfo {
-    /// A warning of a service that each boot of a host would bring up beside the one that the cluster runs;
-    /// `clone` are the options of a clone around it.
+    /// A warning if the service also starts at boot, outside the cluster. `clone` holds its clone's options.
     pub fn doubled_at_boot(&self, agent: &AgentSpec, clone: Option<&[&str]>) -> Option<String> {
         let command = self.at_boot.as_ref()?;
-        // It is to run on every host.
+        // Such a clone runs on every host anyway.
         if clone.is_some_and(|words| !words.iter().any(|word| word.starts_with("clone-max="))) {
             return None;
         }
@@ -86,13 +85,13 @@ pub struct Parameter {
     pub name: String,
     /// Whether it must be given.
     pub required: bool,
-    /// Another parameter that says the same (an older or newer name).
+    /// An older or newer name of the same parameter.
     pub same_as: Option<String>,
-    /// What counts if it is not given.
+    /// The default value.
     pub default: Option<String>,
-    /// What it is for.
+    /// The description.
     pub meaning: String,
-    /// What values a fence agent takes; of others nobody looks at them.
+    /// The value type, which is checked only for fence agents.
     pub kind: Option<Kind>,
     /// The values to offer in a form; empty for free text.
     pub choices: Vec<String>,

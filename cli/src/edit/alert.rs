@@ -1,4 +1,4 @@
-//! `rota alert …`: programs that are told of events.
+//! `rota alert …`: alert agents and their recipients.
 
 use rota_cib::Text;
 use rota_cib::acl::{Alert, Recipient};
@@ -14,7 +14,7 @@ use super::work::{Format, Work};
 use super::{json, words};
 use crate::error::UserError;
 
-/// What `rota alert` knows.
+/// The `rota alert` commands.
 pub(super) const VERBS: &[Verb] = &[
     Verb::question(
         "alert [config|show]",
@@ -56,7 +56,7 @@ pub(super) const VERBS: &[Verb] = &[
     ),
 ];
 
-/// What the cluster looks at in `meta`, and what each must be.
+/// The supported meta attributes and their types.
 const META: [(&str, Kind); 3] =
     [("timeout", Kind::Duration), ("timestamp-format", Kind::Text), ("enabled", Kind::Truth)];
 
@@ -99,7 +99,7 @@ impl<'a> Given<'a> {
         words::take(&mut self.own, name)
     }
 
-    /// Refuses what is left of its own options.
+    /// Refuses options that were not consumed.
     fn done(&self, known: &[&str]) -> Result<(), UserError> {
         words::nothing_left(&self.own, known)
     }
@@ -221,7 +221,7 @@ fn add_recipient(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserError> {
     Ok(())
 }
 
-/// The alert and the place in it where a recipient stands.
+/// The indices of a recipient's alert and of the recipient in it.
 fn recipient(work: &Work<'_>, id: &str) -> Result<(usize, usize), UserError> {
     let alerts = work.config.alerts.iter().enumerate();
     let all = alerts.flat_map(|(alert, of)| {
@@ -274,10 +274,10 @@ fn delete_recipients(work: &mut Work<'_>, ids: &[&str]) -> Result<(), UserError>
     Ok(())
 }
 
-/// What there is, for people and programs.
+/// `rota alert config`
 pub(super) fn config(work: &mut Work<'_>, _: &[&str]) -> Result<(), UserError> {
     let alerts = work.config.alerts.clone();
-    // Programs need passwords as they are.
+    // JSON output always includes passwords.
     work.does_anyway(&["--show-secrets"]);
     if work.format(&[Format::Text, Format::Json])? == Format::Json {
         let all: Vec<Value> = alerts.iter().map(as_json).collect();

@@ -21,7 +21,7 @@ pub(super) fn devices(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserErr
     list(work, &["stonith"], words)
 }
 
-/// The name by which an agent is asked for.
+/// The agent's name as commands accept it.
 fn shown(agent: &AgentSpec) -> String {
     if agent.class == "stonith" { agent.agent.clone() } else { agent.to_string() }
 }

@@ -18,8 +18,8 @@ use super::is_secret;
 use super::rule::{Allowed, parse};
 use crate::output::quote;
 
-/// The commands that make resources: services first, then what is around them. Without `secrets`
-/// each password is a variable that the shell must be given.
+/// The commands that create resources: primitives first, then groups and clones. Without `secrets`, each password is a
+/// shell variable.
 pub(super) fn resources<'c>(
     all: impl Iterator<Item = &'c Resource> + Clone,
     secrets: bool,
@@ -72,7 +72,7 @@ fn variable(id: &str, name: &str) -> String {
     )
 }
 
-/// What stands in the configuration, and in no command.
+/// The comment for an element that cannot be exported.
 fn not_written(id: &str, what: &str) -> String {
     format!("# not exported: {id}: {what}; no command creates that, so copy it from the CIB XML")
         .replace('\n', " ")
@@ -82,12 +82,12 @@ fn description(id: &str, text: &Option<Text>) -> Option<String> {
     text.as_ref().map(|_| not_written(id, "its description"))
 }
 
-/// Whether values of a set always count, and stand in it.
+/// Whether a set has neither a rule nor a reference.
 fn is_plain(set: &&NvSet) -> bool {
     set.rule.is_none() && set.id_ref.is_none()
 }
 
-/// Sets that count under a rule only, or stand elsewhere: without that they would mean something else.
+/// Comments for sets with a rule or reference, whose values alone would mean something else.
 fn conditional(id: &str, places: &[&[NvSet]]) -> Vec<String> {
     let sets = places.iter().flat_map(|sets| sets.iter()).filter(|set| !is_plain(set));
     let one = |set: &NvSet| {
@@ -98,12 +98,12 @@ fn conditional(id: &str, places: &[&[NvSet]]) -> Vec<String> {
     sets.map(one).collect()
 }
 
-/// Parameters for all that is inside.
+/// The comment for parameters of a group or clone, which cannot be exported.
 fn no_parameters(id: &str, sets: &[NvSet]) -> Option<String> {
     (!sets.is_empty()).then(|| not_written(id, "its parameters for its members"))
 }
 
-/// Parameters as words, and passwords as variables that the shell must be given.
+/// Parameters as arguments, with passwords as shell variables.
 struct Parameters {
     open: Vec<String>,
     hidden: String,
@@ -121,7 +121,7 @@ impl Parameters {
     }
 }
 
-/// The values that always count.
+/// The unconditional values.
 fn pairs(sets: &[NvSet]) -> Vec<String> {
     let pairs = sets.iter().filter(is_plain).flat_map(|set| &set.pairs);
     pairs
@@ -129,7 +129,7 @@ fn pairs(sets: &[NvSet]) -> Vec<String> {
         .collect()
 }
 
-/// Words behind a keyword; nothing, if there are none.
+/// Prefixes `words` with a keyword, unless they are empty.
 fn after(keyword: &str, words: Vec<String>) -> Vec<String> {
     match words.is_empty() {
         true => Vec::new(),
@@ -275,7 +275,7 @@ fn location(c: &Location) -> Vec<String> {
     rules.collect()
 }
 
-/// A rule in words, if they are understood as they are meant: a value may have blanks.
+/// A rule's expression, if it parses back to the same text. A value with spaces may not.
 fn expression(rule: &Rule) -> Option<String> {
     let words = to_words(rule);
     let mut ids = Ids::new(&Config::default());

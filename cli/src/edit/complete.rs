@@ -17,7 +17,7 @@ pub fn candidates(
     Completer { config, agents, words, named }.meant_by(token, last)
 }
 
-/// What words of the grammar can stand for.
+/// Expands usage tokens to candidates.
 struct Completer<'a> {
     config: &'a Config,
     agents: &'a dyn AgentMetadata,
@@ -26,7 +26,7 @@ struct Completer<'a> {
 }
 
 impl Completer<'_> {
-    /// What a token of a form means: itself, or things that there are.
+    /// The candidates for a token: the keyword itself, or existing names.
     fn meant_by(&self, token: &str, last: &str) -> Vec<String> {
         if let Some((option, value)) = token.split_once('=')
             && option.starts_with(|c: char| c.is_ascii_lowercase())

@@ -1,5 +1,4 @@
-//! Which value of a meta attribute counts for a resource, wherever it stands: with itself (perhaps under a
-//! rule, or by reference), with its template, around it, or in the defaults.
+//! Resolves a resource's effective meta attribute from its own sets, its template, its parents and the defaults.
 
 use rota_cib::evaluate::{AgentName, RuleContext, resolve};
 use rota_cib::index::Index;
@@ -12,7 +11,7 @@ use super::sets::{set_in_first, set_values};
 use super::work::Work;
 use crate::error::UserError;
 
-/// Where a value stands.
+/// Where a value is defined.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Place {
     /// With the resource itself.
@@ -25,7 +24,7 @@ pub(super) enum Place {
     Defaults,
 }
 
-/// The value that counts, and where it stands.
+/// The effective value and its origin.
 pub(super) fn meta(work: &Work<'_>, id: &str, name: &str) -> Option<(Text, Place)> {
     let config = &work.config;
     let primitive = config.all_primitives().find(|primitive| primitive.id == id);
@@ -34,7 +33,7 @@ pub(super) fn meta(work: &Work<'_>, id: &str, name: &str) -> Option<(Text, Place
     layers.extend(template.map(|template| (Place::Template, template.meta.as_slice())));
     layers.extend(parents(config, id).iter().map(|parent| (Place::Around, own(config, parent))));
     layers.push((Place::Defaults, &config.rsc_defaults));
-    // Walking over the whole configuration is needed only where something refers to it.
+    // Build the index only if a rule or reference needs it.
     let refers = |set: &NvSet| {
         set.id_ref.is_some() || set.rule.is_some() || set.pairs.iter().any(|p| p.id_ref.is_some())
     };
@@ -64,7 +63,7 @@ fn agent(primitive: &Primitive) -> Option<AgentName<'_>> {
     })
 }
 
-/// The sets of a resource's own.
+/// A resource's own meta attribute sets.
 fn own<'c>(config: &'c Config, id: &str) -> &'c [NvSet] {
     let Some(top) = config.resource_holding(id) else { return &[] };
     if top.id() == id {
@@ -75,7 +74,7 @@ fn own<'c>(config: &'c Config, id: &str) -> &'c [NvSet] {
     group.or_else(inside).map(Vec::as_slice).unwrap_or_default()
 }
 
-/// Gives a resource a meta attribute, and sees to it that no rule or reference of its own is stronger.
+/// Sets a meta attribute so that none of the resource's own rules or references overrides it.
 pub(super) fn insist(
     work: &mut Work<'_>,
     id: &str,

@@ -1,4 +1,4 @@
-//! Which failures are meant: the one reading for those who count them, forget them, and wait for what comes of it.
+//! The failure filter that `failcount`, `cleanup` and `--wait` share.
 
 use std::collections::BTreeSet;
 
@@ -11,14 +11,14 @@ use rota_ids::leaf;
 use super::words;
 use crate::error::UserError;
 
-/// The failures that somebody means; all, where nothing is said.
+/// Selects failures. An unset field matches all.
 #[derive(Clone, Copy)]
 pub struct Meant<'a> {
-    /// What they are of, as it was named: a group or clone too.
+    /// The resource as given, which may be a group or clone.
     pub resource: Option<&'a str>,
-    /// The name of the node where they were.
+    /// The node name.
     pub node: Option<&'a str>,
-    /// The operation, and its interval in milliseconds if only one is meant.
+    /// The operation, and optionally its interval in milliseconds.
     pub operation: Option<(&'a str, Option<u32>)>,
 }
 
@@ -26,10 +26,10 @@ impl<'a> Meant<'a> {
     /// `[RESOURCE] [node=NODE] [operation=OPERATION [interval=TIME]]`
     ///
     /// # Errors
-    /// When the words have another form. Whether the names exist is not looked at.
+    /// On a syntax error. Names are not checked for existence.
     pub fn read(given: &[&'a str]) -> Result<Self, UserError> {
         let (resource, options) = match given.split_first() {
-            // An instance is a member of its clone.
+            // Drop the instance number.
             Some((resource, options)) if !resource.contains('=') => (Some(leaf(resource)), options),
             _ => (None, given),
         };
@@ -46,7 +46,7 @@ impl<'a> Meant<'a> {
         Ok(Self { resource, node, operation: name.map(|name| (name, interval_ms)) })
     }
 
-    /// Whether failures of an operation are meant, or those that were counted for none in particular.
+    /// Whether the filter matches an operation. `None` is a fail count without an operation.
     pub fn takes(&self, operation: Option<(&str, u32)>) -> bool {
         let Some((wanted, interval)) = self.operation else { return true };
         operation.is_some_and(|(name, interval_ms)| {
@@ -54,14 +54,14 @@ impl<'a> Meant<'a> {
         })
     }
 
-    /// What a clean-up of them forgets.
+    /// The operation filter for a cleanup.
     pub fn filter(&self) -> OperationFilter {
         self.operation.map_or(OperationFilter::Failed, |(name, interval_ms)| {
             OperationFilter::FailuresOf { operation: name.into(), interval_ms }
         })
     }
 
-    /// The primitives that have failed where and in what is meant.
+    /// The primitives with a failure that matches the node and operation.
     pub fn failed<'c>(&self, cib: &'c Cib) -> BTreeSet<&'c str> {
         let is_meant =
             |record: &OperationRecord| self.takes(Some((&record.operation, record.interval_ms)));
@@ -89,7 +89,7 @@ impl<'a> Meant<'a> {
         ))
     }
 
-    /// The primitive and the operation of each failure on the nodes that are meant.
+    /// The primitive and operation of each failure on the selected nodes.
     pub fn on_nodes<'c>(
         &self,
         cib: &'c Cib,
@@ -103,7 +103,7 @@ impl<'a> Meant<'a> {
     }
 }
 
-/// An operation as it is typed behind `operation=`.
+/// An operation in the syntax of `operation=`.
 fn typed(name: &str, interval_ms: Option<u32>) -> String {
     match interval_ms {
         None => name.to_owned(),

@@ -57,7 +57,7 @@ pub(super) fn find_mut<'c>(config: &'c mut Config, id: &str) -> Option<Found<'c>
     None
 }
 
-/// The resource of this id, or a refusal with the nearest one.
+/// The resource with this id, or an error that suggests a similar one.
 pub(super) fn need<'c>(config: &'c mut Config, id: &str) -> Result<Found<'c>, UserError> {
     if !exists(config, id) {
         return Err(no_resource(config, id));
@@ -70,7 +70,7 @@ pub(super) fn exists(config: &Config, id: &str) -> bool {
     config.resource_holding(id).is_some()
 }
 
-/// A refusal: there is no resource of this id, though there may be something else.
+/// The error for an unknown resource id, with a hint if it names a template or tag.
 pub(super) fn no_resource(config: &Config, id: &str) -> UserError {
     if config.templates.iter().any(|template| template.id == id) {
         return UserError::refused(
@@ -114,7 +114,7 @@ pub(super) fn expand_tags(config: &Config, names: &[&str]) -> Result<Vec<Text>, 
     Ok(ids)
 }
 
-/// The ids around a resource: its group, and its clone or bundle.
+/// The ids of a resource's parents, innermost first.
 pub(super) fn parents(config: &Config, id: &str) -> Vec<Text> {
     let Some(top) = config.resource_holding(id) else { return Vec::new() };
     let mut parents = Vec::new();

@@ -1,4 +1,4 @@
-//! What would follow from a command: the plan for the configuration that it would leave.
+//! Previews a command by scheduling the configuration that it would produce.
 
 use std::collections::BTreeSet;
 
@@ -18,7 +18,7 @@ use super::work::{Context, Outcome};
 use crate::args::Words;
 use crate::error::UserError;
 
-/// What is wanted of the plan, by the options of a command.
+/// The preview options of a command.
 pub(super) struct Forecast {
     shows: bool,
     is_brief: bool,
@@ -38,13 +38,12 @@ impl Forecast {
         }
     }
 
-    /// Whether a plan is needed at all.
+    /// Whether the scheduler must run.
     pub(super) fn is_any(&self) -> bool {
         self.shows || self.is_safe
     }
 
-    /// Shows what the outcome of a command would lead to instead of letting it happen, or refuses
-    /// it if others than the named resources would suffer.
+    /// Replaces the outcome with a preview, or with `--safe` refuses it if it affects other resources.
     pub(super) fn consider(
         &self,
         context: &Context<'_>,
@@ -78,7 +77,7 @@ impl Forecast {
     }
 }
 
-/// What another configuration would lead to, for people.
+/// Describes the transition that `config` would cause.
 pub fn consequences(cib: &Cib, config: &Config, now: WallTime) -> String {
     let options = Restraint::default().into_options(rota_settings::system_zone());
     let plan = rota_policy::plan(&Cib { config: config.clone(), ..cib.clone() }, now, &options);
@@ -97,7 +96,7 @@ fn withheld_fencing(cib: &Cib) -> String {
     }
 }
 
-/// When a Cib is looked at: a stored one as of the time when it was stored.
+/// The time to schedule for: a saved CIB's execution date, or now.
 fn moment(context: &Context<'_>) -> WallTime {
     context.cib.header.execution_date.map_or(context.now, WallTime)
 }
@@ -117,11 +116,11 @@ fn planned(context: &Context<'_>, cib: &Cib) -> Plan {
     rota_policy::plan(&context.foreseen(cib), moment(context), &context.planning())
 }
 
-/// Resources that a plan touches and that nobody named; `strict` as for [`affected`].
+/// The affected resources that the command did not name; `strict` as for [`affected`].
 fn others(context: &Context<'_>, plan: &Plan, named: &[&str], strict: bool) -> BTreeSet<Text> {
     let config = &context.cib.config;
     let mut others = affected(plan, strict);
-    // What would happen anyway is nobody's fault.
+    // Ignore actions that would happen without the command.
     let anyway = affected(&planned(context, context.cib), strict);
     let meant = find::expand_tags(config, named).unwrap_or_default();
     let meant: Vec<Text> = meant.iter().flat_map(|id| find::primitives_of(config, id)).collect();
@@ -129,7 +128,7 @@ fn others(context: &Context<'_>, plan: &Plan, named: &[&str], strict: bool) -> B
     others
 }
 
-/// Who else would be stopped, started or moved with a resource under another configuration.
+/// The other resources that `config` would stop, start or move.
 pub(super) fn company(context: &Context<'_>, config: &Config, resource: &str) -> BTreeSet<Text> {
     let cib = Cib { config: config.clone(), ..context.cib.clone() };
     others(context, &planned(context, &cib), &[resource], true)
@@ -150,7 +149,7 @@ fn affected(plan: &Plan, strict: bool) -> BTreeSet<Text> {
     worse.chain(touched.filter_map(|action| action.resource.as_ref().map(plain))).collect()
 }
 
-/// A plan for people.
+/// The transition summary as text.
 fn shown(plan: &Plan, before: &Config, after: &Config) -> String {
     let lines = plan.summary.iter().filter(|line| !is_due_to_redaction(line, before, after));
     let lines: String = lines.map(|line| format!("  {line}\n")).collect();
@@ -175,7 +174,7 @@ fn is_due_to_redaction(line: &str, before: &Config, after: &Config) -> bool {
     old == new && pairs.any(|pair| pair.value.as_deref() == Some(VEIL))
 }
 
-/// Where a resource is, in the role that is meant.
+/// The nodes where a resource runs in `role`.
 pub(super) fn places(context: &Context<'_>, resource: &str, role: Role) -> Vec<String> {
     places_in(context.cib, moment(context), resource, role)
 }
@@ -192,20 +191,20 @@ pub(super) fn places_in(cib: &Cib, now: WallTime, resource: &str, role: Role) ->
     nodes.into_iter().map(ToString::to_string).collect()
 }
 
-/// What comes of a move whose constraints go afterwards.
+/// The predicted result of a move with temporary constraints.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Move {
-    /// It goes, and stays there.
+    /// The resource moves and stays.
     Stays,
-    /// It does not go anywhere.
+    /// The resource does not move.
     Nowhere(Option<String>),
-    /// Nobody takes the role: no agent offers that by itself.
+    /// No other instance would be promoted, because no agent offers one.
     Nobody,
-    /// It goes, and comes back.
+    /// The resource moves back when the constraints are removed.
     ComesBack,
 }
 
-/// Carries a move out in simulation: once with `config`, and once more with what is `left` of it.
+/// Simulates a move with `config`, and then with `left`, which lacks the temporary constraints.
 pub(super) fn try_move(
     context: &Context<'_>,
     [config, left]: [&Config; 2],
@@ -237,14 +236,14 @@ pub(super) fn try_move(
     if places_in(&cib, now, id, role) == moved { Move::Stays } else { Move::ComesBack }
 }
 
-/// No simulated step ends a pending record: a service that was starting seemed to be there for ever.
+/// Drops pending operations, which the simulation would never complete.
 fn forget_what_is_under_way(cib: &mut Cib) {
     for history in cib.status.nodes.iter_mut().flat_map(|state| &mut state.history) {
         history.operations.retain(|record| record.op_status != PENDING);
     }
 }
 
-/// What keeps a resource off a node under a configuration, with the command that ends it.
+/// Why a resource cannot run on a node under `config`, with the command that fixes it.
 pub(super) fn kept_off(
     context: &Context<'_>,
     config: &Config,

@@ -1,6 +1,5 @@
-//! What a lost node ran is not forgotten by hand: it cannot look again, and until it is proven off its history is
-//! all that says what may still run there. (After a refresh a service on a frozen host was shown as stopped, and
-//! deleted at once.)
+//! Protects a lost node's operation history from cleanup. The node cannot be probed, so until it is fenced its history
+//! is the only record of what may still run there.
 
 use rota_cib::change::{Change, OperationFilter, is_noop};
 use rota_cib::status::NodeState;
@@ -8,14 +7,14 @@ use rota_cib::value::parse_bool;
 use rota_cib::{Cib, Text};
 use rota_ids::{WallTime, leaf};
 
-/// The nodes that are no members, and not proven off.
+/// The nodes that have left the membership and are not fenced yet.
 pub struct Lost<'c> {
     cib: &'c Cib,
     nodes: Vec<&'c NodeState>,
 }
 
 impl<'c> Lost<'c> {
-    /// As a state has them. A member that is to be fenced is none: it may be cleaned up after, and be spared.
+    /// Finds the lost nodes. A member awaiting fencing is excluded, because a cleanup may spare it.
     pub fn of(cib: &'c Cib, now: WallTime) -> Self {
         let is_away =
             |node: &&NodeState| node.in_ccm.as_deref().and_then(parse_bool) == Some(false);
@@ -27,8 +26,8 @@ impl<'c> Lost<'c> {
         Self { cib, nodes }
     }
 
-    /// Those from whose history of a service this filter would take something. Fence devices hold nothing, and are
-    /// cleaned up at just such a time.
+    /// The lost nodes whose history of `resource` this filter would change. Fence devices are exempt: they hold no
+    /// data, and need cleanup in just this situation.
     pub fn keeping(&self, resource: &Text, filter: &OperationFilter) -> Vec<&'c NodeState> {
         let loses = |node: &&NodeState| {
             let mut known = node.history.iter().filter(|one| leaf(&one.id) == leaf(resource));
@@ -45,7 +44,7 @@ impl<'c> Lost<'c> {
         format!("{node} is lost and not fenced yet: its resource history is kept")
     }
 
-    /// What ends that.
+    /// The advice for a lost node.
     pub fn way_out(node: &str) -> String {
         format!(
             "fence it (rota stonith fence {node}), or confirm that it is off (rota stonith confirm {node})"

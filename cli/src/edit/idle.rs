@@ -1,11 +1,10 @@
-//! Options that Pacemaker has and nobody reads here: taken, since scripts set them, and said to be
-//! without effect.
+//! Pacemaker options that Rota ignores. They are accepted with a warning, because scripts set them.
 
 use rota_cib::value::parse_bool;
 
 use super::work::Work;
 
-/// Names, with what counts instead.
+/// Each ignored option, and what Rota does instead.
 pub const IDLE: [(&str, &str); 14] = [
     ("cluster-delay", "each action uses only its own timeout"),
     ("dc-deadtime", "Raft elects a DC within a second"),
@@ -38,14 +37,14 @@ pub(super) fn remark(work: &mut Work<'_>, given: &[(&str, &str)]) {
     }
 }
 
-/// What counts in the place of an option, if it has no effect.
+/// What Rota does instead, if this setting is ignored.
 pub(super) fn instead(name: &str, value: &str) -> Option<&'static str> {
     if name == "startup-fencing" && parse_bool(value) == Some(false) {
         return Some(
             "a node that has joined and is absent without a clean shutdown is always fenced",
         );
     }
-    // What is done in any case may be asked for.
+    // A value that matches Rota's behaviour needs no warning.
     let is_so =
         value.is_empty() || (name == "enable-startup-probes" && parse_bool(value) == Some(true));
     IDLE.iter().find(|(idle, _)| *idle == name && !is_so).map(|(_, instead)| *instead)

@@ -101,7 +101,7 @@ pub(super) fn sets(sets: &[NvSet]) -> Vec<Value> {
     sets.iter().map(one).collect()
 }
 
-/// A rule with its words; whether it counts now is for the cluster to say.
+/// A rule with its expression. Whether it is in effect is reported as unknown.
 pub(super) fn rule(rule: &Rule) -> Value {
     let mut options = Map::new();
     for (name, value) in [
@@ -137,7 +137,7 @@ fn condition(condition: &Condition) -> Value {
     json!({ "type": kind, "in_effect": "UNKNOWN", "expressions": [], "as_string": to_words(&alone) })
 }
 
-/// Attributes by their names with '_' for '-'; these `names` are there in any case.
+/// The attributes in `names`, with '_' for '-' in the keys. Missing ones are null.
 fn attributes(given: &[(Text, Text)], names: &[&str]) -> Map<String, Value> {
     let one = |name: &&str| {
         let value = given.iter().find(|(known, _)| known == name).map(|(_, value)| value);
@@ -180,7 +180,7 @@ fn bundle(one: &Bundle) -> Value {
     })
 }
 
-/// Nodes with what people gave them.
+/// Nodes with their attributes and utilization.
 pub(super) fn nodes(config: &Config) -> Value {
     let one = |node: &rota_cib::node::Node| {
         json!({

@@ -1,5 +1,5 @@
-//! Fencing switched off while a node is lost: whatever ran there would be started elsewhere at once,
-//! though nothing proves that it has stopped.
+//! Guards against disabling fencing while a node is lost, which would recover its resources while they may still be
+//! running.
 
 use rota_cib::value::parse_bool;
 use rota_cib::{Cib, Config};
@@ -8,7 +8,7 @@ use rota_policy::{Options, picture};
 
 use super::sets::value;
 
-/// Options that end the fencing of lost nodes. All are on unless somebody says otherwise.
+/// The properties that can disable the fencing of lost nodes. All default to true.
 const SWITCHES: [&str; 3] = ["stonith-enabled", "fencing-enabled", "startup-fencing"];
 
 /// Whether one of these properties would switch fencing off.
@@ -17,8 +17,7 @@ pub(super) fn is_about_fencing(properties: &[(&str, &str)]) -> bool {
     properties.iter().any(|(name, value)| SWITCHES.contains(name) && is_off(value))
 }
 
-/// Why a configuration should not follow on the present one now, if nodes are lost and it ends their
-/// fencing.
+/// The objection to `wanted`, if it disables fencing while nodes are unclean.
 pub fn objection(cib: &Cib, wanted: &Config, now: WallTime) -> Option<String> {
     let is_off = |config: &Config, name: &str| {
         value(&config.properties, name).is_some_and(|value| parse_bool(value) == Some(false))

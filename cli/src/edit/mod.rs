@@ -62,11 +62,10 @@ use rota_cib::{Config, Text};
 
 use crate::error::UserError;
 
-/// What ids begin with of what keeps a resource stopped for a restart.
+/// The id prefix of the bans that keep a resource stopped during a restart.
 pub const RESTART: &str = "cli-restart-";
 
-/// After how long ends what a waiting command holds up, should nobody be there any more to take it back. Whoever
-/// waits for longer puts the end off.
+/// The lifetime of temporary constraints, in case their command is killed. A command that waits longer extends it.
 pub const PASSING: Duration = Duration::from_secs(20 * 60);
 
 /// All commands.

@@ -10,7 +10,7 @@ use super::work::Work;
 use super::{show, words};
 use crate::error::UserError;
 
-/// What `rota node` knows.
+/// The `rota node` commands.
 pub(super) const VERBS: &[Verb] = &[
     Verb::edit(
         "node standby",
@@ -57,7 +57,7 @@ pub(super) fn node_names(work: &Work<'_>) -> Vec<String> {
             names.push(state.uname.to_string());
         }
     }
-    // Remote and guest nodes are known by the resources that they are.
+    // Remote and guest nodes are defined by resources.
     for primitive in work.config.all_primitives() {
         let is_remote = primitive.provider.as_deref() == Some("pacemaker")
             && primitive.agent.as_deref() == Some("remote");
@@ -100,9 +100,9 @@ fn entry<'w>(work: &'w mut Work<'_>, name: &str) -> Result<&'w mut Node, UserErr
     Ok(&mut work.config.nodes[at])
 }
 
-/// The nodes whose attribute of this name is meant: the named ones, all, or the local one.
+/// The nodes to change: the named ones, all, or the local one.
 fn named(work: &Work<'_>, nodes: &[&str], name: &str) -> Result<Vec<String>, UserError> {
-    // Nobody means a witness by that: it would be refused each time that nothing else is to be done.
+    // `--all` skips witnesses, whose standby cannot be changed.
     let is_meant = |node: &&Node| name != "standby" || !node.is_witness();
     Ok(match (nodes, work.has("--all"), work.context.local_node) {
         ([], true, _) => {
@@ -123,7 +123,7 @@ fn named(work: &Work<'_>, nodes: &[&str], name: &str) -> Result<Vec<String>, Use
     })
 }
 
-/// No attribute ends the standby that a failure has caused.
+/// Clears standby, and warns about nodes that stay in standby because of a failure.
 fn unstandby(work: &mut Work<'_>, nodes: &[&str]) -> Result<(), UserError> {
     switch(work, nodes, "standby", None)?;
     let (cib, zone) = (work.context.cib, rota_settings::system_zone());
@@ -139,7 +139,7 @@ fn unstandby(work: &mut Work<'_>, nodes: &[&str]) -> Result<(), UserError> {
     Ok(())
 }
 
-/// Sets or removes an attribute of the nodes that are meant.
+/// Sets or removes an attribute on the selected nodes.
 fn switch(
     work: &mut Work<'_>,
     nodes: &[&str],
@@ -163,7 +163,7 @@ fn switch(
     Ok(())
 }
 
-/// What somebody set until the next reboot (`crm_standby -l reboot`) is stronger, and would go on.
+/// Removes the transient attribute (`crm_standby -l reboot`), which would override the permanent one.
 fn unset_until_reboot(work: &mut Work<'_>, node: &str, name: &str) {
     let Some(state) = work.context.cib.status.nodes.iter().find(|state| state.uname == node) else {
         return;

@@ -15,10 +15,10 @@ use super::work::{Format, Work};
 use super::{cmd, idle, json, words};
 use crate::error::UserError;
 
-/// The set in which people's options stand.
+/// The default property set.
 const SET: &str = "cib-bootstrap-options";
 
-/// What `rota property` knows.
+/// The `rota property` commands.
 pub(super) const VERBS: &[Verb] = &[
     Verb::edit(
         "property set",
@@ -83,7 +83,7 @@ fn describe(work: &mut Work<'_>, names: &[&str]) -> Result<(), UserError> {
     })
 }
 
-/// Asks for what depends on nothing that the configuration holds.
+/// `rota property set`. Its edits do not depend on the current configuration.
 pub(super) fn set(work: &mut Work<'_>, options: &[&str]) -> Result<(), UserError> {
     if options.is_empty() {
         return Err(UserError::Form);
@@ -132,7 +132,7 @@ pub(super) fn set(work: &mut Work<'_>, options: &[&str]) -> Result<(), UserError
     Ok(())
 }
 
-/// Whoever sets this option lets hosts reset themselves, and should know when.
+/// Explains when nodes will reset themselves, if the watchdog timeout is being set.
 fn remark_on_watchdogs(work: &mut Work<'_>, pairs: &[(&str, &str)]) {
     let set = pairs.iter().filter(|(name, _)| watchdog::OPTION.contains(name));
     for wait in set.filter_map(|(_, value)| watchdog::wait_of(value)) {

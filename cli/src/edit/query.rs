@@ -1,5 +1,4 @@
-//! `rota status query resource ID …`: questions that scripts ask. The exit code answers, 0 for yes and 2
-//! for no.
+//! `rota status query resource ID …`: queries for scripts. The exit code is 0 for yes and 2 for no.
 
 use std::collections::BTreeSet;
 
@@ -15,7 +14,7 @@ use super::verb::{Needs, Verb};
 use super::work::Work;
 use crate::error::UserError;
 
-/// What may be asked, one form a line.
+/// The usage, one form per line.
 pub(super) const FORMS: &str = "ID exists [--quiet]\n\
      ID is-stonith [--quiet]\n\
      ID is-type TYPE [unique] [promotable] [--quiet]\n\
@@ -150,7 +149,7 @@ fn say(work: &mut Work<'_>, id: &str, get: &str) -> Result<(), UserError> {
     Ok(())
 }
 
-/// All instances of what is inside a resource.
+/// All instances of a resource's primitives.
 fn instances(work: &Work<'_>, id: &str) -> Vec<Instance> {
     let cib = work.context.cib;
     let now = cib.header.execution_date.map_or(work.context.now, WallTime);
@@ -164,7 +163,7 @@ fn instances(work: &Work<'_>, id: &str) -> Vec<Instance> {
     all.filter(|one| members.contains(&one.id)).collect()
 }
 
-/// How many of several must be in a state.
+/// Applies the quantifier `all`, `any` or `none`.
 fn quantified(word: &str, mut each: impl Iterator<Item = bool>) -> Result<bool, UserError> {
     match word {
         "all" => Ok(each.all(|one| one)),
@@ -177,7 +176,7 @@ fn quantified(word: &str, mut each: impl Iterator<Item = bool>) -> Result<bool, 
     }
 }
 
-/// Without other words all members must be in the state, each with one instance at least.
+/// By default, every member must have at least one instance in the state.
 fn is_state(work: &Work<'_>, id: &str, state: &str, options: &[&str]) -> Result<bool, UserError> {
     let (mut node, mut of_members, mut of_instances) = (None, "all", "any");
     for option in options.chunks(2) {
@@ -240,7 +239,7 @@ const STATES: [(&str, Test); 19] = [
     ("unpromoted", |one| one.role == Role::Unpromoted && is_settled(one)),
 ];
 
-/// Whether it is in its role, and not on the way there or away: a script that waits for one would go on too early.
+/// Whether no role change is pending. Otherwise a waiting script would continue too early.
 fn is_settled(one: &Instance) -> bool {
     !["start", "stop", "promote", "demote"].iter().any(|step| is_doing(one, step))
 }

@@ -7,12 +7,12 @@ use rota_cib::fencing::Level;
 use rota_cib::resource::{Clone_, CloneChild, Group, Resource};
 use rota_cib::{Config, Text};
 
-/// All that goes with the given resources: what is inside them, and what would be left empty.
+/// The given resources, their children, and the parents that would become empty.
 pub(super) fn with_dependants(config: &Config, ids: &[Text]) -> BTreeSet<Text> {
     let mut gone: BTreeSet<Text> = ids.iter().cloned().collect();
     for resource in &config.resources {
         let all = resource.ids();
-        // What contains goes with what is inside, and takes it along.
+        // Deleting a parent deletes its children.
         let group = resource.group();
         if gone.contains(resource.id()) || group.is_some_and(|group| gone.contains(&group.id)) {
             gone.extend(all.into_iter().map(Text::from));
@@ -30,7 +30,7 @@ pub(super) fn with_dependants(config: &Config, ids: &[Text]) -> BTreeSet<Text> {
 /// Removes resources, and whatever refers to them. Says what else was removed or changed.
 pub(super) fn remove(config: &mut Config, gone: &BTreeSet<Text>) -> Vec<String> {
     remove_resources(config, gone);
-    // A tag that stands for nothing any more goes, and with it what names the tag.
+    // An emptied tag is deleted, along with references to it.
     let mut named = gone.clone();
     config.tags.retain_mut(|tag| {
         let before = tag.references.len();
@@ -76,7 +76,7 @@ fn remove_resources(config: &mut Config, gone: &BTreeSet<Text>) {
     }
 }
 
-/// Takes removed resources out of sets; whether a set is left where there were some.
+/// Removes deleted resources from sets. Returns false if that removed the last set.
 fn prune_sets(sets: &mut Vec<ResourceSet>, gone: &BTreeSet<Text>) -> bool {
     let before = sets.len();
     sets.retain_mut(|set| {
@@ -87,7 +87,7 @@ fn prune_sets(sets: &mut Vec<ResourceSet>, gone: &BTreeSet<Text>) -> bool {
     before == 0 || !sets.is_empty()
 }
 
-/// Removes constraints that name what is gone. Says which.
+/// Removes constraints on deleted resources, and returns a message for each.
 pub(super) fn remove_constraints(config: &mut Config, gone: &BTreeSet<Text>) -> Vec<String> {
     let mut remarks = Vec::new();
     let is_gone = |id: &Option<Text>| id.as_ref().is_some_and(|id| gone.contains(id));
@@ -110,7 +110,7 @@ pub(super) fn remove_constraints(config: &mut Config, gone: &BTreeSet<Text>) -> 
     remarks
 }
 
-/// Removes constraints about the promoted instance of what has none any more. Says which.
+/// Removes the role constraints of a resource that is no longer promotable, and returns a message for each.
 pub(super) fn demote(config: &mut Config, id: &Text) -> Vec<String> {
     let is_it = |known: &Option<Text>| known.as_ref() == Some(id);
     let is_promoted = |role: &Option<Role>| matches!(role, Some(Role::Promoted | Role::Unpromoted));
@@ -141,7 +141,7 @@ pub(super) fn demote(config: &mut Config, id: &Text) -> Vec<String> {
     remarks
 }
 
-/// Makes what names `old` name `new` instead (a clone in place of what it clones, or back).
+/// Redirects references from `old` to `new`, when cloning or uncloning.
 pub(super) fn rename(config: &mut Config, old: &str, new: &Text) {
     let one = |id: &mut Option<Text>| {
         if id.as_deref() == Some(old) {
@@ -180,7 +180,7 @@ pub(super) fn rename(config: &mut Config, old: &str, new: &Text) {
     }
 }
 
-/// The same where what is inside a clone may be named as well: only if nothing has the old id any more.
+/// Redirects tags, fencing levels and ACLs. These may name a clone's child, so this is only for an id that is gone.
 fn rename_elsewhere(config: &mut Config, old: &str, new: &Text) {
     for tag in &mut config.tags {
         let is_there = tag.references.contains(new);

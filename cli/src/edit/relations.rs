@@ -1,4 +1,4 @@
-//! `rota resource relations`: what a resource hangs together with, as a tree.
+//! `rota resource relations`: a tree of related resources.
 
 use std::collections::BTreeSet;
 
@@ -24,7 +24,7 @@ pub(super) fn show(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserError>
     Ok(())
 }
 
-/// How resources hang together, and which ones.
+/// A relation and the resources at its other end.
 struct Relation {
     what: String,
     with: Vec<Text>,
@@ -32,7 +32,7 @@ struct Relation {
 
 struct Tree<'c> {
     config: &'c Config,
-    /// Each resource is followed once: relations go in circles.
+    /// The resources already expanded, since relations can be cyclic.
     seen: BTreeSet<Text>,
     lines: Vec<String>,
 }
@@ -73,7 +73,7 @@ fn relations(config: &Config, id: &str) -> Vec<Relation> {
     if !inside.is_empty() {
         found.push(Relation { what: "contains".to_owned(), with: inside });
     }
-    // The innermost first: a cloned group is in its clone by way of the group.
+    // Only the direct parent, which comes first.
     if let Some(parent) = find::parents(config, id).into_iter().next() {
         found.push(Relation { what: "is part of".to_owned(), with: vec![parent] });
     }

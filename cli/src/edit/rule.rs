@@ -16,7 +16,7 @@ use rota_cib::rule::{AttributeTest, BooleanOp, Comparison, Condition, DateTest, 
 
 use crate::error::UserError;
 
-/// Which conditions make sense where the rule stands.
+/// The kinds of condition that a rule's context allows.
 #[derive(Clone, Copy)]
 pub(super) struct Allowed {
     resource: bool,
@@ -32,7 +32,7 @@ impl Allowed {
     pub(super) const OPERATION_DEFAULTS: Self = Self { resource: true, operation: true };
 }
 
-/// What was read, before it has ids.
+/// A parsed expression without ids.
 #[derive(Clone, Debug, PartialEq)]
 enum Tree {
     Test(AttributeTest),
@@ -194,7 +194,7 @@ impl<'a> Reader<'_, 'a> {
             .ok_or_else(|| refused(word, "write lt, gt, lte, gte, eq or ne"))?;
         let first = self.next("a value")?;
         let kind = ValueKind::parse(first).filter(|_| {
-            // A value that happens to be the word for a kind ends the comparison.
+            // At the end of a comparison, a type name is the value itself.
             !matches!(self.peek(), None | Some("and" | "or" | ")"))
         });
         let value = if kind.is_some() { self.next("a value")? } else { first };

@@ -45,7 +45,7 @@ fn status(work: &mut Work<'_>, given: &[&str], kind: Kind) -> Result<(), UserErr
     }
     let meant = find::expand_tags(&work.config, names)?;
     let (cib, hides) = (work.context.cib, work.has("--hide-inactive"));
-    // A stored CIB is looked at as of the time when it was stored.
+    // A saved CIB is evaluated at its execution date.
     let now = cib.header.execution_date.map_or(work.context.now, WallTime);
     let zone = rota_settings::system_zone();
     let is_wanted = |one: &Running| {
@@ -69,7 +69,7 @@ fn status(work: &mut Work<'_>, given: &[&str], kind: Kind) -> Result<(), UserErr
     }
     let unclean = rota_policy::unclean(cib, now, &zone);
     let options = rota_policy::Options { explain: true, zone, ..rota_policy::Options::default() };
-    // A configuration without a status has nothing to say about why.
+    // Without a status there are no reasons to compute.
     let is_well = wanted.iter().all(|one| one.role != Role::Stopped && one.managed);
     let stuck = match is_well || cib.status.nodes.is_empty() {
         true => Vec::new(),

@@ -1,9 +1,8 @@
-//! A role that was moved stays, whatever its agent thought of the instances before.
+//! Adjusts promotion scores so that a moved role stays on its new node.
 //!
-//! Agents rate their instances by a node attribute, and none foresees that somebody moves the role. Redis's keeps the
-//! score that it gave to the first primary, and the role went back as soon as the constraint of the move was gone.
-//! MariaDB's gives one to a single instance, after a vote: the role went on to a third host. PostgreSQL's rates all
-//! anew when it first looks at a new primary; its scores last, and by that it is known.
+//! Agents do not expect manual moves. The Redis agent keeps the first primary's score, so the role would move back. The
+//! MariaDB agent scores a single instance after an election, so the role could move to a third node. The PostgreSQL
+//! agent rescores all instances on a new primary by itself, and is recognised by its permanent scores.
 
 use std::collections::BTreeSet;
 
@@ -16,10 +15,10 @@ use rota_ids::WallTime;
 
 use super::{find, forecast};
 
-/// What an agent gives the only instance that it rates.
+/// The score used by agents that score a single instance.
 const ONLY: Score = Score::new(100);
 
-/// A role that somebody moves, and who had a score when it began.
+/// A promoted role being moved, with the state before the move.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MovedRole {
     resource: String,
@@ -28,21 +27,21 @@ pub struct MovedRole {
     failed: BTreeSet<Failed>,
 }
 
-/// A node, a primitive, and how often that has failed to be promoted there.
+/// A node, a primitive, and its promotion fail count there.
 type Failed = (Text, Text, Text);
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Rated {
     /// The attribute, such as `master-db`.
     name: Text,
-    /// Only the promoted instance had one.
+    /// Whether exactly one instance had a score.
     is_alone: bool,
-    /// They outlast the nodes' lives.
+    /// Whether the scores are permanent attributes.
     lasts: bool,
 }
 
 impl MovedRole {
-    /// As things are before the move.
+    /// Records the state before the move.
     pub(super) fn of(cib: &Cib, resource: &str) -> Self {
         let rated = find::primitives_of(&cib.config, resource).into_iter().filter_map(|id| {
             let name = Text::from(format!("master-{id}"));
@@ -59,7 +58,7 @@ impl MovedRole {
         }
     }
 
-    /// What has failed to be promoted since the move began, and on which nodes: others may have been tried since.
+    /// A primitive whose promotion has failed since the move began, with all nodes where it failed.
     pub fn has_failed(&self, cib: &Cib) -> Option<(Text, Vec<Text>)> {
         let now = failed_promotions(cib, &self.resource);
         let (_, id, _) = now.difference(&self.failed).next()?;
@@ -67,20 +66,20 @@ impl MovedRole {
         Some((id.clone(), new.map(|(node, ..)| node.clone()).collect()))
     }
 
-    /// What makes whoever is promoted now the one whom the agent prefers.
+    /// The changes that give the currently promoted instance the highest score.
     pub fn follow(&self, cib: &Cib, now: WallTime) -> Vec<Change> {
         let promoted = forecast::places_in(cib, now, &self.resource, Role::Promoted);
         let rated = self.rated.iter().filter(|rated| !rated.lasts);
         rated.flat_map(|rated| rated.follow(cib, &promoted)).collect()
     }
 
-    /// The same in a simulation, with what agents do by themselves.
+    /// Simulates those changes, including the ones that agents make themselves.
     pub(super) fn simulate(&self, cib: &mut Cib, left: &Config, now: WallTime) {
         let promoted = forecast::places_in(cib, now, &self.resource, Role::Promoted);
         cib.config.clone_from(left);
         let changes = self.rated.iter().flat_map(|rated| rated.follow(cib, &promoted));
         for change in changes.collect::<Vec<_>>() {
-            // A node that is not there has no say.
+            // The score of an absent node does not matter.
             drop(apply(cib, &change, now));
         }
     }

@@ -14,9 +14,8 @@ pub(super) fn new_set(base: &str, pairs: &[(&str, &str)], ids: &mut Ids) -> Vec<
     sets
 }
 
-/// Gives names their values where these count: in the set that has the name and wins, or else in the
-/// strongest. What stands under a rule or somewhere else stays as it is. An empty value removes the name;
-/// a set that is needed and not there is made, with `base` as its id.
+/// Sets each value in the highest-priority set that has its name, or else in the highest-priority set. Sets with a rule
+/// or reference are skipped. An empty value removes the name. A new set's id derives from `base`.
 pub(super) fn set_values(sets: &mut Vec<NvSet>, base: &str, pairs: &[(&str, &str)], ids: &mut Ids) {
     for (name, value) in pairs {
         if value.is_empty() {
@@ -36,8 +35,8 @@ pub(super) fn set_values(sets: &mut Vec<NvSet>, base: &str, pairs: &[(&str, &str
     }
 }
 
-/// The set that a value counts in whatever the time and the node, as [`rota_cib::evaluate::resolve`] looks at
-/// them: by score, and of equal scores the last one first.
+/// The unconditional set to write `name` to, in the order of [`rota_cib::evaluate::resolve`]: by score, and the last
+/// set first among equal scores.
 fn strongest(sets: &[NvSet], name: &str) -> Option<usize> {
     let is_plain = |at: &usize| sets[*at].rule.is_none() && sets[*at].id_ref.is_none();
     let mut plain: Vec<usize> = (0..sets.len()).rev().filter(is_plain).collect();

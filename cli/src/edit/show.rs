@@ -35,7 +35,7 @@ pub(super) fn devices(work: &mut Work<'_>, ids: &[&str]) -> Result<(), UserError
     })
 }
 
-/// The wanted resources in the format that was asked for. Programs need passwords as they are.
+/// Prints the selected resources in the requested format. JSON includes passwords.
 fn config(
     work: &mut Work<'_>,
     ids: &[&str],
@@ -148,7 +148,7 @@ fn nodes(
     Ok(())
 }
 
-/// A value as people see it: a password only where `secrets` are asked for.
+/// A value for display. Passwords are redacted unless `secrets` is set.
 pub(super) fn shown<'v>(name: &str, value: &'v str, secrets: bool) -> &'v str {
     if is_secret(name) && !secrets { VEIL } else { value }
 }

@@ -10,7 +10,7 @@ use super::work::Work;
 use super::{cmd, json, refs};
 use crate::error::UserError;
 
-/// What `rota tag` knows.
+/// The `rota tag` commands.
 pub(super) const VERBS: &[Verb] = &[
     Verb::question(
         "tag [config|list|show]",

@@ -1,4 +1,4 @@
-//! `rota config` and `rota cluster verify`: the whole configuration, as text and under test.
+//! `rota config` and `rota cluster verify`: show and check the whole configuration.
 
 use std::collections::BTreeMap;
 
@@ -19,7 +19,7 @@ use crate::document::difference::hide_secrets;
 use crate::document::schema;
 use crate::error::UserError;
 
-/// What is about all of it.
+/// The commands on the whole configuration.
 pub(super) const VERBS: &[Verb] = &[
     Verb::question(
         "config [show]",
@@ -41,7 +41,7 @@ pub(super) const VERBS: &[Verb] = &[
     ),
 ];
 
-/// A part of the configuration: its heading, and who shows it.
+/// A section's heading and the function that prints it.
 type Part = (&'static str, fn(&mut Work<'_>, &[&str]) -> Result<(), UserError>);
 
 const PARTS: [Part; 11] = [
@@ -58,7 +58,7 @@ const PARTS: [Part; 11] = [
     ("ACLs:", acls),
 ];
 
-/// What nodes were given, if anything: one in standby or maintenance shows here.
+/// Node attributes and utilization, if any. Standby and maintenance appear here.
 fn nodes(work: &mut Work<'_>, _: &[&str]) -> Result<(), UserError> {
     let has = |sets: &[NvSet]| sets.iter().any(|set| !set.pairs.is_empty());
     if work.config.nodes.iter().any(|node| has(&node.attributes)) {
@@ -182,7 +182,7 @@ fn verify(work: &mut Work<'_>, _: &[&str]) -> Result<(), UserError> {
     ))
 }
 
-/// That there are services, and nothing that could fence. Pacemaker calls that an error, and starts nothing.
+/// A warning if there are resources but no means of fencing. Pacemaker treats that as an error and starts nothing.
 pub fn unfenced(cib: &rota_cib::Cib, now: rota_ids::WallTime) -> Option<&'static str> {
     let has_services = !cib.config.resources.is_empty();
     (has_services && rota_policy::lacks_fencer(cib, now, &rota_settings::system_zone()))

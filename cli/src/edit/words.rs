@@ -4,7 +4,7 @@ use rota_cib::near::nearest;
 
 use crate::error::UserError;
 
-/// The name behind `%` or `KIND%`, which stands where a pattern could stand as well.
+/// Strips a `%` or `KIND%` prefix, which marks a name where a pattern is also allowed.
 pub(super) fn plain_name<'a>(word: &'a str, kind: &str) -> &'a str {
     match word.split_once('%') {
         Some((before, name)) if before.is_empty() || before == kind => name,
@@ -44,7 +44,7 @@ pub(super) fn pair(word: &str) -> Result<(&str, &str), UserError> {
     }
 }
 
-/// Whether any of the words gives a name its value.
+/// Whether any argument is a `name=value` pair.
 pub(super) fn has_value(words: &[&str]) -> bool {
     words.iter().any(|word| word.contains('='))
 }
@@ -54,10 +54,10 @@ pub(super) fn pairs<'a>(words: &[&'a str]) -> Result<Pairs<'a>, UserError> {
     each_once(words.iter().map(|word| pair(word)).collect::<Result<_, _>>()?)
 }
 
-/// Options of which each is there once.
+/// Removes duplicate options.
 ///
 /// # Errors
-/// When one is given twice with different values: nobody knows which is meant.
+/// When an option is given twice with different values.
 pub(super) fn each_once(pairs: Pairs<'_>) -> Result<Pairs<'_>, UserError> {
     for (at, (name, value)) in pairs.iter().enumerate() {
         if pairs[..at].iter().any(|(other, earlier)| other == name && earlier != value) {

@@ -1,4 +1,4 @@
-//! What a command works on, and what comes out of it.
+//! The input and the result of a command.
 
 use std::borrow::Cow;
 
@@ -18,23 +18,23 @@ use crate::args::Words;
 use crate::document::limits;
 use crate::error::UserError;
 
-/// What a command may know.
+/// The input of a command.
 #[derive(Clone, Copy)]
 pub struct Context<'a> {
     /// The cluster's state, or that of a file.
     pub cib: &'a Cib,
-    /// What agents there are and what they take.
+    /// Agent metadata.
     pub agents: &'a dyn AgentMetadata,
     /// The name of the node on which the command runs, if it is a cluster node.
     pub local_node: Option<&'a str>,
-    /// The time (for constraints with an end).
+    /// The current time, for constraints that expire.
     pub now: WallTime,
-    /// Whom the DC does not fence, if the Cib is that of a living cluster.
+    /// The DC's restrictions on fencing; `None` for a file.
     pub restraint: Option<&'a Restraint>,
 }
 
 impl Context<'_> {
-    /// What plans for the Cib are made with.
+    /// The scheduler options.
     pub(super) fn planning(&self) -> Options {
         let zone = rota_settings::system_zone();
         match self.restraint {
@@ -43,19 +43,19 @@ impl Context<'_> {
         }
     }
 
-    /// A Cib as the DC would plan with it.
+    /// A CIB as the DC would pass it to the scheduler.
     pub(super) fn foreseen<'c>(&self, cib: &'c Cib) -> Cow<'c, Cib> {
         let zone = rota_settings::system_zone();
         self.restraint.map_or(Cow::Borrowed(cib), |known| known.foreseen(cib, self.now, &zone))
     }
 }
 
-/// What comes out of a command.
+/// The result of a command.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Outcome {
     /// The configuration after the command; none if it is to stay as it is.
     pub config: Option<Config>,
-    /// Edits that are right whatever the configuration is by the time they are made.
+    /// Edits that need no base version.
     pub edits: Vec<Edit>,
     /// Changes of the status, to be made after that of the configuration.
     pub changes: Vec<Change>,
@@ -63,51 +63,48 @@ pub struct Outcome {
     pub text: String,
     /// Remarks, for standard error; each a sentence.
     pub messages: Vec<String>,
-    /// Whether to wait until the cluster has done what follows from it.
+    /// Whether to wait for the resulting actions.
     pub wait: Option<Wait>,
     /// Whether errors in the resulting configuration were accepted by `--force`.
     pub force: bool,
     /// Whether a question was asked and the answer is no.
     pub is_no: bool,
-    /// Constraints to be removed once the cluster has settled (those of a move), or what they stop has stopped
-    /// (those of a restart, which also may be a set of meta attributes).
+    /// The ids of temporary constraints or meta attribute sets, to remove after a move or the stop of a restart.
     pub remove_when_settled: Vec<String>,
-    /// A role that moves, and is to stay where it went when those constraints are gone.
+    /// A promoted role that must stay on its new node after they are removed.
     pub moved_role: Option<MovedRole>,
-    /// What is to be restarted, if the command is about that.
+    /// The restart, if the command is one.
     pub restart: Option<Restart>,
-    /// The configuration that is to have stopped what is deleted before it is.
+    /// An intermediate configuration that stops resources before their deletion.
     pub stopped_first: Option<Config>,
-    /// Resources that are gone from the configuration, and are not to run any more when the command ends.
+    /// The deleted resources, which must have stopped when the command returns.
     pub deleted: Vec<Text>,
     /// A new remote or guest node, for which a join token is printed.
     pub new_node: Option<Text>,
 }
 
-/// A restart: what has to stop, and how much of it is to run again.
+/// A restart: the resource to stop, and how many instances must run again.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Restart {
     /// The resource.
     pub resource: Text,
     /// The node where it is to stop; everywhere, if none was named.
     pub node: Option<Text>,
-    /// In how many places it was active.
+    /// The number of active instances before the restart.
     pub places: usize,
-    /// In how many of them it was promoted.
+    /// The number of promoted instances before the restart.
     pub promoted: usize,
 }
 
 impl Restart {
-    /// Whether an instance is the resource or a part of it, by its id and those around it.
+    /// Whether an instance with this id and these parents belongs to the resource.
     pub fn is_about(&self, id: &str, parents: &[Text]) -> bool {
         leaf(id) == self.resource || parents.iter().any(|parent| leaf(parent) == self.resource)
     }
 }
 
 impl Outcome {
-    /// The changes to ask the cluster for, in order; `cib` is the one that the command worked on.
-    /// What was worked out on it is refused by the cluster if the configuration has changed since
-    /// then.
+    /// The changes to commit, in order. Those derived from `cib` are refused if the configuration has changed since.
     pub fn changes_for(&self, cib: &Cib, author: Author) -> Vec<Change> {
         let configure = |base, edits| {
             let author = author.clone();
@@ -131,20 +128,20 @@ pub enum Wait {
     Seconds(u64),
 }
 
-/// How an answer is written.
+/// An output format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Format {
-    /// For people.
+    /// Plain text.
     Text,
-    /// For programs.
+    /// JSON.
     Json,
-    /// As commands that would make the same.
+    /// Commands that recreate the configuration.
     Cmd,
 }
 
-/// A command at work: a copy of the configuration to be changed, and what has come out so far.
+/// A running command: its working copy of the configuration, and its result so far.
 pub struct Work<'a> {
-    /// What may be known.
+    /// The input.
     pub(super) context: Context<'a>,
     /// The command line.
     pub(super) words: &'a Words<'a>,
@@ -155,25 +152,25 @@ pub struct Work<'a> {
 }
 
 impl<'a> Work<'a> {
-    /// The beginning.
+    /// Starts from a copy of the current configuration.
     pub(super) fn new(context: &Context<'a>, words: &'a Words<'a>) -> Self {
         let (config, out) = (context.cib.config.clone(), Outcome::default());
         Self { context: *context, words, config, out }
     }
 
-    /// Whether an option is there.
+    /// Whether an option was given.
     pub(super) fn has(&self, option: &str) -> bool {
         self.words.has(option)
     }
 
-    /// Options that ask for what is done in any case, or for more of what there may be none of.
+    /// Marks options as read, so that they are accepted even when they change nothing.
     pub(super) fn does_anyway(&self, options: &[&str]) {
         for option in options {
             self.words.has(option);
         }
     }
 
-    /// Whether `--force` is there.
+    /// Whether `--force` was given.
     pub(super) fn forced(&self) -> bool {
         self.words.has("--force")
     }
@@ -183,7 +180,7 @@ impl<'a> Work<'a> {
         Ids::all(&self.config)
     }
 
-    /// A remark for people.
+    /// Adds a message for standard error.
     pub(super) fn remark(&mut self, message: impl Into<String>) {
         self.out.messages.push(message.into());
     }
@@ -206,7 +203,7 @@ impl<'a> Work<'a> {
         })
     }
 
-    /// The answer for a program, if `--output-format` asks for one.
+    /// Writes JSON or commands if `--output-format` asks for them. Returns whether it did.
     pub(super) fn for_programs(
         &mut self,
         json: impl FnOnce(&Config) -> serde_json::Value,
@@ -220,18 +217,18 @@ impl<'a> Work<'a> {
         Ok(true)
     }
 
-    /// An object as the answer.
+    /// Appends JSON to the output.
     pub(super) fn json(&mut self, value: &serde_json::Value) {
         self.line(format!("{value:#}"));
     }
 
-    /// A line of the answer.
+    /// Appends a line to the output.
     pub(super) fn line(&mut self, line: impl AsRef<str>) {
         self.out.text.push_str(line.as_ref());
         self.out.text.push('\n');
     }
 
-    /// Something that is wrong, but can be forced.
+    /// Fails with `what`, or with `--force` only warns.
     pub(super) fn unless_forced(&mut self, what: impl Into<String>) -> Result<(), UserError> {
         let what = what.into();
         if !self.forced() {
@@ -241,7 +238,7 @@ impl<'a> Work<'a> {
         Ok(())
     }
 
-    /// Checks the result and gives it out.
+    /// Validates and returns the result.
     pub(super) fn finish(mut self) -> Result<Outcome, UserError> {
         self.words.refuse_unread()?;
         self.out.force = self.forced();
@@ -258,7 +255,7 @@ impl<'a> Work<'a> {
                 return Err(UserError::Invalid(found));
             }
         }
-        // Nobody could read the configuration any more: that is not forced.
+        // A duplicate id makes the configuration unreadable, so it cannot be forced.
         let before = std::cell::LazyCell::new(|| doubled(&self.context.cib.config));
         if let Some(new) = doubled(&self.config).into_iter().find(|one| !before.contains(one)) {
             return Err(UserError::Taken(new.id.to_string()));

@@ -3,7 +3,7 @@
 /// A kind of error.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Code {
-    /// What stands in brackets before the message.
+    /// The name shown in brackets before the message.
     pub name: &'static str,
     /// The exit code, after sysexits(3) and crm_error(8).
     pub exit: u8,
@@ -13,7 +13,7 @@ pub struct Code {
     remedy: &'static str,
 }
 
-/// Makes a constant of each row, and the list of all: none can be left out of the book.
+/// Defines a constant for each row and the list of all, so that the manual cannot miss one.
 macro_rules! codes {
     ($($constant:ident = $name:literal, $exit:literal, $meaning:literal, $remedy:literal;)*) => {
         $(
@@ -111,9 +111,9 @@ Pacemaker's messages and exit codes instead.
 ";
 
     #[test]
-    fn the_book_has_every_code() {
+    fn manual_lists_every_error_code() {
         let row = |Code { name, exit, meaning, remedy }: &Code| {
-            // What is quoted is a command.
+            // Quoted text is a command.
             format!("| `{name}` | {exit} | {meaning} | {} |\n", remedy.replace('\'', "`"))
         };
         let page = HEAD.to_owned() + &ALL.iter().map(row).collect::<String>();

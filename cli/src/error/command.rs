@@ -9,7 +9,7 @@ pub enum UserError {
     /// The arguments match no form of the command. The caller adds the usage.
     #[error("invalid arguments; see the command's help")]
     Form,
-    /// The same, with the forms that it has.
+    /// Invalid arguments, with the command's usage.
     #[error("usage:{}", forms(.0))]
     Usage(String),
     /// An argument too many.
@@ -17,7 +17,7 @@ pub enum UserError {
     TooMany {
         /// The word.
         word: String,
-        /// What the command takes.
+        /// The command's usage.
         form: String,
     },
     /// There is no such command.
@@ -45,7 +45,7 @@ pub enum UserError {
     /// Nothing has this id or name.
     #[error("{kind} '{id}' does not exist; {}", instead(.near, .known))]
     NotFound {
-        /// What was looked for.
+        /// The kind of object.
         kind: &'static str,
         /// Its id or name.
         id: String,
@@ -60,20 +60,20 @@ pub enum UserError {
          this id"
     )]
     Taken(String),
-    /// A command that people know from elsewhere.
+    /// An unsupported command of another tool.
     #[error("'rota {name}' is not supported; {advice}")]
     NotHere {
-        /// Its words.
+        /// The command's name.
         name: String,
         /// What to do instead.
         advice: String,
     },
-    /// These words ask the living cluster, and were given a file.
+    /// The command needs a running cluster, but was given a file.
     #[error(
         "'rota {0}' needs a running cluster, not a file; run it on a cluster node, without -f and CIB_file"
     )]
     OnlyLive(String),
-    /// What only `--force` allows.
+    /// The command needs `--force`.
     #[error("{0}; use --force to do it anyway")]
     Doubted(String),
     /// Anything else: what is wrong, and what to do.
@@ -116,7 +116,7 @@ impl UserError {
         }
     }
 
-    /// Nothing of this kind has this id.
+    /// The error for an unknown id, with a suggestion from `known`.
     pub(crate) fn not_found<'n>(
         kind: &'static str,
         id: &str,

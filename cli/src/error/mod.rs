@@ -9,41 +9,40 @@ pub use command::UserError;
 /// An error with the code that belongs to it. The text says what to do.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
-    /// The command's words are wrong. Nothing was asked of the cluster.
+    /// The command line is invalid. No request was sent.
     #[error("{0}")]
     Usage(String),
     /// The cluster, or a rule of ours, refused. Nothing was changed.
     #[error("{0}")]
     Refused(String),
-    /// A command of the grammar cannot be carried out. Nothing was changed.
+    /// A command could not be parsed or evaluated. Nothing was changed.
     #[error(transparent)]
     Command(#[from] UserError),
-    /// Only `--force` has it done. Nothing was changed.
+    /// The command needs `--force`. Nothing was changed.
     #[error("{0}")]
     Doubted(String),
-    /// Whoever asks may not. Nothing was changed.
+    /// Permission was denied. Nothing was changed.
     #[error("{0}")]
     Forbidden(String),
-    /// A file is no CIB. Nothing was changed.
+    /// A file is not a valid CIB. Nothing was changed.
     #[error("{0}")]
     Document(String),
-    /// What was asked for was worked out on a configuration that has changed since. Nothing was
-    /// changed; working it out again may help.
+    /// The configuration was changed concurrently. Nothing was changed; a retry may succeed.
     #[error("{0}")]
     Stale(String),
-    /// This host has no quorum, and what was asked for is of use only while it has one. Nothing was changed.
+    /// The request needs quorum, which this node lacks. Nothing was changed.
     #[error("{0}")]
     Alone(String),
-    /// The change was made and the cluster has settled, but not as it was wanted.
+    /// The change was committed, but the cluster did not reach the intended state.
     #[error("{0}")]
     Unsettled(String),
-    /// What was measured falls short of its target.
+    /// A measurement missed its target.
     #[error("{0}")]
     Missed(String),
     /// The daemon cannot be reached.
     #[error("{0}")]
     NoDaemon(String),
-    /// Something was not finished in time. It may still be.
+    /// An operation timed out. It may still complete.
     #[error("{0}")]
     TimedOut(String),
     /// A file cannot be used.
@@ -52,7 +51,7 @@ pub enum Error {
 }
 
 impl Error {
-    /// What kind it is, for programs.
+    /// The stable error code.
     pub const fn code(&self) -> Code {
         match self {
             Self::Usage(_) => codes::USAGE,
@@ -107,7 +106,7 @@ impl Error {
         (if is_content { Self::Document } else { Self::File })(format!("{path}: {error}"))
     }
 
-    /// A document that is no CIB: where, what is wrong, and what to do.
+    /// The error for a file that is not a valid CIB.
     pub fn document(path: &str, error: &rota_cib::xml::Error) -> Self {
         Self::Document(format!("{path}: {error}: {}", error.problem))
     }

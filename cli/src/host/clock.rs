@@ -1,4 +1,4 @@
-//! Times as the clocks of this host show them.
+//! Parses and formats local times.
 
 use std::sync::LazyLock;
 use std::time::{SystemTime, UNIX_EPOCH};
@@ -34,10 +34,10 @@ pub fn now() -> WallTime {
     WallTime(i64::try_from(since.as_secs()).unwrap_or(i64::MAX))
 }
 
-/// A time that people give: how long ago, or a date.
+/// Parses an age or a date into milliseconds since 1970.
 pub fn since(text: &str) -> Result<i64, Error> {
     let now = now().0;
-    // Timeouts are not written in days, so that only ISO 8601 has them: P30D, P2W.
+    // Only ISO 8601 durations have days and weeks: P30D, P2W.
     let parse = rota_cib::value::parse_duration;
     let ago = parse(text).or_else(|| parse(&format!("P{}", text.to_uppercase())));
     let ago = ago.and_then(|ago| i64::try_from(ago.as_secs()).ok()).map(|ago| now - ago);
@@ -50,7 +50,7 @@ pub fn since(text: &str) -> Result<i64, Error> {
     })
 }
 
-/// People, and the examples of `crm_report`, write 2026-1-5 9:00.
+/// Zero-pads single digits, as in 2026-1-5 9:00, which the examples of `crm_report` use.
 fn padded(text: &str) -> String {
     let is_gap = |c: char| !c.is_ascii_digit();
     let pad = |piece: &str| {

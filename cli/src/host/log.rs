@@ -12,7 +12,7 @@ pub fn path(place: &Directory) -> PathBuf {
     super::beside(place, "/var/log/rota/rotad.log", "rotad.log")
 }
 
-/// That file, to be written behind its end: the daemon's supervisor empties it when it is long.
+/// Opens the log for appending, because the supervisor truncates it when it grows too long.
 ///
 /// # Errors
 /// When it cannot be opened.
@@ -22,7 +22,7 @@ pub fn file(place: &Directory) -> Result<std::fs::File, Error> {
     if let Some(parent) = path.parent() {
         std::fs::create_dir_all(parent).map_err(explain)?;
     }
-    // Agents say in it what they like.
+    // Private, because it contains arbitrary agent output.
     let mut options = std::fs::OpenOptions::new();
     options.create(true).append(true).mode(0o600).open(&path).map_err(explain)
 }

@@ -13,8 +13,7 @@ use std::sync::OnceLock;
 
 use rota_settings::Directory;
 
-/// Where a host keeps what it knows of its cluster, unless `--config` or this variable names another
-/// place.
+/// The default settings directory. `--config` or [`VARIABLE`] overrides it.
 const DIRECTORY: &str = "/etc/rota";
 
 /// See [`DIRECTORY`].
@@ -39,7 +38,7 @@ pub fn directory(config: Option<&str>) -> Directory {
     )
 }
 
-/// Below another configuration directory everything else is kept beside it (sandbox, tests).
+/// `usual` for the default settings directory; otherwise `name` inside the directory (sandbox, tests).
 pub fn beside(place: &Directory, usual: &str, name: &str) -> PathBuf {
     let is_usual = place.path() == Path::new("/etc/rota");
     if is_usual { usual.into() } else { place.path().join(name) }

@@ -1,9 +1,9 @@
-//! Where a command waits for sockets, signals and agents.
+//! The async runtime for sockets, signals and agents.
 
 use tokio::runtime::{Builder, LocalOptions, LocalRuntime};
 
-/// A runtime on the caller's thread. `Builder::build` would do as well, but links the scheduler for many threads,
-/// and with it a library of mathematics that each start of this program would have to load.
+/// A runtime on the caller's thread. `Builder::build` would link the multi-threaded scheduler and with it libm, which
+/// every start of this program would have to load.
 ///
 /// # Errors
 /// When no file descriptors are left.

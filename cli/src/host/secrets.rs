@@ -1,5 +1,5 @@
-//! Passwords of fence devices and services: from the terminal, standard input or a file. In an
-//! argument every user of the host can read them while the command runs, and the shell keeps them.
+//! Reads passwords from the terminal, standard input or a file. Arguments are visible to every local user, and stay in
+//! the shell's history.
 
 use std::io::{BufRead as _, IsTerminal as _, Read as _};
 
@@ -10,13 +10,13 @@ use rota_cib::secret::is_secret;
 use super::input;
 use crate::error::Error;
 
-/// The end of a name whose value is the path of a file with a password in it.
+/// The suffix of a parameter that names a password file.
 const FILE: &str = "_file";
 
-/// Puts the passwords in their places: `password=-` asks for it, `password_file=PATH` reads it.
+/// Substitutes passwords: `password=-` prompts for one, and `password_file=PATH` reads it.
 ///
 /// # Errors
-/// When there is none to be had.
+/// When a password is empty or cannot be read.
 pub fn take_in(args: &mut [String]) -> Result<(), Error> {
     replace(args, |name| Ok(Secret::from_user(name)?.text))
 }
@@ -132,9 +132,9 @@ fn replace(
     Ok(())
 }
 
-/// What somebody types, which the terminal does not show.
+/// Prompts for input without echo.
 fn typed(name: &str) -> std::io::Result<String> {
-    /// Gives the terminal back whatever happens.
+    /// Restores the terminal on drop.
     struct Unseen;
     impl Drop for Unseen {
         fn drop(&mut self) {
@@ -173,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn a_password_comes_from_outside_and_all_else_stays() {
+    fn only_password_arguments_are_substituted() {
         let mut file = tempfile::NamedTempFile::new().expect("a file");
         writeln!(file, "from a file \nsecond line").expect("written");
         let path = format!("passwd_file={}", file.path().display());
@@ -190,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn no_password_is_no_empty_one() {
+    fn empty_or_unreadable_password_is_an_error() {
         // An empty value would take the parameter away.
         let mut args = words(&["stonith", "update", "f", "password=-"]);
         assert!(replace(&mut args, |_| Ok(String::new())).is_err());

@@ -19,16 +19,14 @@ pub const BMC_USER: &str = "rota";
 /// Where this machine has its OCF agents and their library.
 const HOST: &str = "/usr/lib/ocf";
 
-/// Agents of this machine that only pretend. Others would change the machine itself: its addresses, its
-/// mounts.
+/// The host's dummy agents. Real ones would change this machine's addresses or mounts.
 const HARMLESS: [&str; 4] =
     ["heartbeat/Delay", "heartbeat/Dummy", "pacemaker/Dummy", "pacemaker/Stateful"];
 
-/// Writes the OCF agents into the sandbox, beside links to harmless ones of this machine, and makes the
-/// tools that agents call.
+/// Installs the sandbox's OCF agents, links to the host's dummy agents, and the compatibility tools.
 ///
 /// # Errors
-/// When the file system refuses.
+/// When a file cannot be written.
 pub fn install(place: &Place) -> Result<(), Error> {
     let root = place.ocf_root();
     let dir = root.join("resource.d/rota-sandbox");
@@ -39,7 +37,7 @@ pub fn install(place: &Place) -> Result<(), Error> {
             .and_then(|()| fs::set_permissions(&path, Permissions::from_mode(0o755)))
             .map_err(|error| file("writing", &path, &error))?;
     }
-    // What agents include lies beside them under hidden names, and in `lib`.
+    // Agents source hidden files in their own directory, and files in `lib`.
     let beside = fs::read_dir(Path::new(HOST).join("resource.d/heartbeat")).into_iter().flatten();
     let beside = beside.flatten().map(|found| found.file_name().to_string_lossy().into_owned());
     let beside =

@@ -1,4 +1,4 @@
-//! The faults that people can cause.
+//! Fault injection.
 
 use nix::sys::signal::Signal;
 
@@ -10,7 +10,7 @@ use super::wires::{self, Cut};
 use super::{power, show};
 use crate::error::Error;
 
-/// Cuts a host's power, and follows what comes of it.
+/// Cuts a host's power, and shows the recovery.
 ///
 /// # Errors
 /// When the host cannot be switched off.
@@ -39,7 +39,7 @@ pub fn kill(place: &Place, host: Host) -> Result<(), Error> {
     Ok(())
 }
 
-/// What comes of losing a host: nobody fences a witness, or one that had not rejoined after the last time.
+/// The expected result of losing a host. Witnesses and hosts that have not rejoined are not fenced.
 fn ends_of_loss(place: &Place, host: Host) -> Ends {
     if show::would_be_fenced(place, host) { Ends::Fenced(host) } else { Ends::Quiet }
 }
@@ -80,7 +80,7 @@ pub fn freeze(place: &Place, host: Host) -> Result<(), Error> {
     Ok(())
 }
 
-/// Lets a frozen host go on.
+/// Resumes a frozen host.
 ///
 /// # Errors
 /// None in practice.

@@ -34,13 +34,13 @@ pub const COMMANDS: &[args::Command] = &[args::Command::new(
 )
 .raw()];
 
-/// The script `sandbox` shows it, too, before anything is built.
+/// The help text, which the `sandbox` script also shows before anything is built.
 const HELP: &str = include_str!("help.txt");
 
 /// Runs `rota sandbox ARGS`.
 ///
 /// # Errors
-/// With what to do about it.
+/// When the command fails.
 pub fn run(args: &[String]) -> Result<(), Error> {
     let words: Vec<&str> = args.iter().map(String::as_str).collect();
     match words.as_slice() {
@@ -67,7 +67,7 @@ pub fn run(args: &[String]) -> Result<(), Error> {
         ["exec", host, ..] => {
             exec(&Place::existing()?, Place::existing()?.host(host)?, args.get(2..).unwrap_or(&[]))
         }
-        // What its own parts call.
+        // Internal commands.
         ["power", host, words @ ..] => {
             power::command(&Place::existing()?, Place::existing()?.host(host)?, words)
         }
@@ -78,10 +78,10 @@ pub fn run(args: &[String]) -> Result<(), Error> {
     }
 }
 
-/// Runs `rota ARGS` on a host, in this process's place: as if somebody had logged in there.
+/// Replaces this process with `rota ARGS` in a host's environment.
 fn exec(place: &Place, host: Host, args: &[String]) -> Result<(), Error> {
     use std::os::unix::process::CommandExt;
-    // Whoever has ssh in his fingers types the program's name.
+    // Accept a leading `rota`, as with ssh.
     let args = if args.first().is_some_and(|word| word == "rota") { &args[1..] } else { args };
     let me = place::own_program()?;
     let error = Command::new(&me)

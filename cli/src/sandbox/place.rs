@@ -1,4 +1,4 @@
-//! Where a sandbox is: its directory, its hosts, their addresses.
+//! A sandbox's directory, hosts and addresses.
 
 use std::fs;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener};
@@ -21,10 +21,10 @@ const PORT: u16 = 7610;
 /// The port of BMCs: the real one (623) needs privileges.
 const BMC_PORT: u16 = 9623;
 
-/// The port of each host's page.
+/// The port of each host's web UI.
 const PAGE_PORT: u16 = 7611;
 
-/// The port of `web`, and of the address that moves.
+/// The port of `web` and of the virtual IP.
 pub const WEB_PORT: u16 = 8080;
 
 /// The port of `cache`, which runs everywhere.
@@ -33,7 +33,7 @@ pub const CACHE_PORT: u16 = 8081;
 /// Second octets that are tried, so that several sandboxes fit on one machine.
 const NETWORKS: std::ops::Range<u8> = 7..107;
 
-/// The longest path that a Unix socket may have, and what we add to the directory.
+/// The longest directory path that leaves room for a Unix socket's name.
 const SOCKET_PATH_MAX: usize = 107 - "/n1/run/rota.sock".len();
 
 /// One host of the sandbox, by its number from 1.
@@ -68,7 +68,7 @@ impl Host {
     }
 }
 
-/// What the three hosts are.
+/// The roles of the three members.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Crew {
     /// All run services.
@@ -108,13 +108,13 @@ impl Crew {
         Ok((crew, remotes))
     }
 
-    /// Whether this host is there for its vote. It has a power switch, and no fence device: it needs none.
+    /// Whether this host is the witness, which has a power switch but needs no fence device.
     pub fn is_witness(self, host: Host) -> bool {
         self == Self::TwoAndWitness && host == Host(3)
     }
 }
 
-/// A sandbox's place.
+/// A sandbox's directory and network.
 #[derive(Clone, Debug)]
 pub struct Place {
     dir: PathBuf,
@@ -142,7 +142,7 @@ impl Place {
     /// Where the sandbox of this user is, or would be.
     pub fn directory() -> PathBuf {
         if let Some(dir) = std::env::var_os(VARIABLE) {
-            // However it is spelled, marks must be alike: no slash at the end, none doubled.
+            // Normalise slashes, because process marks are compared as strings.
             return Path::new(&dir).components().collect();
         }
         if let Some(runtime) = std::env::var_os("XDG_RUNTIME_DIR").map(PathBuf::from)
@@ -153,7 +153,7 @@ impl Place {
         format!("/tmp/rota-sandbox-{}", nix::unistd::geteuid()).into()
     }
 
-    /// The sandbox that is there.
+    /// The existing sandbox.
     ///
     /// # Errors
     /// When there is none, or its directory belongs to another user.
@@ -172,8 +172,7 @@ impl Place {
         Ok(Self { dir, network, remotes })
     }
 
-    /// Makes the directory for a new one and picks addresses that nobody uses. No other sandbox picks them
-    /// while the [`Claim`] is kept.
+    /// Creates a sandbox's directory and picks a free network, which is reserved while the [`Claim`] is held.
     ///
     /// # Errors
     /// When the directory cannot be made, or no network is free.
@@ -222,61 +221,61 @@ impl Place {
         self.dir.join("tools")
     }
 
-    /// Writes a small file in it.
+    /// Writes a file in the sandbox's directory.
     ///
     /// # Errors
-    /// When the file system refuses.
+    /// When it cannot be written.
     pub fn write(&self, name: &str, content: &str) -> Result<(), Error> {
         let path = self.dir.join(name);
         fs::write(&path, content).map_err(|error| file("writing", &path, &error))
     }
 
-    /// All that a host keeps; also its mark.
+    /// A host's directory, whose path is also its process mark.
     pub fn host_dir(&self, host: Host) -> PathBuf {
         self.dir.join(host.name())
     }
 
-    /// What a power-cut erases.
+    /// A host's run directory, which a power cut erases.
     pub fn run_dir(&self, host: Host) -> PathBuf {
         self.host_dir(host).join("run")
     }
 
-    /// What a host's agents remember until it boots.
+    /// The directory for agent state, which a boot erases.
     pub fn agents_dir(&self, host: Host) -> PathBuf {
         self.host_dir(host).join("agents")
     }
 
-    /// By which a host's daemon knows, besides, whether the host was booted.
+    /// The other files that the daemon uses to detect a reboot.
     pub fn boot_marks(&self, host: Host) -> [PathBuf; 2] {
         ["state/boot", "last-boot"].map(|mark| self.host_dir(host).join(mark))
     }
 
-    /// What a host's daemon writes.
+    /// A host's daemon log.
     pub fn log(&self, host: Host) -> PathBuf {
         self.host_dir(host).join(format!("{}.log", host.daemon()))
     }
 
-    /// Where a host's daemon answers the command line.
+    /// A host's admin socket.
     pub fn socket(&self, host: Host) -> PathBuf {
         self.run_dir(host).join("rota.sock")
     }
 
-    /// The address that the others know.
+    /// A host's advertised address, where its relay listens.
     pub fn known(&self, host: Host, link: u8) -> SocketAddr {
         self.at(host.0, link + 1, PORT)
     }
 
-    /// The address that the host itself has, at its end of the cable.
+    /// The address that the host binds, behind its relay.
     pub fn own(&self, host: Host, link: u8) -> SocketAddr {
         self.at(host.0 + 10, link + 1, PORT)
     }
 
-    /// Where a host shows the cluster to a browser.
+    /// The address of a host's web UI.
     pub fn page(&self, host: Host) -> SocketAddr {
         self.at(host.0 + 10, 1, PAGE_PORT)
     }
 
-    /// Which host's end of a cable this is.
+    /// The host that binds this address.
     pub fn owner(&self, ip: IpAddr) -> Option<Host> {
         let IpAddr::V4(ip) = ip else { return None };
         let [_, network, host, _] = ip.octets();
@@ -303,10 +302,10 @@ impl Place {
     }
 }
 
-/// This program.
+/// The path of this program.
 ///
 /// # Errors
-/// When the system does not say.
+/// When it cannot be determined.
 pub fn own_program() -> Result<PathBuf, Error> {
     std::env::current_exe()
         .map_err(|error| Error::File(format!("could not find the path of this program: {error}")))
@@ -317,10 +316,10 @@ pub fn file(doing: &str, path: &Path, error: &std::io::Error) -> Error {
     Error::File(format!("{doing} {}: {error}", path.display()))
 }
 
-/// Whether the directory is there.
+/// Whether the directory exists.
 ///
 /// # Errors
-/// When somebody else made it: in `/tmp` that could be a trap.
+/// When another user owns it, which is unsafe in `/tmp`.
 pub fn check_ours(dir: &Path) -> Result<bool, Error> {
     match fs::symlink_metadata(dir) {
         Ok(found) if found.is_dir() && found.uid() == nix::unistd::geteuid().as_raw() => Ok(true),
@@ -333,9 +332,9 @@ pub fn check_ours(dir: &Path) -> Result<bool, Error> {
     }
 }
 
-/// Keeps a network for a sandbox until that listens there. (Two that came up at once took the same.)
+/// Reserves a network until the sandbox listens on it, so that concurrent starts cannot pick the same one.
 pub struct Claim {
-    /// Its name is known as far as the addresses are, and goes with the process.
+    /// An abstract socket: it has the same scope as the addresses, and is released when the process exits.
     _socket: UnixDatagram,
 }
 
@@ -359,13 +358,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn two_that_come_up_at_once_get_different_networks() {
+    fn concurrent_sandboxes_get_different_networks() {
         let (first, second) = (free_network().unwrap(), free_network().unwrap());
         assert_ne!(first.0, second.0);
     }
 
     #[test]
-    fn every_address_is_another_one_and_cables_know_their_host() {
+    fn addresses_are_unique_and_map_to_their_host() {
         let place = Place { dir: "/nowhere".into(), network: 7, remotes: Host::REMOTES_MAX };
         let mut all = vec![place.service()];
         for host in place.hosts() {

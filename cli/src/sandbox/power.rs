@@ -1,4 +1,4 @@
-//! The power of a host: what its BMC switches.
+//! Simulated power control, which the BMCs call.
 
 use std::fs::{self, File, OpenOptions};
 use std::os::unix::process::CommandExt;
@@ -10,13 +10,13 @@ use super::processes::{MARK, Whose, find, kill_all};
 use crate::commands::cluster::sibling;
 use crate::error::Error;
 
-/// How long a host is busy with itself before its daemon starts. Real ones take minutes.
+/// The simulated boot time.
 const POWER_ON_SELF_TEST: Duration = Duration::from_secs(1);
 
 /// Runs `rota sandbox power HOST get power | set power 0|1 | on | off`.
 ///
 /// # Errors
-/// When the host's processes or files refuse.
+/// When the host cannot be switched.
 pub fn command(place: &Place, host: Host, words: &[&str]) -> Result<(), Error> {
     match words {
         ["get", "power"] => {
@@ -29,7 +29,7 @@ pub fn command(place: &Place, host: Host, words: &[&str]) -> Result<(), Error> {
     }
 }
 
-/// Whether nothing of the host runs and nothing will by itself.
+/// Whether the host is switched off and has no processes left.
 pub fn is_off(place: &Place, host: Host) -> bool {
     !is_wanted_on(place, host) && find(Whose::Of(&place.host_dir(host))).is_empty()
 }
@@ -38,10 +38,10 @@ fn is_wanted_on(place: &Place, host: Host) -> bool {
     fs::read_to_string(place.host_dir(host).join("power")).is_ok_and(|text| text == "1")
 }
 
-/// Cuts the power: everything on the host ends at once, and what only memory held is lost.
+/// Cuts the power: kills the host's processes and erases its runtime state.
 ///
 /// # Errors
-/// When processes or files refuse: then it is not off.
+/// When that fails. The host is not off then.
 pub fn off(place: &Place, host: Host) -> Result<(), Error> {
     let _held = switch(place, host)?;
     set(place, host, "0")?;
@@ -53,7 +53,7 @@ pub fn off(place: &Place, host: Host) -> Result<(), Error> {
         Err(error) => Err(file("erasing", path, &error)),
     };
     erased(&run, fs::remove_dir_all(&run))?;
-    // All hosts of a sandbox share one kernel and one process 1: by these no boot is known.
+    // The hosts share one kernel and one init process, so those cannot signal a reboot.
     place.boot_marks(host).iter().try_for_each(|mark| erased(mark, fs::remove_file(mark)))
 }
 
@@ -79,8 +79,7 @@ pub fn on(place: &Place, host: Host) -> Result<(), Error> {
     Ok(())
 }
 
-/// Gives a command the environment of a part of the sandbox, and nothing of the caller's beyond
-/// what programs need.
+/// Gives a command the environment of a sandbox component, with only essential inherited variables.
 pub fn part_of(command: &mut Command, place: &Place, part: &str) {
     let kept = ["PATH", "HOME", "ROTA_LOG", "RUST_BACKTRACE"];
     let kept = kept.into_iter().filter_map(|name| Some((name, std::env::var_os(name)?)));
@@ -92,7 +91,7 @@ pub fn part_of(command: &mut Command, place: &Place, part: &str) {
         .current_dir("/");
 }
 
-/// What a host does when power comes: it tests itself, then becomes the daemon's supervisor.
+/// Boots a host: waits for the simulated boot time, then executes the daemon's supervisor.
 ///
 /// # Errors
 /// When the supervisor cannot be started.
@@ -115,7 +114,7 @@ pub fn boot(place: &Place, host: Host) -> Result<(), Error> {
     Err(Error::File(format!("could not start {}: {error}", program.display())))
 }
 
-/// One hand at a time on the switch.
+/// Locks the power switch.
 fn switch(place: &Place, host: Host) -> Result<File, Error> {
     let path = place.host_dir(host).join("switch");
     let open = || -> std::io::Result<File> {

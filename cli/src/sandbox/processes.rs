@@ -1,7 +1,6 @@
-//! The processes of a sandbox, found by the mark in their environment.
+//! Finds a sandbox's processes by a mark in their environment.
 //!
-//! A mark is inherited by whatever a host starts, however it detaches itself: that is what makes
-//! "all that runs on this host" a set that can be found again without root.
+//! Even detached processes inherit the mark, so all processes of a host can be found without root.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -21,7 +20,7 @@ pub const MARK: &str = "ROTA_SANDBOX_HOST";
 /// How long killed processes may take to be gone; the kernel may be busy.
 const PATIENCE: Duration = Duration::from_secs(10);
 
-/// Whose processes.
+/// Selects processes by mark.
 #[derive(Clone, Copy)]
 pub enum Whose<'a> {
     /// Exactly this mark.
@@ -41,8 +40,7 @@ impl Whose<'_> {
     }
 }
 
-/// The live processes of this user with such a mark. Those that have ended and wait for their
-/// parent to notice have no environment any more, and do not count.
+/// This user's live processes with a matching mark. Zombies have no environment and are not found.
 pub fn find(whose: Whose) -> Vec<Pid> {
     let me = nix::unistd::geteuid().as_raw();
     let own = nix::unistd::getpid();
@@ -68,18 +66,16 @@ fn has_mark(process: &Path, whose: Whose) -> bool {
     })
 }
 
-/// Kills them all, and those that they start meanwhile, until none is left and none holds a file or a
-/// port any more.
+/// Kills the matching processes, including new ones, and waits until they have released files and ports.
 ///
 /// # Errors
-/// When some do not go.
+/// When some do not exit in time.
 pub fn kill_all(whose: Whose) -> Result<(), Error> {
     // A process in the middle of exec(2) shows no environment for a moment.
     const EMPTY_LOOKS: u32 = 4;
     let deadline = Instant::now() + PATIENCE;
     let mut empty_looks = 0;
-    // A process that dies loses its mark first and its locks last: with a thread that waits for the disk,
-    // much later.
+    // A dying process loses its mark before its locks, much earlier if a thread is waiting for the disk.
     let mut dying = BTreeSet::new();
     loop {
         let found = find(whose);
@@ -97,7 +93,7 @@ pub fn kill_all(whose: Whose) -> Result<(), Error> {
     }
 }
 
-/// Whether nothing is left of it but, at most, its exit code. The state is that of its first thread alone.
+/// Whether a process is gone or a zombie. The state covers only its first thread, so threads are counted too.
 fn has_ended(pid: Pid) -> bool {
     let threads = || fs::read_dir(format!("/proc/{pid}/task")).map_or(0, Iterator::count);
     matches!(state(pid), None | Some('Z' | 'X')) && threads() <= 1
@@ -128,7 +124,7 @@ mod tests {
     use std::process::{Command, Stdio};
 
     #[test]
-    fn what_bears_a_mark_is_found_and_killed_with_its_children() {
+    fn marked_processes_are_found_and_killed_with_their_children() {
         let dir = tempfile::tempdir().unwrap();
         let host = dir.path().join("n1");
         let mut child = Command::new("sh")
@@ -152,12 +148,12 @@ mod tests {
         child.wait().unwrap();
     }
 
-    /// To give back much memory takes a while, as it does to come back from a slow disk.
+    /// Freeing a large allocation delays the exit, as a slow disk would.
     #[test]
-    fn who_was_killed_holds_no_file_any_more() {
+    fn kill_waits_until_file_locks_are_released() {
         let dir = tempfile::tempdir().unwrap();
         let (host, log) = (dir.path().join("n1"), dir.path().join("log"));
-        // Locked by the child alone: what is open here, other tests' children have for a moment, too.
+        // Only the child opens the file: other tests' children would briefly inherit a descriptor opened here.
         let mut child = Command::new("flock")
             .arg("--no-fork")
             .arg(&log)

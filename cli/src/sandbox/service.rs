@@ -1,8 +1,7 @@
-//! The small services that run in the sandbox.
+//! The sandbox's demo services.
 //!
-//! `web` answers with its host's name, on an address of its host. `address` is what a floating IP
-//! address is to a real cluster: whoever holds it gets what clients send there. The kernel lets
-//! only one process listen on it, so that two holders would be seen at once.
+//! `web` answers with its host's name. `address` simulates a virtual IP by forwarding connections. Only one process can
+//! listen on it, so a second instance fails at once.
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{Shutdown, SocketAddr, TcpListener, TcpStream};
@@ -48,7 +47,7 @@ fn detach(words: &[&str]) -> Result<(), Error> {
         .process_group(0)
         .stdin(Stdio::null())
         .stdout(Stdio::piped())
-        // Whoever waits for the end of our output must not wait for the service's.
+        // The service must not hold the caller's pipe open.
         .stderr(Stdio::null())
         .spawn()
         .map_err(failed)?;
@@ -63,7 +62,7 @@ fn detach(words: &[&str]) -> Result<(), Error> {
     Err(Error::Refused(format!("the service failed to start: {}", line.trim())))
 }
 
-/// Whoever started us reads our first line.
+/// Prints an error to standard output, whose first line the parent reads.
 fn say(ended: Result<(), Error>) -> Result<(), Error> {
     if let Err(error) = &ended {
         out!("{error}");
@@ -85,7 +84,7 @@ fn serve(
     out!("ready");
     for stream in listener.incoming() {
         let (Ok(stream), each) = (stream, each.clone()) else { continue };
-        // A client that goes away half-way is its own business.
+        // Errors of a single connection are ignored.
         std::thread::spawn(move || drop(each(stream)));
     }
     Ok(())
@@ -122,7 +121,7 @@ fn hand_on(client: TcpStream, to: SocketAddr) -> std::io::Result<()> {
     to_client.shutdown(Shutdown::Both)
 }
 
-/// Asks the service: what it says, which begins with its host's name.
+/// Queries the service. The reply begins with its host's name.
 pub fn ask(address: SocketAddr, patience: Duration) -> Option<String> {
     let mut stream = TcpStream::connect_timeout(&address, patience).ok()?;
     stream.set_read_timeout(Some(patience)).ok()?;
@@ -138,7 +137,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_address_leads_to_whoever_holds_it() {
+    fn virtual_ip_forwards_to_the_web_service() {
         let web = TcpListener::bind("127.0.0.1:0").unwrap();
         let address = TcpListener::bind("127.0.0.1:0").unwrap();
         let (to, known) = (web.local_addr().unwrap(), address.local_addr().unwrap());

@@ -32,7 +32,7 @@ pub fn report_of(place: &Place, host: Host) -> Option<StatusReport> {
     answer.recv_timeout(PATIENCE).ok().flatten()
 }
 
-/// The report of whoever knows best: with quorum before without, a later view before an earlier.
+/// The most authoritative report: prefers quorum, then the latest membership, then the DC.
 pub fn best_report(place: &Place) -> Option<StatusReport> {
     Host::MEMBERS
         .into_iter()
@@ -40,7 +40,7 @@ pub fn best_report(place: &Place) -> Option<StatusReport> {
         .max_by_key(|report| (report.quorum, report.view, report.dc.as_ref() == Some(&report.via)))
 }
 
-/// Whether the others count on a host, and would fence it if it fell silent.
+/// Whether the host would be fenced if it were lost.
 pub fn would_be_fenced(place: &Place, host: Host) -> bool {
     let Some(report) = best_report(place) else { return false };
     let found = report.each_node().find(|node| node.name.as_str() == host.name());
@@ -54,19 +54,19 @@ pub fn holder(place: &Place) -> Option<String> {
     said.split_whitespace().next().map(str::to_owned)
 }
 
-/// Prints it all.
+/// Prints the sandbox's status.
 ///
 /// # Errors
-/// When nothing of the sandbox answers.
+/// When the sandbox is not running.
 pub fn status(place: &Place) -> Result<(), Error> {
     out_part!("{}", text(place)?);
     Ok(())
 }
 
-/// All of it, as text.
+/// The sandbox's status as text.
 ///
 /// # Errors
-/// When the cables do not answer: then the sandbox is not up.
+/// When the network relay does not answer.
 pub fn text(place: &Place) -> Result<String, Error> {
     let cuts = wires::cuts(place)?;
     let mut out = format!("Sandbox in {}\n", place.dir().display());
@@ -86,7 +86,7 @@ pub fn text(place: &Place) -> Result<String, Error> {
     Ok(out)
 }
 
-/// Which cables of a host do not reach whom.
+/// Describes a host's cut links.
 fn cables(host: Host, cuts: &BTreeSet<Cut>) -> String {
     let mut out = String::new();
     let is_cut_off =
@@ -97,7 +97,7 @@ fn cables(host: Host, cuts: &BTreeSet<Cut>) -> String {
             continue;
         }
         for other in Host::MEMBERS.into_iter().filter(|other| *other != host) {
-            // Of a host whose cable is pulled nothing need be said at the others.
+            // A fully cut cable is reported only on its own host.
             let deaf = cuts.contains(&wires::between(host, other, link));
             if deaf && !is_cut_off(other, link) {
                 out.push_str(&format!(", cable {link} does not reach {}", other.name()));
@@ -121,7 +121,7 @@ fn condition(place: &Place, host: Host) -> &'static str {
     }
 }
 
-/// Prints what the daemons wrote.
+/// Prints the daemon logs.
 ///
 /// # Errors
 /// When there is no such host or log.

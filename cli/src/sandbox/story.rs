@@ -1,4 +1,4 @@
-//! Following live what a fault brings about: what the daemons say, and what clients see.
+//! Shows the recovery from a fault live: daemon log lines, and the outage that clients see.
 
 use std::collections::BTreeSet;
 use std::fs::File;
@@ -12,25 +12,25 @@ use super::place::{Host, Place};
 use super::{service, show};
 use crate::error::Error;
 
-/// Between two questions to the service.
+/// The interval between requests to the service.
 const PROBE_EVERY: Duration = Duration::from_millis(5);
 
-/// A service that takes longer does not answer.
+/// The timeout of each request.
 const PROBE_PATIENCE: Duration = Duration::from_millis(150);
 
-/// How long a story may take.
+/// How long to wait for the recovery.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// Where nothing is expected to happen we look for so long.
+/// How long to watch when no reaction is expected.
 const QUIET: Duration = Duration::from_secs(3);
 
-/// When a story is over.
+/// The condition that ends the observation.
 pub enum Ends {
-    /// The host is proven off, and the service answers.
+    /// The host is fenced, and the service answers.
     Fenced(Host),
-    /// Some host is.
+    /// Any host is fenced, and the service answers.
     FencedAny,
-    /// The service was away and answers again.
+    /// The service answers again after an outage.
     Answers,
     /// Nothing should happen.
     Quiet,
@@ -39,9 +39,9 @@ pub enum Ends {
 /// What clients saw.
 #[derive(Clone, Debug, Default)]
 struct Seen {
-    /// The last answer before anything was missing, and from whom.
+    /// The time and host of the last successful request.
     good: Option<(Instant, String)>,
-    /// Time without an answer that has not ended: since when.
+    /// The start of the current outage.
     away_since: Option<Instant>,
     /// The longest time without an answer.
     outage: Duration,
@@ -63,7 +63,7 @@ impl Seen {
     }
 }
 
-/// A story that is being followed.
+/// An observation in progress.
 pub struct Follow {
     place: Place,
     logs: Logs,
@@ -74,7 +74,7 @@ pub struct Follow {
 }
 
 impl Follow {
-    /// Begins to look; from here on times are counted.
+    /// Starts observing. Times are relative to this call.
     pub fn begin(place: &Place) -> Self {
         let seen = Arc::new(Mutex::new(Seen::default()));
         let over = Arc::new(AtomicBool::new(false));
@@ -83,7 +83,7 @@ impl Follow {
             let (address, seen, over) = (place.service(), Arc::clone(&seen), Arc::clone(&over));
             std::thread::spawn(move || probe(address, &seen, &over))
         };
-        // The first answer is the one before the fault.
+        // Get one answer before the fault is injected.
         let deadline = Instant::now() + PROBE_PATIENCE;
         while first.is_some() && look(&seen).good.is_none() && Instant::now() < deadline {
             std::thread::sleep(Duration::from_millis(1));
@@ -92,10 +92,10 @@ impl Follow {
         Self { place: place.clone(), logs, seen, over, probe: Some(probe), first }
     }
 
-    /// Prints what happens until the story is over, and what clients saw of it.
+    /// Prints events until `ends` is met, then the outage.
     ///
     /// # Errors
-    /// When it is not over in time.
+    /// On timeout.
     pub fn until(mut self, ends: &Ends) -> Result<(), Error> {
         let began = Instant::now();
         let mut proven = BTreeSet::new();
@@ -138,7 +138,7 @@ impl Follow {
         Ok(())
     }
 
-    /// A service that was on the lost host answers from another one.
+    /// Whether the service has left the lost host, if it ran there.
     fn settled(&self, seen: &Seen, lost: Host) -> bool {
         let was_there = self.first.as_deref() == Some(lost.name().as_str());
         let now_there = seen.good.as_ref().is_some_and(|(_, host)| *host == lost.name());
@@ -156,7 +156,7 @@ impl Follow {
         let seen = look(&self.seen);
         let now = seen.good.map_or_else(|| "nobody".to_owned(), |(_, host)| host);
         let address = self.place.service();
-        // Two questions are up to one patience apart on a busy machine.
+        // Short gaps between requests are normal on a busy machine.
         if seen.outage < PROBE_EVERY * 4 {
             return format!("http://{address} stayed available, and is now served by {now}.");
         }
@@ -181,7 +181,7 @@ fn probe(address: std::net::SocketAddr, seen: &Mutex<Seen>, over: &AtomicBool) {
     }
 }
 
-/// Prints the status again and again, and what happens in between, until interrupted.
+/// Redraws the status and recent events until interrupted.
 ///
 /// # Errors
 /// When the sandbox is gone.
@@ -194,7 +194,7 @@ pub fn watch(place: &Place) -> Result<(), Error> {
         recent.extend(logs.new_lines().into_iter().map(|line| line.clock()));
         recent.drain(..recent.len().saturating_sub(LINES));
         let text = show::text(place)?;
-        // Home, then each line to its end, then what is left below.
+        // Move home, erase the rest of each line, then erase below.
         let lines: Vec<&str> = text.lines().chain([""]).collect();
         let screen = (lines.join("\x1b[K\n"), recent.join("\x1b[K\n"));
         let drawn = writeln!(std::io::stdout(), "\x1b[H{}\x1b[K\n{}\x1b[J", screen.0, screen.1);
@@ -205,17 +205,17 @@ pub fn watch(place: &Place) -> Result<(), Error> {
     }
 }
 
-/// The daemons' logs, from some point on.
+/// Follows the daemon logs.
 struct Logs {
     began: Duration,
     files: Vec<(Host, std::path::PathBuf, u64, String)>,
     told: BTreeSet<String>,
 }
 
-/// One thing that a daemon said.
+/// A daemon log line.
 struct Line {
     host: Host,
-    /// Since the story began.
+    /// Seconds since the observation began.
     after: f64,
     text: String,
     /// The time of day as the daemon wrote it.
@@ -246,8 +246,7 @@ impl Logs {
         Self { began, files, told: BTreeSet::new() }
     }
 
-    /// What was said since the last look and is part of the story; what several say alike is
-    /// told once.
+    /// The relevant lines since the last call, without duplicates.
     fn new_lines(&mut self) -> Vec<Line> {
         let began = self.began;
         let mut found = Vec::new();
@@ -285,13 +284,13 @@ fn parse(host: Host, line: &str, began: Duration) -> Option<Line> {
     let mut parts = clock.split(':').map(str::parse::<f64>);
     let (h, m, s) = (parts.next()?.ok()?, parts.next()?.ok()?, parts.next()?.ok()?);
     let began_today = began.as_secs_f64() % DAY;
-    // Over midnight the clock begins anew.
+    // Handle the wrap at midnight.
     let after = (h * 3600.0 + m * 60.0 + s - began_today + DAY / 2.0).rem_euclid(DAY) - DAY / 2.0;
     let at = clock.split('.').next().unwrap_or(clock).to_owned();
     Some(Line { host, after, text: text.to_owned(), at })
 }
 
-/// What links and orders do in detail is for the log; the story is shorter.
+/// Whether to show a log line. Details of links and action requests are omitted.
 fn is_part_of_the_story(origin: &str, text: &str) -> bool {
     let told_by = [
         "rotad::logging::events",
@@ -323,7 +322,7 @@ mod tests {
     }
 
     #[test]
-    fn log_lines_count_from_the_beginning_of_the_story() {
+    fn log_times_are_relative_to_the_start() {
         let began = Duration::from_secs(20_000 * 86_400 + 8 * 3600);
         let line = "2026-11-22T08:00:00.250000Z  WARN rotad::logging::events: n1 is off: proven";
         let line = parse(Host(2), line, began).unwrap();

@@ -1,4 +1,4 @@
-//! `rota sandbox up`: from nothing to a cluster that serves.
+//! `rota sandbox up`: creates and starts the cluster.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -17,7 +17,7 @@ use crate::client::Client;
 use crate::commands::cluster::sibling;
 use crate::error::Error;
 
-/// What is part of the sandbox, but of no host.
+/// The process mark for components that belong to no host.
 const CABINET: &str = "cabinet";
 
 /// How long each step may take on a slow and busy machine.
@@ -25,10 +25,10 @@ const PATIENCE: Duration = Duration::from_secs(60);
 
 const LOOK_AGAIN: Duration = Duration::from_millis(20);
 
-/// Starts a sandbox, or shows the one that is there.
+/// Starts a sandbox, or shows the running one.
 ///
 /// # Errors
-/// When it does not come up; what came up stays, to be looked at.
+/// When the start fails. Components that did start are kept for inspection.
 pub fn up((crew, remotes): (Crew, u8)) -> Result<(), Error> {
     let dir = Place::directory();
     if check_ours(&dir)? {
@@ -36,7 +36,7 @@ pub fn up((crew, remotes): (Crew, u8)) -> Result<(), Error> {
             out!("The sandbox is up already; 'rota sandbox down' ends it.\n");
             return show::status(&Place::existing()?);
         }
-        // Its processes are gone, with the machine's power perhaps; nothing of it is of use.
+        // Its processes are gone, perhaps after a reboot, so its files are stale.
         down::down()?;
     }
     for program in ["rotad", "rota-bmc"].into_iter().chain((remotes > 0).then_some("rota-remoted"))
@@ -137,7 +137,7 @@ fn start_bmc(place: &Place, host: Host, accounts: &Path) -> Result<(), Error> {
     start_part(place, &format!("bmc-{}", host.name()), &mut command, "listening")
 }
 
-/// Starts a part that is of no host, and waits until its first line says that it is there.
+/// Starts a component that belongs to no host, and waits for its readiness line.
 fn start_part(
     place: &Place,
     name: &str,
@@ -150,7 +150,7 @@ fn start_part(
     let log = fs::File::create(&log).map_err(odd)?;
     power::part_of(command, place, CABINET);
     if name != "wires" {
-        // The relay makes itself a session; a BMC at least leaves the terminal's group.
+        // The relay starts its own session; a BMC only leaves the terminal's process group.
         command.process_group(0);
     }
     let mut child =
@@ -168,7 +168,7 @@ fn start_part(
     )))
 }
 
-/// Makes a host a node, by the commands that people use.
+/// Adds a host with the ordinary `cluster init` or `cluster join` command.
 fn enroll(place: &Place, host: Host, crew: Crew) -> Result<(), Error> {
     let mut words: Vec<String> = vec!["cluster".into()];
     if host == Host(1) {
@@ -232,7 +232,7 @@ fn output(command: &mut Command) -> Result<String, Error> {
     Err(Error::Refused(String::from_utf8_lossy(&done.stderr).trim().to_owned()))
 }
 
-/// What makes a host one of the sandbox: its end of the cables, its agents, its mark.
+/// Sets a host's bind addresses, agent directories and agent environment for the sandbox.
 fn adapt(place: &Place, host: Host) -> Result<(), Error> {
     let directory = Directory::at(place.host_dir(host));
     let mut settings = directory.settings()?;
@@ -248,7 +248,7 @@ fn agent_env(place: &Place, host: Host) -> Result<BTreeMap<String, String>, Erro
     let text = |path: PathBuf| path.to_string_lossy().into_owned();
     Ok([
         (MARK.to_owned(), text(place.host_dir(host))),
-        // Where agents keep what a boot forgets: the hosts share one /run.
+        // Per-host runtime directories for agents, because the hosts share /run.
         ("HA_RSCTMP".to_owned(), text(place.agents_dir(host))),
         ("HA_VARRUN".to_owned(), text(place.agents_dir(host))),
         ("ROTA_SANDBOX_IP".to_owned(), place.services_of(host).to_string()),
@@ -325,7 +325,7 @@ fn what_next(place: &Place, crew: Crew) -> String {
     out
 }
 
-/// How people call us: the script at the repository's top says so.
+/// The command name for messages. The repository's `sandbox` script overrides it.
 pub fn called() -> String {
     std::env::var("ROTA_SANDBOX_CALLED").unwrap_or_else(|_| "rota sandbox".to_owned())
 }

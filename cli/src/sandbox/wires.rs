@@ -32,12 +32,12 @@ pub type Cut = (Host, Host, u8);
 
 type Cuts = BTreeSet<Cut>;
 
-/// The cut between two hosts on a link, in the one way it is written.
+/// The cut between two hosts on a link, in canonical order.
 pub fn between(a: Host, b: Host, link: u8) -> Cut {
     (a.min(b), a.max(b), link)
 }
 
-/// All cuts that part a host from all others on the given links.
+/// The cuts that isolate a host on the given links.
 pub fn all_of(host: Host, links: &[u8]) -> Vec<Cut> {
     let others = Host::with_remotes(if host.is_remote() { 0 } else { Host::REMOTES_MAX })
         .filter(|other| *other != host);
@@ -57,7 +57,7 @@ pub fn cuts(place: &Place) -> Result<Cuts, Error> {
     ask(place, "list")
 }
 
-/// Cuts or mends.
+/// Adds or removes cuts.
 ///
 /// # Errors
 /// When the relay does not answer.
@@ -132,7 +132,7 @@ async fn serve(place: &Place) -> std::io::Result<()> {
         if let Ok(Ok(_)) = tokio::time::timeout(PATIENCE, asked).await {
             obey(&line, &cuts);
             let words: Vec<String> = cuts.borrow().iter().map(write_cut).collect();
-            // Whoever asked may have gone away.
+            // The client may have disconnected.
             let _ = writer.write_all(format!("{}\n", words.join(" ")).as_bytes()).await;
         }
     }
@@ -158,7 +158,7 @@ struct End {
 }
 
 impl End {
-    /// The cut that would part this end from whoever sends from there; none for clients.
+    /// The cut that would block traffic from `from`; `None` if that is not a host.
     fn cut_from(&self, from: SocketAddr) -> Option<Cut> {
         self.place.owner(from.ip()).map(|other| between(self.host, other, self.link))
     }
@@ -167,7 +167,7 @@ impl End {
         let to = self.place.own(self.host, self.link);
         let mut buffer = vec![0; DATAGRAM_MAX];
         loop {
-            // Errors tell of earlier datagrams that a host which is off did not take.
+            // Errors refer to earlier datagrams sent to a powered-off host.
             let Ok((length, from)) = socket.recv_from(&mut buffer).await else { continue };
             let is_cut = self.cut_from(from).is_some_and(|cut| self.cuts.borrow().contains(&cut));
             if let (false, Some(datagram)) = (is_cut, buffer.get(..length)) {
@@ -201,7 +201,7 @@ impl End {
                 Ok((stream, from)) => {
                     tokio::spawn(Arc::clone(&self).relay_connection(stream, from));
                 }
-                // Out of descriptors, most likely: some will come back.
+                // Probably out of file descriptors, which is temporary.
                 Err(_) => tokio::time::sleep(Duration::from_millis(100)).await,
             }
         }
@@ -217,7 +217,7 @@ impl End {
         let _ = (near.set_nodelay(true), far.set_nodelay(true));
         let (near_in, near_out) = near.into_split();
         let (far_in, far_out) = far.into_split();
-        // When one side closes both are closed: neither gRPC nor TLS lives on half a stream.
+        // Close both directions together: neither gRPC nor TLS uses a half-closed stream.
         tokio::select! {
             () = pass(near_in, far_out, cut, self.cuts.clone()) => {}
             () = pass(far_in, near_out, cut, self.cuts.clone()) => {}
@@ -244,7 +244,7 @@ async fn pass(
     }
 }
 
-/// Waits until the cable is whole; none when the relay ends.
+/// Waits until the link is connected; `None` when the relay exits.
 async fn open(cut: Option<Cut>, cuts: &mut watch::Receiver<Cuts>) -> Option<()> {
     let Some(cut) = cut else { return Some(()) };
     cuts.wait_for(|cuts| !cuts.contains(&cut)).await.ok().map(|_| ())
@@ -255,7 +255,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn cuts_survive_being_written_and_name_pairs_in_one_way() {
+    fn cuts_are_canonical_and_round_trip() {
         assert_eq!(between(Host(3), Host(1), 0), between(Host(1), Host(3), 0));
         for cut in all_of(Host(2), &[0, 1]) {
             assert_eq!(read_cut(&write_cut(&cut)), Some(cut));

@@ -1,5 +1,4 @@
-//! What somebody changed in a copy of the configuration, put into the one that there is by now:
-//! what others changed meanwhile stays.
+//! Three-way merge of an edited copy into the current configuration.
 
 use std::collections::BTreeMap;
 
@@ -9,12 +8,12 @@ use rota_cib::{Cib, Config, Text};
 
 use crate::error::Error;
 
-/// Why two changes make no whole.
+/// Why a merge failed.
 #[derive(Debug)]
 pub enum Unmerged {
-    /// Both have changed what has these ids.
+    /// Both sides changed the items with these ids.
     Both(String),
-    /// One does not fit what the other has left.
+    /// The edits do not apply to the current configuration.
     Refused(String),
 }
 
@@ -39,7 +38,7 @@ pub fn merge(original: &Config, mine: &Config, current: &Cib) -> Result<Config, 
         return Ok(mine.clone());
     }
     let (mut original, mut mine) = (original.clone(), mine.clone());
-    // Properties that have nothing to do with each other stand in one set.
+    // Merge properties individually, because unrelated ones share a set.
     let properties = sets(&original.properties, &mine.properties, &current.config.properties)?;
     original.properties.clone_from(&current.config.properties);
     mine.properties = properties;
@@ -53,7 +52,7 @@ pub fn merge(original: &Config, mine: &Config, current: &Cib) -> Result<Config, 
     }
     let mut merged = current.clone();
     let edits = wanted.into_iter().filter(|edit| !is_done(edit, &by_others)).collect();
-    // Whether the result is valid is for the cluster to say.
+    // The cluster validates the result.
     let change = Configure { base: None, edits, force: true, author: Author::default() };
     apply(&mut merged, &Change::Configure(change), crate::host::clock::now())
         .map_err(|refused| Unmerged::Refused(refused.to_string()))?;
@@ -64,7 +63,7 @@ fn conflict(ids: &[&str]) -> Unmerged {
     Unmerged::Both(ids.join(", "))
 }
 
-/// What edits are about, with what they make of it: nothing, if it goes.
+/// The new value of each edited item; `None` if it is removed.
 type Touched = BTreeMap<(String, Text), Option<Item>>;
 
 fn touched(edits: &[Edit]) -> Touched {
@@ -98,7 +97,7 @@ fn is_done(edit: &Edit, by_others: &Touched) -> bool {
     }
 }
 
-/// Sets of properties, value by value.
+/// Merges property sets value by value.
 fn sets(original: &[NvSet], mine: &[NvSet], theirs: &[NvSet]) -> Result<Vec<NvSet>, Unmerged> {
     if mine == original || mine == theirs {
         return Ok(theirs.to_vec());

@@ -24,7 +24,7 @@ use crate::error::Error;
 use crate::error::UserError;
 use crate::host::clock::now;
 
-/// How often a command is worked out anew when somebody else changed the configuration meanwhile.
+/// The maximum number of attempts when other clients change the configuration concurrently.
 pub const ATTEMPTS: usize = 20;
 
 /// The exit code of a question whose answer is no.
@@ -33,7 +33,7 @@ const NO: u8 = 2;
 /// Runs a command on the configuration: of the file, if one is named, or else of the cluster.
 ///
 /// # Errors
-/// With what to do about it.
+/// When the command fails.
 pub fn run(request: &Request) -> Result<ExitCode, Error> {
     let outcome = match &request.arguments.words().file() {
         Some(file) => on_file(file, request)?,
@@ -49,7 +49,7 @@ pub fn run(request: &Request) -> Result<ExitCode, Error> {
 
 fn on_cluster(request: &Request) -> Result<Outcome, Error> {
     let mut client = Client::connect()?;
-    // Most commands are worked out without histories: old failures would pass for theirs.
+    // Most commands read no operation history, but `--wait` needs it to tell old failures from new ones.
     let waits = request.arguments.words().has("--wait");
     let whole = if waits { Some(client.cib()?) } else { None };
     // An invalid duration is reported when the command is evaluated.
@@ -61,13 +61,12 @@ fn on_cluster(request: &Request) -> Result<Outcome, Error> {
     Ok(outcome)
 }
 
-/// Works a command out on the cluster's configuration and has its changes made, anew as long as others are
-/// faster. Also gives the state that it was worked out on.
+/// Evaluates and commits a command, retrying after concurrent changes. Also returns the CIB that it used.
 ///
 /// # Errors
 /// When it is refused.
 pub fn commit(client: &mut Client, request: &Request) -> Result<(Outcome, Cib), Error> {
-    // The version that a change is tied to says nothing of what ran and failed.
+    // The base version does not cover operation history, so this node must be current.
     if request.is_change() && request.needs() == Needs::Histories {
         client.catch_up()?;
     }
@@ -89,7 +88,7 @@ pub fn commit(client: &mut Client, request: &Request) -> Result<(Outcome, Cib), 
             client.set_write_timeout(None);
         }
         let mut changes = outcome.changes_for(&cib, Author::default());
-        // The first of them is what was worked out on a version.
+        // The first change is the one with a base version.
         if let Some(wanted) = outcome.config.as_ref().filter(|_| attempt == ATTEMPTS)
             && let Some(attributes) = retry::as_attributes(&cib, wanted)
         {
@@ -100,7 +99,7 @@ pub fn commit(client: &mut Client, request: &Request) -> Result<(Outcome, Cib), 
         }
         match changes.into_iter().try_for_each(|change| client.step(change)).err() {
             None => return Ok((outcome, cib)),
-            // Compare-and-swap: somebody was faster.
+            // Another client committed first.
             Some(Error::Stale(_)) if attempt < ATTEMPTS => {}
             Some(error) => return Err(error),
         }
@@ -108,8 +107,8 @@ pub fn commit(client: &mut Client, request: &Request) -> Result<(Outcome, Cib), 
     Err(Error::Refused("the change was not applied, because other clients keep changing the configuration; try again".to_owned()))
 }
 
-/// A change of nothing, which is refused as stale if the configuration is another by now. That something is so
-/// already only the leader can say: this node may not have heard yet that somebody has changed it back.
+/// An empty change that is refused as stale if the configuration has changed. Only the leader can confirm a no-op,
+/// because this node may be lagging.
 pub fn nothing_since(cib: &Cib) -> Change {
     Change::Configure(Configure { base: Some(cib.header.version), ..Configure::default() })
 }
@@ -126,13 +125,13 @@ fn on_whole(client: &mut Client, request: &Request) -> Result<(Outcome, Cib), Er
     Ok((evaluate(request, &cib, via.as_deref().zip(Some(&restraint)))?, cib))
 }
 
-/// None if the command needs the whole. Only that is a reason for a refusal: what seems to be missing may have
-/// been left out.
+/// Evaluates a command on an excerpt. Returns `None` if it needs the whole CIB or fails, since the failure may be
+/// caused by the omitted parts.
 fn on_excerpt(client: &mut Client, request: &Request) -> Result<Option<(Outcome, Cib)>, Error> {
     let Some(ids) = request.about() else { return Ok(None) };
     let (cib, via) = client.cib_about(ids)?;
     let outcome = evaluate(request, &cib, Some((&via, &Restraint::default()))).ok();
-    // Whatever else than one resource in its own place might take away what was left out.
+    // Any edit but an in-place replacement could delete omitted items.
     let is_safe = |outcome: &Outcome| {
         let edits = outcome.config.iter().flat_map(|config| diff(&cib.config, config));
         edits.into_iter().all(|edit| matches!(edit, Edit::Put { place: Place::Same, .. }))
@@ -140,7 +139,7 @@ fn on_excerpt(client: &mut Client, request: &Request) -> Result<Option<(Outcome,
     Ok(outcome.filter(is_safe).map(|outcome| (outcome, cib)))
 }
 
-/// Whom the DC does not fence. Only where something has failed, or a node has left, is that worth a second question.
+/// The DC's restrictions on fencing. The extra request is made only after a failure or a node's departure.
 fn restraint(client: &mut Client, cib: &Cib) -> Result<Restraint, Error> {
     let histories = cib.status.nodes.iter().flat_map(|node| &node.history);
     let mut records = histories.flat_map(|history| &history.operations);
@@ -196,7 +195,7 @@ fn finish(
     check(client)
 }
 
-/// How long somebody wants to wait, if that was said.
+/// The timeout of `--wait`, if given.
 pub fn timeout(outcome: &Outcome) -> Option<Duration> {
     outcome.wait.map(|wait| match wait {
         Wait::Forever => Words::LONGEST_WAIT,

@@ -1,5 +1,4 @@
-//! A restart under way: what is kept off its nodes is let go as soon as it has stopped there, whatever else the
-//! cluster is busy with.
+//! Carries out a restart. The bans are lifted as soon as the resource has stopped, even if the cluster is busy.
 
 use std::time::{Duration, Instant};
 
@@ -14,8 +13,8 @@ use crate::transaction::temporary::Temporary;
 use crate::transaction::wait::{self, PATIENCE, look_until};
 
 impl Restart {
-    /// Sees it stop, start again and be as it was wanted. `asked` is how long that may take in all; who says so
-    /// waits for what is restarted behind it, too.
+    /// Waits for the stop and the start, then runs `check`. `asked` limits the total time; with it, dependent resources
+    /// are awaited too.
     ///
     /// # Errors
     /// As [`Restart::stop`], [`Restart::start`] and `check`.
@@ -36,11 +35,10 @@ impl Restart {
         check(client)
     }
 
-    /// Waits until it has stopped, and takes back the constraints that stop it.
+    /// Waits for the stop, and removes the temporary constraints.
     ///
     /// # Errors
-    /// When it does not stop, takes longer than that, or somebody interrupts it. The constraints are gone in any
-    /// case: nothing is kept from starting.
+    /// When the stop fails, times out or is interrupted. The constraints are still removed.
     pub fn stop(
         &self,
         client: &mut Client,
@@ -71,10 +69,10 @@ impl Restart {
         )))
     }
 
-    /// Waits until as much of it runs as before, or there is nothing left to do for it.
+    /// Waits until as many instances run as before, or the cluster is idle.
     ///
     /// # Errors
-    /// When something is still being done with it after that time.
+    /// When an action on the resource is still pending after `patience`.
     pub fn start(&self, client: &mut Client, patience: Duration) -> Result<(), Error> {
         let ended =
             look_until(client, &wait::rests(patience), &mut |_, report| self.is_back(report));
@@ -85,7 +83,7 @@ impl Restart {
         if report.resources.iter().any(is_busy) { ended } else { Ok(()) }
     }
 
-    /// Its instances that are active, with their places. What a lost host had is recovered, and not restarted.
+    /// The active instances with their nodes. Those on a lost node are recovered, not restarted.
     fn active<'r>(&self, report: &'r StatusReport) -> Vec<(&'r ResourceReport, &'r NodeName)> {
         let is_lost = |name: &NodeName| {
             let node = report.each_node().find(|node| node.name == *name);
@@ -98,13 +96,13 @@ impl Restart {
         places.filter(|(_, node)| !is_lost(node)).collect()
     }
 
-    /// Whether something of it is still where it is to stop.
+    /// Whether an instance that must stop is still active.
     fn is_there(&self, report: &StatusReport) -> bool {
         let is_meant = |name: &NodeName| self.node.as_ref().is_none_or(|node| name.0 == *node);
         self.active(report).into_iter().any(|(_, node)| is_meant(node))
     }
 
-    /// Whether as much of it is up as there was.
+    /// Whether as many instances are active and promoted as before.
     fn is_back(&self, report: &StatusReport) -> bool {
         let active = self.active(report);
         let is_promoted = |one: &ResourceReport| Role::parse(&one.role) == Some(Role::Promoted);

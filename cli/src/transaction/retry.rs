@@ -1,15 +1,15 @@
-//! The last try of a command that others have overtaken every time.
+//! The last attempt of a command that keeps losing to concurrent changes.
 //!
-//! A node's entry is put as a whole, so each lasting attribute that an agent writes meanwhile makes the command stale.
-//! On a busy cluster `node standby` never came through. Single attributes need no version. They are not the first
-//! choice, since several of them are not made in one step.
+//! A node's entry is replaced as a whole, so each permanent attribute that an agent writes makes the command stale,
+//! which can starve `node standby`. Single attribute changes need no base version. They are only the fallback, because
+//! several of them are not atomic.
 
 use rota_cib::change::{self, AttributeChange, AttributeKind, Change, Lifetime, NewValue};
 use rota_cib::nvset::NvSet;
 use rota_cib::{Cib, Config, Text};
 use rota_ids::WallTime;
 
-/// What leads from the configuration of `cib` to `wanted`, attribute by attribute; none if anything else differs.
+/// The node attribute changes that turn `cib` into `wanted`; `None` if anything else differs.
 pub fn as_attributes(cib: &Cib, wanted: &Config) -> Option<Vec<Change>> {
     let mut changes = Vec::new();
     for (old, new) in cib.config.nodes.iter().zip(&wanted.nodes) {
@@ -49,7 +49,7 @@ fn differences(before: &[NvSet], after: &[NvSet]) -> Vec<(Option<Text>, Text, Ne
     found
 }
 
-/// Without that in which the two ways may differ: ids of new attributes, and sets that are left empty.
+/// Drops what may differ between the two methods: attribute ids and empty sets.
 fn plain(mut config: Config) -> Config {
     for node in &mut config.nodes {
         for sets in [&mut node.attributes, &mut node.utilization] {
@@ -74,7 +74,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_is_nothing_but_attributes_is_made_of_them() {
+    fn fallback_applies_only_to_pure_attribute_changes() {
         let set = |tag: &str, more: &str, value: &str| {
             format!("<{tag} id='s' {more}><nvpair id='p' name='a' value='{value}'/></{tag}>")
         };

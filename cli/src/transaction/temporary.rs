@@ -1,6 +1,5 @@
-//! What stands only while a command waits: the constraints of a move, those of a restart, or a set of meta
-//! attributes. It ends by itself soon after a command that nobody could end in order, and its end is put off as
-//! long as somebody waits.
+//! The temporary constraints and meta attribute sets of a move or restart. They expire in case the command is killed,
+//! and the command extends them while it waits.
 
 use std::time::Instant;
 
@@ -17,19 +16,19 @@ use crate::error::Error;
 use crate::host::clock::now;
 use crate::transaction::ATTEMPTS;
 
-/// What stands only while a command waits, as it was put.
+/// A command's temporary items, as committed.
 pub struct Temporary {
     constraints: Vec<Constraint>,
     /// Sets of meta attributes.
     sets: Vec<NvSet>,
-    /// When its end was put where it is.
+    /// When the expiry was last set.
     since: Instant,
-    /// What stays where it went without them.
+    /// A promoted role that must stay in place after their removal.
     pub role: Option<MovedRole>,
 }
 
 impl Temporary {
-    /// What stands under these ids.
+    /// Reads the items with these ids.
     ///
     /// # Errors
     /// When the daemon cannot answer.
@@ -43,8 +42,7 @@ impl Temporary {
         Ok(Self { constraints, sets, since: Instant::now(), role: None })
     }
 
-    /// Puts its end off when half of its time is over. What the cluster does not take now it may take the next
-    /// time.
+    /// Extends the expiry after half of the lifetime. A failure is retried on the next call.
     pub fn keep(&mut self, client: &mut Client) {
         if self.since.elapsed() < PASSING / 2 {
             return;
@@ -70,7 +68,7 @@ impl Temporary {
         }
     }
 
-    /// The same with another end.
+    /// A copy that expires at `end`.
     fn until(&self, end: &str) -> Self {
         let (mut constraints, mut sets) = (self.constraints.clone(), self.sets.clone());
         let of_locations = constraints.iter_mut().filter_map(|constraint| match constraint {
@@ -88,11 +86,10 @@ impl Temporary {
         Self { constraints, sets, since: Instant::now(), role: self.role.clone() }
     }
 
-    /// Removes what is still there of it, whatever others change meanwhile. What somebody has put in the place of
-    /// ours is his.
+    /// Updates the promotion scores of a moved role, and removes the items. Any that another client changed are kept.
     ///
     /// # Errors
-    /// When the cluster refuses it. It ends by itself.
+    /// When the cluster refuses. The items then expire.
     pub fn remove(&self, client: &mut Client) -> Result<(), Error> {
         if let Some(role) = &self.role {
             let cib = client.cib()?;
@@ -104,7 +101,7 @@ impl Temporary {
         self.take_back(client)
     }
 
-    /// The same without a care where anything goes then.
+    /// Removes the items without updating promotion scores.
     ///
     /// # Errors
     /// As [`Self::remove`].
@@ -118,7 +115,7 @@ impl Temporary {
     }
 }
 
-/// What is said of a promotion score that is written in the agent's place.
+/// The message for a promotion score that the command has set.
 fn told(cib: &Cib, change: &Change) -> Option<String> {
     let Change::SetAttribute(score) = change else { return None };
     let NewValue::Set(value) = &score.value else { return None };
@@ -136,7 +133,7 @@ fn sets_of(config: &mut Config) -> impl Iterator<Item = &mut NvSet> {
     primitives.flat_map(|primitive| &mut primitive.meta)
 }
 
-/// Changes the cluster's configuration, anew as long as others are faster.
+/// Changes the cluster's configuration, retrying after concurrent changes.
 fn change(client: &mut Client, with: &dyn Fn(&mut Config)) -> Result<(), Error> {
     for attempt in 1..=ATTEMPTS {
         // The connection may be to a daemon that has died since it was used last.
@@ -170,7 +167,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_stands_for_a_waiting_command_ends_later() {
+    fn expiry_of_temporary_items_is_extended() {
         let rule = |id: &str| {
             format!(
                 "<rule id=\"{id}-rule\" score=\"INFINITY\"><date_expression id=\"{id}-date\" operation=\"lt\" \

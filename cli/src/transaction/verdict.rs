@@ -1,4 +1,4 @@
-//! What came of a command that waited: the cluster has settled, but is the resource as it was wanted?
+//! Checks after `--wait` whether resources reached the state that the command intended.
 
 use std::collections::BTreeSet;
 
@@ -13,15 +13,15 @@ use crate::error::Error;
 use crate::host::clock::now;
 use crate::view::{Instance, View, meant};
 
-/// What there was before a command.
+/// The state before a command.
 pub struct Before<'c> {
-    /// The state that it was worked out on.
+    /// The CIB that the command was evaluated on.
     pub cib: &'c Cib,
-    /// What had been fenced, if that is known.
+    /// The fencing history, if known.
     pub fenced: Option<Vec<FencingReport>>,
 }
 
-/// Looks at the resources that a command line names first, and says what there is to be said of them.
+/// Prints the result of [`found`].
 ///
 /// # Errors
 /// As [`found`].
@@ -30,17 +30,16 @@ pub fn check(client: &mut Client, words: &[String], before: &Before<'_>) -> Resu
     Ok(())
 }
 
-/// Where the resources run that a command line names first, and whether a host was fenced from which they
-/// were to go.
+/// Describes where the named resources run, and any fencing of their previous nodes.
 ///
 /// # Errors
-/// When one is not as the command wants it; the text says why, if the planner knows.
+/// When a resource is not in the intended state. The message includes the scheduler's reason, if any.
 pub fn found(
     client: &mut Client,
     words: &[String],
     before: &Before<'_>,
 ) -> Result<Vec<String>, Error> {
-    // Options may stand before the words.
+    // Options may precede the command.
     let is_word = |word: &&String| !word.starts_with('-');
     let mut said = words.iter().filter(is_word);
     let (Some(area), Some(verb)) = (said.next(), said.next()) else { return Ok(Vec::new()) };
@@ -80,15 +79,15 @@ pub fn found(
     Ok(found)
 }
 
-/// Which of the nodes that `node standby` was to empty were fenced instead, or else what still runs there: of those
-/// that the words name, `--all`, or else this one. Hosts are switched off when it returns.
+/// Checks that the nodes of `node standby` run no resources, since users power them off next. Returns a line for each
+/// that was fenced.
 fn emptied(view: &View, words: &[&str], own: &str, fenced: &[Text]) -> Result<Vec<String>, String> {
     let named: Vec<&str> = words.iter().copied().filter(|word| !word.starts_with('-')).collect();
     let is_meant = |node: &Text| match named.as_slice() {
         [] => words.contains(&"--all") || *node == own,
         named => named.contains(&node.as_str()),
     };
-    // Where a fence device is watched from is nothing that a host has to keep.
+    // A fence device leaves nothing running on the node that monitors it.
     let mut services = view.instances().filter(|one| !one.agent.starts_with("stonith:"));
     let left = services.find_map(|one| {
         let node = one.nodes.iter().find(|node| is_meant(node))?;
@@ -121,7 +120,7 @@ fn inactive(view: &View, id: &str, instances: &[&Instance]) -> String {
     left.map_or_else(|| format!("{id} is stopped."), |left| format!("{id}: {left}"))
 }
 
-/// A line for each member of a group that runs nowhere while others do: it is disabled, or nobody manages it.
+/// A line for each stopped member of a partly running group.
 fn stopped_members(all: &[&Instance]) -> Vec<String> {
     let running: BTreeSet<&Text> =
         all.iter().filter(|one| one.is_active()).map(|one| &one.id).collect();
@@ -131,19 +130,19 @@ fn stopped_members(all: &[&Instance]) -> Vec<String> {
     BTreeSet::from_iter(stopped).into_iter().map(said).collect()
 }
 
-/// What is said of a host that a stop has cost.
+/// The message for a node that was fenced while the command waited.
 pub fn was_fenced(host: &str) -> String {
     format!("{host}, where it ran, was fenced meanwhile   -> rota history {host}")
 }
 
-/// Why resources do not run or are left alone, by their ids.
+/// Why resources are stopped or unmanaged, by id.
 pub fn reasons(cib: &Cib, report: &StatusReport) -> Vec<(Text, String)> {
     let options = report.restraint.clone().into_options(rota_settings::system_zone());
     let plan = rota_policy::plan(cib, now(), &options);
     plan.stuck.iter().map(|stuck| (stuck.resource.clone(), stuck.line())).collect()
 }
 
-/// What somebody wanted.
+/// The command to check.
 struct Asked<'a> {
     verb: &'a str,
     words: &'a [&'a str],
@@ -159,7 +158,7 @@ impl Asked<'_> {
             for one in &instances {
                 let why = reasons.iter().find(|(known, _)| *known == one.full_id);
                 let why = match why {
-                    // That it is disabled is why it should stop, not why it does not.
+                    // Being disabled does not explain why a resource is still active.
                     _ if one.is_active() && (one.blocked || one.failed && self.ends_it()) => {
                         format!("   -> rota status {}", one.id)
                     }
@@ -176,7 +175,7 @@ impl Asked<'_> {
             if let Some(wrong) = self.misplaced(view, id) {
                 return Err(format!("{id} {wrong}"));
             }
-            // The members of a group share theirs.
+            // Deduplicate, since group members share a node.
             let places: BTreeSet<&str> =
                 instances.iter().flat_map(|one| &one.nodes).map(Text::as_str).collect();
             lines.push(match places.is_empty() {
@@ -192,14 +191,14 @@ impl Asked<'_> {
             } else if leaf(id) == id.as_str()
                 && instances.iter().any(|one| one.promotable && one.is_active())
             {
-                // No error: many an agent gives its scores with a later monitor.
+                // Not an error: many agents set promotion scores only in a later monitor.
                 lines.push(format!("{id} is not promoted anywhere   -> rota resource why {id}"));
             }
         }
         Ok(lines)
     }
 
-    /// What is to end, and was left running by a node that is away: no history shows it.
+    /// A resource that should stop but was left running by a departed node, which no history shows.
     fn left_running(&self, view: &View, restraint: &Restraint) -> Option<String> {
         let named = if self.ends_it() { self.named(view) } else { Vec::new() };
         let mut all = named.iter().flat_map(|id| meant(view, id));
@@ -215,7 +214,7 @@ impl Asked<'_> {
         hosts.map(|host| was_fenced(host)).collect()
     }
 
-    /// A line for each failure that is new: a resource that runs elsewhere is not where somebody hoped for it.
+    /// A line for each new failure, even if the resource recovered on another node.
     fn failed_meanwhile(&self, view: &View) -> Vec<String> {
         let named = self.named(view);
         let ids: BTreeSet<&str> =
@@ -237,7 +236,7 @@ impl Asked<'_> {
         lines.into_iter().collect()
     }
 
-    /// A line for whatever else was to go along, and is blocked where it was.
+    /// A line for each resource that became blocked during a move or ban.
     fn left_blocked(&self, view: &View) -> Vec<String> {
         let moves = matches!(self.verb, "move" | "move-with-constraint" | "ban");
         let was = |id: &Text| self.before.instances().any(|one| one.id == *id && one.blocked);
@@ -245,7 +244,7 @@ impl Asked<'_> {
         new.map(|one| format!("{0} was blocked meanwhile   -> rota status {0}", one.id)).collect()
     }
 
-    /// Several can be switched on or off at once; else the first name is what the command is about.
+    /// The command's resources: all arguments if it accepts several, otherwise the first.
     fn named(&self, view: &View) -> Vec<Text> {
         let words = self.words.iter().copied().filter(|word| !word.starts_with('-'));
         let known = words.flat_map(|word| self.stands_for(word, view));
@@ -254,7 +253,7 @@ impl Asked<'_> {
         self.retried(view).unwrap_or(named)
     }
 
-    /// What a clean-up without a name is about: whatever had failed, where and in what the words say.
+    /// For a cleanup without a resource name, the resources whose failures matched.
     fn retried(&self, view: &View) -> Option<Vec<Text>> {
         let words =
             Vec::from_iter(self.words.iter().copied().filter(|word| !word.starts_with('-')));
@@ -268,7 +267,7 @@ impl Asked<'_> {
         Some(failed.filter(|id| !meant(view, id).is_empty()).map(Text::from).collect())
     }
 
-    /// What a word means: itself, what a tag stands for, or what was in a group or clone that is gone.
+    /// Expands an argument: a resource, a tag's members, or the members of a removed group or clone.
     fn stands_for(&self, word: &str, view: &View) -> Vec<Text> {
         if !meant(view, word).is_empty() {
             return vec![word.into()];
@@ -283,14 +282,14 @@ impl Asked<'_> {
         all
     }
 
-    /// Whether nothing of it is to run afterwards.
+    /// Whether the command should stop its resources.
     fn ends_it(&self) -> bool {
         matches!(self.verb, "disable" | "safe-disable" | "delete" | "remove")
     }
 
     fn wrong(&self, one: &Instance, all: &[&Instance]) -> Option<String> {
         let nodes = || one.nodes.iter().map(Text::as_str).collect::<Vec<_>>().join(", ");
-        // What somebody enables or restarts is to run, whatever is around it.
+        // An enabled or restarted resource must run, even if its parent is disabled.
         let must_run = matches!(self.verb, "enable" | "restart");
         let wants_it_off = self.ends_it() || (one.is_disabled() && !must_run);
         if one.failed || one.blocked {
@@ -301,7 +300,7 @@ impl Asked<'_> {
                 what.into()
             });
         }
-        // What has only begun counts as active, and may yet fail.
+        // A pending action counts as active, but may still fail.
         if let Some((task, node)) = one.pending.as_ref().filter(|(task, _)| task != "monitor") {
             return Some(format!("has not finished its {task} on {node}"));
         }
@@ -314,7 +313,7 @@ impl Asked<'_> {
         }
     }
 
-    /// What is wrong with the places of a resource that was to go somewhere, or away.
+    /// Why a moved or banned resource is not on the intended nodes, if so.
     fn misplaced(&self, view: &View, id: &str) -> Option<String> {
         let (now, before) = (self.places(view, id), self.places(self.before, id));
         let list = now.iter().map(|node| node.as_str()).collect::<Vec<_>>().join(", ");
@@ -333,7 +332,7 @@ impl Asked<'_> {
         }
     }
 
-    /// Where it is active; with `--promoted` (of old `--master`), where it is promoted: the rest of a clone stays.
+    /// The nodes where a resource is active, or with `--promoted` or `--master` promoted.
     fn places<'v>(&self, view: &'v View, id: &str) -> BTreeSet<&'v Text> {
         let promoted = self.words.iter().any(|word| matches!(*word, "--promoted" | "--master"));
         let counts = |one: &&Instance| !promoted || one.role == Role::Promoted;
@@ -372,7 +371,7 @@ mod tests {
     }
 
     #[test]
-    fn what_nobody_manages_is_not_stopped_for_want_of_an_order() {
+    fn unmanaged_resource_is_reported_as_the_reason_for_not_stopping() {
         let xml = r#"<cib validate-with="pacemaker-3.9"><configuration><crm_config/><nodes/><resources>
             <primitive id="web" class="ocf" provider="heartbeat" type="Dummy"/></resources></configuration></cib>"#;
         let mut view = View::new(rota_cib::xml::read(xml.as_bytes()).unwrap(), None);
@@ -400,7 +399,7 @@ mod tests {
         view.picture.resources = vec![Shown::Group(group)];
         assert_eq!(judge("enable front", &view), Ok(vec!["front runs on n1.".to_owned()]));
 
-        // Nothing was said of a member that a refresh had found stopped.
+        // A member that a refresh finds stopped must be reported.
         let Some(Shown::Group(group)) = view.picture.resources.first_mut() else {
             panic!("it is one")
         };
@@ -409,9 +408,8 @@ mod tests {
         assert_eq!(lines, ["front runs on n1.", "web is stopped   -> rota resource why web"]);
     }
 
-    /// `node standby --wait` was silent, though what had run there could start nowhere else.
     #[test]
-    fn what_a_standby_has_cost_is_named() {
+    fn standby_reports_resources_that_run_nowhere() {
         let (runs, mut stopped) = (view("Started", 0), view("Started", 0));
         let web = Instance { id: "web".into(), ..Instance::default() };
         stopped.picture.resources = vec![Shown::Primitive(web)];
@@ -422,9 +420,8 @@ mod tests {
         assert!(lost(&runs, &runs).is_empty() && lost(&stopped, &stopped).is_empty());
     }
 
-    /// `cleanup node=n2 --wait` said where a clone ran, and not that its start on n2 had failed once more.
     #[test]
-    fn a_failure_that_came_with_the_command_is_named() {
+    fn only_new_failures_are_reported() {
         let (well, failed) = (view("Started", 0), view("Started", 1));
         let said =
             |before| Asked { verb: "cleanup", words: &["web"], before }.failed_meanwhile(&failed);
@@ -433,7 +430,7 @@ mod tests {
     }
 
     #[test]
-    fn who_was_fenced_for_it_is_named() {
+    fn fencing_of_the_previous_node_is_reported() {
         let (before, now) = (view("Started", 0), view("Stopped", 0));
         let asked = Asked { verb: "disable", words: &["web"], before: &before };
         assert_eq!(asked.paid(&now, &["n2".into()]), [""; 0]);
@@ -442,15 +439,14 @@ mod tests {
     }
 
     #[test]
-    fn a_standby_that_cost_its_node_says_so() {
+    fn standby_reports_that_its_node_was_fenced() {
         let told = emptied(&view("Started", 0), &["n2"], "n1", &["n1".into(), "n2".into()]);
         assert_eq!(told, Ok(vec!["n2 was fenced meanwhile   -> rota history n2".to_owned()]));
     }
 
-    /// Somebody enables a member of a disabled group, or something in a cluster in maintenance, or deletes
-    /// what nobody manages.
+    /// Cases: enabling a member of a disabled group, enabling in maintenance, and deleting an unmanaged resource.
     #[test]
-    fn the_opposite_of_what_was_wanted_is_no_success() {
+    fn unreached_target_state_is_an_error() {
         let mut stopped = view("Stopped", 0);
         change(&mut stopped, |web| web.nodes.clear());
         assert_eq!(judge("enable web --wait", &stopped).unwrap_err(), "web does not run");
@@ -465,7 +461,7 @@ mod tests {
     }
 
     #[test]
-    fn a_host_is_empty_when_nothing_runs_there() {
+    fn standby_fails_while_resources_remain_on_the_node() {
         let mut now = view("Started", 0);
         let left = |now: &View, words: &[&str]| emptied(now, words, "n1", &[]).is_err();
         assert!(left(&now, &["--wait"]) && left(&now, &["n2", "n1"]) && left(&now, &["--all"]));
@@ -478,7 +474,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_host_has_left_with_is_not_stopped() {
+    fn resource_left_running_by_a_departed_node_is_reported() {
         let now = view("Stopped", 0);
         let mut restraint = Restraint::default();
         let asked = Asked { verb: "disable", words: &["web"], before: &now };
@@ -488,9 +484,8 @@ mod tests {
         assert!(told.starts_with("web: n2 left the cluster without stopping it"), "{told}");
     }
 
-    /// `cleanup --wait` ended with 0 while the start that it had brought about failed again.
     #[test]
-    fn a_cleanup_without_a_name_answers_for_what_had_failed() {
+    fn unnamed_cleanup_checks_previously_failed_resources() {
         let (well, failed) = (view("Started", 0), view("Started", 1));
         let judge = |before, words, now| Asked { verb: "cleanup", words, before }.judge(now, &[]);
         assert_eq!(judge(&failed, &["--wait"], &failed), Err("web has failed on n1".to_owned()));
@@ -507,9 +502,8 @@ mod tests {
         );
     }
 
-    /// `move --wait=2` said "runs" of a start that took six seconds.
     #[test]
-    fn what_is_being_started_does_not_run_yet() {
+    fn pending_start_does_not_count_as_running() {
         let mut now = view("Started", 0);
         change(&mut now, |web| web.pending = Some(("start".into(), "n1".into())));
         assert_eq!(judge("move web n1", &now).unwrap_err(), "web has not finished its start on n1");
@@ -529,7 +523,7 @@ mod tests {
     }
 
     #[test]
-    fn a_command_that_waited_tells_the_truth() {
+    fn result_reflects_the_actual_resource_state() {
         let runs = view("Started", 0);
         assert_eq!(judge("enable web --wait", &runs), Ok(vec!["web runs on n1.".to_owned()]));
         assert_eq!(judge("move web n1", &runs), Ok(vec!["web runs on n1.".to_owned()]));

@@ -1,4 +1,4 @@
-//! Commands that wait: a move and a restart, whose constraints stand only so long, and a deletion.
+//! Waiting for moves, restarts and deletions.
 
 use std::collections::BTreeSet;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
@@ -18,33 +18,32 @@ use crate::transaction::temporary::Temporary;
 
 use crate::transaction::verdict;
 
-/// How long a service may take to move, to stop or to start, where nobody says. Large databases need that.
+/// The default timeout for a move, stop or start, long enough for large databases.
 pub const PATIENCE: Duration = Duration::from_secs(3600);
 
-/// How long a move waits for what else the cluster does.
+/// How long a move waits for unrelated actions.
 const FOR_OTHERS: Duration = Duration::from_secs(120);
 
-/// How often a move looks whether it waits for others only.
+/// How often a move checks whether only unrelated actions remain.
 const LOOK_AROUND: Duration = Duration::from_secs(10);
 
-/// The same where a role is moved: nobody has it while its promotion fails.
+/// The shorter interval for a promoted role, which no node has while its promotion fails.
 const LOOK_AT_ROLE: Duration = Duration::from_secs(1);
 
-/// How often the cluster is looked at: for so long a service is down for nothing.
+/// The polling interval, which adds to the downtime of a restart.
 const LOOK_AGAIN: Duration = Duration::from_millis(200);
 
-/// The exit code of somebody who was interrupted.
+/// The exit code after an interrupt.
 const INTERRUPTED: i32 = 130;
 
 /// How waiting ended.
 pub type Ended = Result<(), Error>;
 
-/// Waits until the cluster has settled, takes the constraints of a move back, and waits once more: without
-/// them a resource may go back. `asked` is how long that may take in all.
+/// Waits for the cluster to settle, removes a move's constraints, and waits again, since the resource may move back.
+/// `asked` limits the total time.
 ///
 /// # Errors
-/// When it takes longer, somebody interrupts it, or things are not as they were wanted. Half-way through, the
-/// constraints stay until they end by themselves, or all would be for nothing.
+/// On a timeout, an interrupt or a failed `check`. An unfinished move keeps its constraints until they expire.
 pub fn wait_and_remove(
     client: &mut Client,
     outcome: &Outcome,
@@ -90,7 +89,7 @@ pub fn wait_and_remove(
     check(client)
 }
 
-/// A promotion that fails is tried again without end, and the move would keep the role from all others meanwhile.
+/// Cancels a move whose promotion failed. It would be retried forever, and keep the role from other nodes.
 fn give_up_a_failed_role(client: &mut Client, put: &Temporary) -> Result<(), Error> {
     let failed = put.role.as_ref().and_then(|role| role.has_failed(&client.cib().ok()?));
     let Some((id, nodes)) = failed else { return Ok(()) };
@@ -102,7 +101,7 @@ fn give_up_a_failed_role(client: &mut Client, put: &Temporary) -> Result<(), Err
     )))
 }
 
-/// Names, once each, the lost nodes that may be waited for: that can take until somebody acts.
+/// Reports each unclean node once, since it may block the wait until an operator acts.
 fn tell_who_holds_up(client: &mut Client, told: &mut BTreeSet<NodeName>) {
     let nodes = client.status().into_iter().flat_map(|report| report.absent_nodes());
     for name in nodes.filter(|node| node.state == NodeCondition::Unclean).map(|node| node.name) {
@@ -114,11 +113,11 @@ fn tell_who_holds_up(client: &mut Client, told: &mut BTreeSet<NodeName>) {
     }
 }
 
-/// Has the cluster stop what a command is about to delete, in the order that goes with it. Whether there was anything
-/// to be stopped: then the configuration has changed.
+/// Stops the resources that a command will delete, in their configured order. Returns whether that changed the
+/// configuration.
 ///
 /// # Errors
-/// When something of it does not stop; it is still configured.
+/// When a resource does not stop. It is not deleted then.
 pub fn stop_first(
     client: &mut Client,
     words: &[String],
@@ -206,11 +205,10 @@ fn is_among(instance: &str, ids: &[Text]) -> bool {
     ids.iter().any(|id| id == leaf(instance))
 }
 
-/// Waits until the cluster has stopped what is no longer configured, whatever else it is busy with. `asked` is
-/// how long that may take.
+/// Waits up to `asked` for deleted resources to stop, ignoring unrelated actions.
 ///
 /// # Errors
-/// When something of it still runs; `check` says why.
+/// When one is still running; `check` gives the reason.
 pub fn wait_until_gone(
     client: &mut Client,
     deleted: &[Text],
@@ -232,8 +230,7 @@ pub fn wait_until_gone(
     ended
 }
 
-/// What ends the waiting of a command whose constraints stand: there is nothing left to do, the time is up, or
-/// somebody has had enough.
+/// A channel that signals when the cluster is idle, the time is up, or the user interrupts.
 pub fn ends(patience: Duration) -> Receiver<Ended> {
     let (tell, ended) = channel();
     let interrupt = tell.clone();
@@ -242,14 +239,14 @@ pub fn ends(patience: Duration) -> Receiver<Ended> {
     ended
 }
 
-/// The same for a command that holds nothing any more: who interrupts it ends it.
+/// Like [`ends`], for a command with nothing to clean up, which an interrupt may simply kill.
 pub fn rests(patience: Duration) -> Receiver<Ended> {
     let (tell, ended) = channel();
     spawn(move || until_idle(&tell, patience));
     ended
 }
 
-/// How the waiting has ended, if it does within this time.
+/// The result of the wait, if it arrives within `pause`.
 fn ended(ends: &Receiver<Ended>, pause: Duration) -> Option<Ended> {
     match ends.recv_timeout(pause) {
         Ok(ended) => Some(ended),
@@ -262,10 +259,10 @@ fn ended(ends: &Receiver<Ended>, pause: Duration) -> Option<Ended> {
     }
 }
 
-/// Waits until `is_enough` of what the cluster reports, or for what ends the waiting in any case.
+/// Polls the status until `is_enough` holds or `ends` signals.
 ///
 /// # Errors
-/// With that which ended it.
+/// The error from `ends`.
 pub fn look_until(
     client: &mut Client,
     ends: &Receiver<Ended>,
@@ -275,7 +272,7 @@ pub fn look_until(
         if let Some(ended) = ended(ends, LOOK_AGAIN) {
             return ended;
         }
-        // Who does not answer now may do so in a moment.
+        // A failed request is retried in the next round.
         if client.status().is_ok_and(|report| is_enough(client, &report)) {
             return Ok(());
         }
@@ -284,11 +281,11 @@ pub fn look_until(
 
 fn until_idle(tell: &Sender<Ended>, patience: Duration) {
     let waited = Client::connect().and_then(|mut client| client.wait_idle(patience));
-    // Nobody listens any more after an interruption.
+    // The receiver is gone after an interrupt.
     drop(tell.send(waited));
 }
 
-/// Ctrl-C, a closed terminal and a request to end come as an error once; whoever asks again means it.
+/// Reports the first SIGINT, SIGTERM or SIGHUP as an error. A second one exits.
 fn until_interrupted(tell: &Sender<Ended>) {
     let Ok(runtime) = crate::host::runtime::here() else {
         return;

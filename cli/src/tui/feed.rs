@@ -1,5 +1,4 @@
-//! Where the events of the live view come from: one thread for each source, each for as long as the
-//! program runs. A daemon that goes away is asked again until it is back.
+//! The event sources of the live view, one thread each. They reconnect when the daemon restarts.
 
 use std::ops::ControlFlow;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -17,16 +16,16 @@ use crate::client::{Client, Remembered};
 use crate::commands::status;
 use crate::error::Error;
 
-/// How often the state is asked for where nothing happens.
+/// The status polling interval.
 const EVERY: Duration = Duration::from_secs(1);
 
-/// How long what happens at once is waited for before the state is asked for.
+/// How long to collect a burst of events before refreshing the status.
 const TOGETHER: Duration = Duration::from_millis(150);
 
-/// How many events of the past are shown at the beginning.
+/// How many past events are shown at the start.
 const PAST: u32 = 30;
 
-/// Begins all of them.
+/// Starts all sources.
 pub fn begin(into: &Sender<Event>) {
     let (news, wake) = channel();
     source(into, read_keys);
@@ -39,14 +38,14 @@ fn source(into: &Sender<Event>, bring: impl FnOnce(&Sender<Event>) + Send + 'sta
     let into = into.clone();
     spawn(move || {
         let ended = catch_unwind(AssertUnwindSafe(|| bring(&into)));
-        // A panic has given the terminal back: nothing may be drawn on it any more.
+        // The panic hook has restored the terminal, so drawing must stop.
         if ended.is_err() {
             drop(into.send(Event::Ended));
         }
     });
 }
 
-/// Runs `rota WORDS…` in the background, as if somebody had typed it.
+/// Runs `rota WORDS…` in the background.
 pub fn run(words: Vec<String>, into: &Sender<Event>) {
     let into = into.clone();
     spawn(move || {
@@ -60,7 +59,7 @@ pub fn run(words: Vec<String>, into: &Sender<Event>) {
             }
             Err(error) => (format!("rota cannot be run: {error}"), false),
         };
-        // Nobody reads it once the view is left.
+        // The receiver is gone once the view has closed.
         drop(into.send(Event::Answered { words, text, is_good }));
     });
 }
@@ -79,7 +78,7 @@ fn read_keys(into: &Sender<Event>) {
     }
 }
 
-/// Asks for the state: every second, and at once when something happened.
+/// Polls the status every second, and after each event.
 fn look(into: &Sender<Event>, wake: &Receiver<()>) {
     let mut client = None;
     loop {
@@ -107,7 +106,7 @@ fn seen(client: &mut Option<Client>) -> Result<rota_node::report::StatusReport, 
     Ok(report)
 }
 
-/// Hands on what happens, and goes on where it was when the daemon comes back.
+/// Streams history events, and resumes after a daemon restart.
 fn follow(into: &Sender<Event>, news: &Sender<()>) {
     let mut wanted = Remembered { newest: Some(PAST), follow: true, ..Remembered::default() };
     loop {
@@ -129,7 +128,7 @@ fn follow(into: &Sender<Event>, news: &Sender<()>) {
     }
 }
 
-/// Somebody ends the program, or closes its terminal: the terminal is given back all the same.
+/// Ends the view on SIGTERM or SIGHUP, so that the terminal is restored.
 fn wait_for_the_end(into: &Sender<Event>) {
     let Ok(runtime) = crate::host::runtime::here() else {
         return;

@@ -1,4 +1,4 @@
-//! Colours of the live view. Each state stands there as a word too: nobody has to see colours.
+//! Colours of the live view. Every state is also shown as text.
 
 use ratatui::style::{Color, Modifier, Style};
 use ratatui::text::Line;
@@ -7,14 +7,14 @@ use rota_node::report::{NodeCondition, NodeReport, ResourceReport, Severity};
 /// Whether there are colours.
 #[derive(Clone, Copy)]
 pub enum Look {
-    /// There are.
+    /// With colours.
     Coloured,
     /// Only bold and reversed text (`NO_COLOR`, <https://no-color.org>).
     Plain,
 }
 
 impl Look {
-    /// As the environment wants it.
+    /// The style that the environment selects.
     pub fn wanted() -> Self {
         if crate::output::has_colours() { Self::Coloured } else { Self::Plain }
     }
@@ -31,12 +31,12 @@ impl Look {
         Line::styled(text, Modifier::BOLD)
     }
 
-    /// What is wrong.
+    /// A problem.
     pub fn bad(self, text: String) -> Line<'static> {
         Line::styled(text, self.in_colour(Color::Red).add_modifier(Modifier::BOLD))
     }
 
-    /// What to type.
+    /// A suggested command.
     pub fn command(self, text: String) -> Line<'static> {
         Line::styled(text, self.in_colour(Color::Cyan))
     }
@@ -46,7 +46,7 @@ impl Look {
         Line::styled(text, Modifier::DIM)
     }
 
-    /// One of a list; the chosen one is reversed over the whole width.
+    /// A list row. The selected one is reversed over the whole width.
     pub fn row(self, text: String, style: Style, is_chosen: bool, width: usize) -> Line<'static> {
         match is_chosen {
             true => Line::styled(

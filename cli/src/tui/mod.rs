@@ -1,8 +1,7 @@
-//! `rota monitor`: the cluster live in the terminal. It shows the same state as `rota status`, and its
-//! keys run the same commands that people type.
+//! `rota monitor`: a live terminal view. It shows the same state as `rota status`, and its keys run ordinary `rota`
+//! commands.
 //!
-//! [`screen`] is a value that events change, [`page`] makes lines of it, [`feed`] brings the events;
-//! here they meet the terminal.
+//! [`screen`] holds the state, [`page`] renders it, and [`feed`] supplies events. This module drives the terminal.
 
 mod feed;
 mod look;
@@ -31,10 +30,10 @@ pub const COMMANDS: &[Command] =
         run()
     })];
 
-/// How often the screen is drawn where nothing comes in: the age of the state stands there.
+/// The redraw interval without events, which keeps the displayed age current.
 const TICK: Duration = Duration::from_secs(1);
 
-/// Shows the cluster until somebody leaves.
+/// Shows the cluster until the user quits.
 ///
 /// # Errors
 /// When there is no terminal.
@@ -44,10 +43,10 @@ pub fn run() -> Result<(), Error> {
             "'rota monitor' needs a terminal; use 'rota status' or 'rota events --follow' instead";
         return Err(Error::Usage(text.to_owned()));
     }
-    // It also has a panic give the terminal back before it says what went wrong.
+    // This also installs a panic hook that restores the terminal.
     let terminal = ratatui::try_init();
     let begun = terminal.map(|terminal| {
-        // It fails when the terminal is gone: then nobody is left who could be told.
+        // It fails only when the terminal is gone, so the error cannot be shown.
         drop(show(terminal));
     });
     drop(ratatui::try_restore());
@@ -71,7 +70,7 @@ fn show(mut terminal: DefaultTerminal) -> std::io::Result<()> {
             Err(RecvTimeoutError::Timeout) => Event::Redraw,
             Err(RecvTimeoutError::Disconnected) => Event::Ended,
         };
-        // All that came in meanwhile is drawn at once.
+        // Handle all queued events before redrawing.
         for event in [first].into_iter().chain(events.try_iter()) {
             if matches!(event, Event::Seen(_)) {
                 seen = Instant::now();

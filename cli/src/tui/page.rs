@@ -1,5 +1,4 @@
-//! The live view as lines of text: what is wrong comes first, then who is there, what runs, what is
-//! going on and what happened. Whatever has no room is counted, never left out silently.
+//! Renders the live view: problems, nodes, resources, pending actions and events. Entries that do not fit are counted.
 
 use std::ops::Range;
 use std::time::Duration;
@@ -12,7 +11,7 @@ use super::screen::{Front, List, Screen, Stage, name_of};
 use super::verbs;
 use crate::commands::status;
 
-/// A state that is older than this is said to be old.
+/// A status older than this is marked as stale.
 const FRESH: Duration = Duration::from_secs(3);
 
 /// How many columns and rows there are.
@@ -24,7 +23,7 @@ pub struct Size {
     pub height: usize,
 }
 
-/// The rows from the top to the last but one, and the last.
+/// All rows of the screen, including the footer.
 pub fn page(screen: &Screen, size: Size, age: Duration, look: Look) -> Vec<Line<'static>> {
     let mut lines = head(screen, size, age, look);
     let room = size.height.saturating_sub(lines.len() + 1);
@@ -42,7 +41,7 @@ pub fn page(screen: &Screen, size: Size, age: Duration, look: Look) -> Vec<Line<
     lines
 }
 
-/// Which cluster, how much of it is there, and what is wrong with the command that mends it.
+/// The headline, the totals, and problems with the commands that fix them.
 fn head(screen: &Screen, size: Size, age: Duration, look: Look) -> Vec<Line<'static>> {
     let mut lines = Vec::new();
     let why = screen.silence.as_deref();
@@ -112,8 +111,7 @@ fn lead(impact: &Impact, width: usize, look: Look) -> Vec<Line<'static>> {
     lines
 }
 
-/// Nodes, resources, what is going on and what happened: what happened has the room that is left,
-/// and a fifth at least where there is much.
+/// Nodes, resources, pending actions and events. Events get the remaining rows, and at least a fifth if needed.
 fn lists(screen: &Screen, size: Size, look: Look) -> Vec<Line<'static>> {
     let nodes = nodes(screen, Size { height: (size.height / 4).max(1), ..size }, look);
     let going = screen.report.iter().flat_map(|report| &report.pending);
@@ -189,7 +187,7 @@ fn resources(screen: &Screen, size: Size, look: Look) -> Vec<Line<'static>> {
     lines
 }
 
-/// A name with how much is shown of how much.
+/// A list heading with the visible range and the total.
 fn heading(name: &str, shown: &Range<usize>, all: usize, only: &str) -> String {
     match shown.len() == all {
         true => format!("{name} ({all}{only})"),
@@ -197,7 +195,7 @@ fn heading(name: &str, shown: &Range<usize>, all: usize, only: &str) -> String {
     }
 }
 
-/// The part of a list that has room, with what is chosen in its midst.
+/// The visible range of a list, centred on the selection.
 fn window(all: usize, chosen: usize, room: usize) -> Range<usize> {
     let start = chosen.saturating_sub(room / 2).min(all.saturating_sub(room));
     start..(start + room).min(all)
@@ -267,7 +265,7 @@ fn foot(screen: &Screen, look: Look) -> Line<'static> {
     })
 }
 
-/// A text in lines that are not wider than the screen; those behind the first are indented.
+/// Wraps text to `width`, indenting continuation lines.
 fn folded(text: &str, width: usize, indent: usize) -> Vec<String> {
     let mut lines = Vec::new();
     let mut line = String::new();

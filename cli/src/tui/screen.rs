@@ -1,4 +1,4 @@
-//! What the live view shows and how keys change it, as a value: no terminal, no clock, no cluster.
+//! The state machine of the live view, without any I/O.
 
 use std::collections::VecDeque;
 
@@ -12,44 +12,44 @@ use crate::commands::status;
 /// How many events are kept: more than any terminal is high.
 const EVENTS_MAX: usize = 200;
 
-/// How far the keys for a page go.
+/// The rows moved by PgUp and PgDn.
 const PAGE: usize = 15;
 
-/// What comes in.
+/// An input event.
 pub enum Event {
     /// A key was pressed.
     Key(KeyEvent),
     /// The state of the cluster.
     Seen(Box<StatusReport>),
-    /// There is no state to be had, and why.
+    /// The status is unavailable, for this reason.
     Silent(String),
-    /// Something happened: a line of the history.
+    /// A new history line.
     Happened(String),
     /// `rota WORDS…` has ended.
     Answered {
         /// What was run.
         words: Vec<String>,
-        /// What it said.
+        /// Its output.
         text: String,
         /// Whether its exit code was 0.
         is_good: bool,
     },
     /// The terminal has another size, or time went by.
     Redraw,
-    /// The terminal is gone, or somebody ends the program.
+    /// The terminal closed, or the program was told to exit.
     Ended,
 }
 
-/// What is to be done.
+/// An action for the caller to perform.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Effect {
-    /// Run `rota WORDS…` and hand in what it says.
+    /// Run `rota WORDS…` and report its output.
     Run(Vec<String>),
-    /// Give the terminal back.
+    /// Quit.
     Leave,
 }
 
-/// Which list the keys are about.
+/// A list that can have the focus.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum List {
     /// The nodes.
@@ -58,7 +58,7 @@ pub enum List {
     Resources,
 }
 
-/// What stands in front of the lists.
+/// The overlay in front of the lists.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Front {
     /// Nothing.
@@ -67,52 +67,52 @@ pub enum Front {
     Filter,
     /// The keys are explained.
     Help,
-    /// A command: its plan comes first, and it is done when somebody says so.
+    /// A command, which is previewed and then run after confirmation.
     Command {
         /// What `rota` is given, without `--dry-run`.
         words: Vec<String>,
-        /// How far it is.
+        /// Its progress.
         stage: Stage,
         /// How many lines of its text are above the screen.
         above: usize,
     },
 }
 
-/// How far a command is.
+/// The progress of a command.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Stage {
-    /// Its plan is being made.
+    /// The dry run is in progress.
     Planning,
-    /// What would follow; it waits for a word.
+    /// The preview, awaiting confirmation.
     Planned(String),
-    /// It is being done.
+    /// The command is running.
     Doing,
-    /// What came of it.
+    /// The command's output.
     Done(String),
 }
 
-/// All that the live view knows.
+/// The state of the live view.
 pub struct Screen {
     /// The last state that was seen.
     pub report: Option<StatusReport>,
-    /// Why there is no newer one.
+    /// Why the status could not be refreshed.
     pub silence: Option<String>,
-    /// What happened, the newest last.
+    /// Recent events, newest last.
     pub events: VecDeque<String>,
-    /// The list that the keys are about.
+    /// The list that has the focus.
     pub list: List,
-    /// What stands in front.
+    /// The current overlay.
     pub front: Front,
-    /// Only what has this in its line is shown.
+    /// The text that a resource's line must contain.
     pub filter: String,
     /// Whether only what needs attention is shown.
     pub is_only_trouble: bool,
-    /// The node and the resource that are chosen.
+    /// The selected node and resource.
     chosen: [Option<Text>; 2],
 }
 
 impl Screen {
-    /// Nothing is known yet.
+    /// An empty view.
     pub fn new() -> Self {
         Self {
             report: None,
@@ -126,7 +126,7 @@ impl Screen {
         }
     }
 
-    /// Takes one event in, and says what is to be done.
+    /// Handles one event, and appends its effects to `todo`.
     pub fn step(&mut self, event: Event, todo: &mut Vec<Effect>) {
         match event {
             Event::Key(key) => self.press(key, todo),
@@ -170,7 +170,7 @@ impl Screen {
         resources
     }
 
-    /// The place of what is chosen in a list; the first, if that is not there.
+    /// The index of a list's selection, or 0 if it is not shown.
     pub fn place(&self, list: List) -> usize {
         let chosen = self.chosen[list as usize].as_ref();
         let ids = self.ids(list);
@@ -206,7 +206,7 @@ impl Screen {
                     todo.push(Effect::Run(words.clone()));
                     (*stage, *above) = (Stage::Doing, 0);
                 }
-                // What is being done goes on; its end stands among the events.
+                // A running command continues, and its result appears among the events.
                 KeyCode::Esc | KeyCode::Char('q' | 'n') => self.front = Front::Lists,
                 KeyCode::Enter if matches!(stage, Stage::Done(_)) => self.front = Front::Lists,
                 _ => {}
@@ -255,7 +255,7 @@ impl Screen {
         }
     }
 
-    /// Begins a command about what is chosen: with its plan, unless it only asks.
+    /// Starts a command on the selection. A change is previewed first.
     fn ask(&mut self, verb: &Verb, todo: &mut Vec<Effect>) {
         let place = self.place(self.list);
         let name = match self.list {
@@ -275,12 +275,12 @@ impl Screen {
             if is_plan && is_good {
                 return *stage = Stage::Planned(text);
             }
-            // A command that is refused has no plan.
+            // A refused dry run ends the command.
             if is_plan || (*stage == Stage::Doing && words == ran) {
                 return (*stage, *above) = (Stage::Done(text), 0);
             }
         }
-        // Nobody waits for it any more: a plan is of no interest then, a change is.
+        // The dialog was closed: discard a preview, but log the result of a change.
         if !ran.iter().any(|word| word == verbs::DRY) {
             let last = text.lines().next().unwrap_or("done").to_owned();
             self.events.push_back(format!("rota {}: {last}", ran.join(" ")));

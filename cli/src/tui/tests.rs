@@ -1,4 +1,4 @@
-//! What people see and what keys do, without a terminal and without a cluster.
+//! Tests of rendering and key handling, without a terminal or a cluster.
 
 use std::time::Duration;
 
@@ -147,7 +147,7 @@ fn the_next_step_depends_on_the_failure() {
 }
 
 #[test]
-fn what_does_not_run_says_why() {
+fn stopped_resource_shows_its_reason() {
     let mut report = shop(0);
     let db = report.resources.iter_mut().find(|one| one.id == "db").unwrap();
     (db.role, db.nodes, db.why) = ("Stopped".into(), Vec::new(), Some("it is disabled".into()));
@@ -179,10 +179,10 @@ fn nothing_is_wider_than_a_narrow_terminal() {
 }
 
 #[test]
-fn the_plan_comes_before_the_deed() {
+fn change_is_previewed_before_it_runs() {
     let mut screen = seen(shop(0));
     assert_eq!(press(&mut screen, "\ts"), [Effect::Run(words("node standby n2 --dry-run"))]);
-    // Nothing is done before the plan is there.
+    // Enter does nothing until the preview arrives.
     assert_eq!(press(&mut screen, "\n"), []);
     screen.step(answered("node standby n2 --dry-run", "  web moves to n3", true), &mut Vec::new());
     assert!(text(&screen, WIDE).contains("web moves to n3\n\nEnter confirms, Esc cancels"));
@@ -192,7 +192,7 @@ fn the_plan_comes_before_the_deed() {
 }
 
 #[test]
-fn what_is_refused_cannot_be_done() {
+fn refused_command_cannot_be_confirmed() {
     let mut screen = seen(shop(0));
     assert_eq!(press(&mut screen, "jm"), [Effect::Run(words("resource move shop --dry-run"))]);
     screen.step(answered("resource move shop --dry-run", "rota: no", false), &mut Vec::new());
@@ -201,7 +201,7 @@ fn what_is_refused_cannot_be_done() {
 }
 
 #[test]
-fn a_state_that_grows_old_is_said_to_be_old() {
+fn stale_status_is_marked() {
     let lines = page(&seen(shop(0)), WIDE, Duration::from_secs(9), Look::Plain);
     assert_eq!(lines[0].to_string(), "This status is 9 s old: the daemon does not answer");
     let mut screen = Screen::new();

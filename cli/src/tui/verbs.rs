@@ -1,23 +1,23 @@
-//! The keys that do something to the cluster: help, the last line and the keys themselves read this.
+//! The key bindings that run commands. Help, the footer and key handling all use this table.
 
 use rota_node::report::ResourceReport;
 
 use super::screen::List;
 
-/// The option that only asks for the plan.
+/// The option that previews a command.
 pub const DRY: &str = "--dry-run";
 
 /// One key.
 pub struct Verb {
     /// The key.
     pub key: char,
-    /// The list that it is about.
+    /// The list that it applies to.
     list: List,
-    /// The words behind `rota`; the name of what is chosen follows them.
+    /// The command, to which the selected name is appended.
     pub words: &'static str,
-    /// Whether it changes something, so that its plan comes first.
+    /// Whether it changes the cluster, and so is previewed first.
     pub changes: bool,
-    /// Whether a member stands for the whole that it is part of.
+    /// Whether it applies to the selected resource's top-level parent.
     is_of_whole: bool,
 }
 
@@ -30,7 +30,7 @@ impl Verb {
         Self { list: List::Resources, ..Self::node(key, words) }
     }
 
-    /// The last of its words: what it does.
+    /// The last word of the command.
     pub fn name(&self) -> &'static str {
         self.words.rsplit(' ').next().unwrap_or_default()
     }

@@ -1,11 +1,11 @@
-//! What is known of agents: a few by heart, and whatever is installed here.
+//! Agent metadata for tests: mocks, and the agents installed on this host.
 
 use rota_cli::edit::{Action, AgentInfo, AgentMetadata, AgentSpec, Parameter};
 
 use std::path::Path;
 use std::process::Command;
 
-/// Agents that the stories use.
+/// Mock metadata for the agents that the tests use.
 pub struct ByHeart;
 
 fn parameter(name: &str, required: bool) -> Parameter {
@@ -182,7 +182,7 @@ fn parse(text: &str) -> AgentInfo {
         let name = attributes.iter().find(|(name, _)| name == "name").map(|(_, v)| v.clone());
         match (tag.split_whitespace().next(), name) {
             (Some("parameter"), Some(name)) => {
-                // What is required is not doubted here: the commands were accepted by pcs.
+                // Required parameters are not checked: pcs accepted these commands.
                 info.parameters.push(Parameter { name, ..Parameter::default() });
             }
             (Some("action"), Some(name)) => {

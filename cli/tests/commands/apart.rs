@@ -1,10 +1,10 @@
-//! A board in a host switches that host off, whoever it is asked for.
+//! Validation of fence devices. A BMC powers off its own host, whatever the target.
 
 use rota_cib::{Cib, xml};
 
 use super::run;
 
-/// A cluster of n1, n2, n3 with a board in n1.
+/// A cluster of n1, n2 and n3, with a BMC for n1.
 fn cib() -> Cib {
     let text = r#"<cib validate-with="pacemaker-3.9" admin_epoch="0" epoch="1" num_updates="0">
         <configuration><crm_config/><nodes><node id="1" uname="n1"/><node id="2" uname="n2"/>
@@ -26,7 +26,7 @@ fn said(words: &str) -> Result<String, String> {
 }
 
 #[test]
-fn a_board_is_for_one_host() {
+fn bmc_accepts_only_one_target() {
     let create = "stonith create f2 fence_rota_ipmi ip=10.0.0.2";
     for (command, hosts) in [
         (format!("{create} pcmk_host_list=n2,n3"), "n2, n3"),
@@ -41,13 +41,13 @@ fn a_board_is_for_one_host() {
     }
     let one = said(&format!("{create} pcmk_host_list=n2"));
     assert_eq!(one.as_deref(), Ok("'f2' can fence n2\nno fence device is configured for n3 yet"));
-    // One outlet or two: both are the node's own.
+    // A PDU can have several targets, and several outlets per node.
     let strip = "stonith create pdu fence_apc ip=10.0.0.9 pcmk_host_map=n1:1;n2:2,4;n3:3";
     assert_eq!(said(strip).as_deref(), Ok("'pdu' can fence n1, n2, n3"));
 }
 
 #[test]
-fn two_boards_at_one_address_are_told_of() {
+fn two_bmcs_at_one_address_cause_a_warning() {
     let create = "stonith create f2 fence_rota_ipmi ip=10.0.0.1 pcmk_host_list";
     let remark = said(&format!("{create}=n2")).expect("it may be meant");
     assert!(remark.contains("'f1' has the same address (10.0.0.1)"), "{remark}");
@@ -58,7 +58,7 @@ fn two_boards_at_one_address_are_told_of() {
 }
 
 #[test]
-fn what_the_fencer_would_not_understand_is_refused() {
+fn invalid_fencer_parameters_are_refused() {
     let create = "stonith create f2 fence_apc ip=10.0.0.2 pcmk_host_list=n2";
     for (parameter, problem) in [
         ("pcmk_off_timeout=soon", "not a time"),

@@ -24,7 +24,7 @@ fn options(command: &clap::Command, found: &mut BTreeMap<String, String>) {
 }
 
 #[test]
-fn the_book_has_every_command() {
+fn command_reference_is_current() {
     let (tree, mut page) = (help::tree(), HEAD.to_owned());
     for area in tree.get_subcommands() {
         let name = area.get_name();

@@ -1,4 +1,4 @@
-//! What shells are offered.
+//! Shell completion.
 
 use rota_cib::xml;
 use rota_cli::app::completion::candidates;
@@ -17,7 +17,7 @@ fn offered(line: &str) -> Vec<String> {
 }
 
 #[test]
-fn words_things_and_options_are_completed() {
+fn commands_names_and_options_are_completed() {
     assert_eq!(offered("reso"), ["resource"]);
     assert_eq!(offered("resource di"), ["disable"]);
     assert_eq!(offered("resource disable "), ["front", "vip", "web"]);

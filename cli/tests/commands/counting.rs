@@ -1,5 +1,4 @@
-//! What people set counts, whatever else stands there: rules, references, templates, defaults, attributes
-//! until the next reboot.
+//! Commands take effect despite rules, references, templates, defaults and transient attributes.
 
 use rota_cib::change::{Author, apply};
 use rota_cib::node::Node;
@@ -13,8 +12,7 @@ use super::agents::ByHeart;
 use super::run;
 use super::stories::words;
 
-/// Services that stand still or run for a reason of their own. What `disable` and its kin write into the
-/// first set loses against each of them.
+/// Resources whose meta attributes would each override a value written to their first set.
 const SHOP: &str = r#"<cib validate-with="pacemaker-3.9" epoch="5" num_updates="0" admin_epoch="0" have-quorum="1" dc-uuid="1"><configuration>
 <crm_config/><nodes><node id="1" uname="n1"/></nodes><resources>
 <template id="still" class="ocf" provider="heartbeat" type="Dummy"><meta_attributes id="still-m">
@@ -58,7 +56,7 @@ fn carry_out(cib: &mut Cib, line: &str) {
     assert_eq!(again.config, cib.config, "{line}");
 }
 
-/// Whether the planner would start it, and whether it would touch it at all.
+/// Whether the scheduler would start the resource, and whether it is managed.
 fn starts(cib: &Cib, id: &str) -> (bool, bool) {
     let mut cib = cib.clone();
     carry_out(&mut cib, "property set stonith-enabled=false --force");
@@ -77,7 +75,7 @@ fn starts(cib: &Cib, id: &str) -> (bool, bool) {
 const SERVICES: [&str; 6] = ["templated", "later", "referring", "ruled", "member", "plain"];
 
 #[test]
-fn what_is_disabled_stops_and_what_is_enabled_starts() {
+fn enable_and_disable_override_other_settings() {
     let stopped = "<nvpair id=\"d-r\" name=\"target-role\" value=\"Stopped\"/>";
     for defaults in ["", stopped] {
         let mut cib = shop(defaults);
@@ -100,7 +98,7 @@ fn what_is_disabled_stops_and_what_is_enabled_starts() {
 }
 
 #[test]
-fn what_is_managed_is_and_what_is_not_is_not() {
+fn manage_and_unmanage_override_other_settings() {
     let unmanaged = "<nvpair id=\"d-m\" name=\"is-managed\" value=\"false\"/>\
                      <nvpair id=\"d-x\" name=\"maintenance\" value=\"true\"/>";
     for defaults in ["", unmanaged] {
@@ -115,7 +113,7 @@ fn what_is_managed_is_and_what_is_not_is_not() {
 }
 
 #[test]
-fn a_value_is_written_where_it_counts_and_rules_stay() {
+fn value_is_written_to_the_effective_set_and_rules_are_kept() {
     let mut cib = shop("");
     carry_out(&mut cib, "resource meta later target-role=Stopped priority=7");
     let later = cib.config.resources.iter().find(|one| one.id() == "later").expect("it is there");
@@ -136,9 +134,9 @@ fn a_standby_until_the_next_reboot_ends_with_unstandby() {
     assert!(standby.is_none_or(|value| parse_bool(value) != Some(true)), "{sets:?}");
 }
 
-/// Scripts say it again and again, and it failed whenever the witness alone was in standby.
+/// Scripts repeat the command, so it must succeed when only the witness is in standby.
 #[test]
-fn all_nodes_are_taken_out_of_standby_but_for_a_witness() {
+fn unstandby_all_skips_witnesses() {
     let mut cib = shop("");
     let id = |name: &str| Some(format!("witness-2{name}").into());
     let (name, value) = (Some("standby".into()), Some("on".into()));

@@ -1,5 +1,5 @@
-//! Each daily and each set-up command of `pcs` (0.11 and 0.12) in an example, as somebody types it out
-//! of habit: it is taken here, or `docs/compatibility.md` says what to do instead.
+//! Examples of the daily and setup commands of `pcs` 0.11 and 0.12. Each is accepted, or has an alternative in
+//! `docs/compatibility.md`.
 
 use rota_cib::xml;
 use rota_cli::app::{self, Invocation};
@@ -10,7 +10,7 @@ use rota_ids::WallTime;
 use super::agents::ByHeart;
 use super::run;
 
-/// What is used every day, in the order of `pcs`.
+/// Daily commands, in the order of `pcs`.
 const DAILY: &str = "\
 cluster start --all --wait=60
 cluster start n2 n3 --request-timeout=60
@@ -72,7 +72,7 @@ stonith history show n2
 stonith history update
 stonith history cleanup n2";
 
-/// What sets a cluster up.
+/// Setup commands.
 const SETUP: &str = "\
 alert create path=/usr/share/pacemaker/alerts/alert_file.sh.sample id=file
 alert recipient add log value=/var/log/alerts
@@ -169,7 +169,7 @@ stonith level verify
 stonith sbd enable watchdog=/dev/watchdog
 stonith sbd status --full";
 
-/// What is asked of a new cluster as well.
+/// Queries that must work on an empty configuration.
 const OF_NOTHING: &str = "\
 config --show-secrets
 constraint --full
@@ -213,12 +213,12 @@ const SHOP: &str = r#"<cib validate-with="pacemaker-3.9" epoch="5" num_updates="
 </configuration><status><node_state id="1" uname="n1" in_ccm="true" crmd="online" join="member" expected="member"/>
 <node_state id="2" uname="n2" in_ccm="true" crmd="online" join="member" expected="member"/></status></cib>"#;
 
-/// What becomes of a command: taken, not understood, or to be done otherwise.
+/// Runs a command. `Ok(false)` means that it is refused with an alternative.
 fn tried(line: &str) -> Result<bool, String> {
     let words: Vec<String> = line.split(' ').map(str::to_owned).collect();
     let invocation = match app::parse(&words) {
         Ok(invocation) => invocation,
-        // Others do it: `there is no … here`, with what to do.
+        // Unsupported, with advice.
         Err(UserError::NotHere { .. }) => return Ok(false),
         Err(error) => return Err(error.to_string()),
     };
@@ -228,7 +228,7 @@ fn tried(line: &str) -> Result<bool, String> {
     let cib = xml::read(SHOP.as_bytes()).expect("a readable Cib");
     let (local_node, now) = (Some("n1"), WallTime(0));
     match run(&words, &Context { cib: &cib, agents: &ByHeart, local_node, now, restraint: None }) {
-        // Nothing runs in the shop: what is to be restarted or moved is missed.
+        // The fixture has no running resource to restart or move.
         Err(UserError::Refused { what, .. }) if what.contains("is not running") => Ok(true),
         // Nor is anything promotable in it; pcs refuses that, too.
         Err(UserError::Refused { what, .. }) if what.contains("not promotable") => Ok(true),
@@ -237,7 +237,7 @@ fn tried(line: &str) -> Result<bool, String> {
 }
 
 #[test]
-fn habits_are_served() {
+fn common_pcs_commands_are_accepted_or_documented() {
     let documented =
         std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/compatibility.md");
     let documented = std::fs::read_to_string(documented).expect("the document");
@@ -261,7 +261,7 @@ fn habits_are_served() {
 }
 
 #[test]
-fn a_new_cluster_answers_too() {
+fn queries_work_on_an_empty_configuration() {
     let cib = rota_cib::Cib::default();
     let context = super::on_file(&cib);
     for line in OF_NOTHING.lines() {

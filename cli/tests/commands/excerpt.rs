@@ -1,4 +1,4 @@
-//! A command that is worked out on an excerpt does what it would have done on the whole.
+//! A command has the same effect on an excerpt as on the whole CIB.
 
 use rota_cib::change::{Author, Change};
 use rota_cib::{Cib, Text, xml};
@@ -8,7 +8,7 @@ use super::on_file;
 use super::stories::words;
 use super::{about, run};
 
-/// The id that `db`'s meta attributes would get is another one's.
+/// The default id for the meta attributes of `db` is already in use.
 const NAMESAKES: &str = r#"<cib validate-with="pacemaker-3.9" epoch="5" num_updates="0" admin_epoch="0"><configuration>
 <crm_config/><nodes/><resources>
 <primitive id="db" class="ocf" provider="heartbeat" type="Dummy"/>
@@ -28,7 +28,7 @@ fn excerpt(line: &[String], cib: &Cib) -> Option<Cib> {
 }
 
 #[test]
-fn each_verb_changes_each_resource_as_on_the_whole() {
+fn edits_on_an_excerpt_equal_those_on_the_whole_cib() {
     let stopped = r#"<nvpair id="d-r" name="target-role" value="Stopped"/>"#;
     let referring = r#"<nvpair id-ref="member-r"/>"#;
     let namesakes = xml::read(NAMESAKES.as_bytes()).expect("a readable Cib");

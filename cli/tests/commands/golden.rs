@@ -1,4 +1,4 @@
-//! The commands that made real configurations make the same ones here.
+//! Recorded pcs commands produce the same configurations with Rota.
 
 use std::path::PathBuf;
 
@@ -24,7 +24,7 @@ fn files() -> Vec<PathBuf> {
     files
 }
 
-/// The words of a line. Quotes were lost when the commands were noted down: one value has blanks.
+/// Splits a line. The recording lost its quotes, and one value contains spaces.
 fn words(line: &str) -> Vec<String> {
     let policy = "set_policy=ha-all ^(?!amq\\.).* {\"ha-mode\":\"exactly\",\"ha-params\":2}";
     let marked = line.replace(policy, "@policy@");
@@ -32,7 +32,7 @@ fn words(line: &str) -> Vec<String> {
     words.map(|word| word.replace("@policy@", policy)).collect()
 }
 
-/// Order that has no meaning, and ids that were shortened, made equal.
+/// Normalises insignificant ordering and shortened ids.
 fn normalise(config: &mut Config) {
     let sets = |sets: &mut Vec<NvSet>| {
         for set in sets.iter_mut() {
@@ -133,7 +133,7 @@ fn compare(file: &str, ours: &Config, theirs: &Config) {
 }
 
 #[test]
-fn real_configurations_are_imported_to_the_letter_but_for_remote_nodes() {
+fn import_preserves_real_configurations_except_remote_nodes() {
     for commands in files() {
         let text = std::fs::read(commands.with_extension("")).expect("the Cib that they make");
         let mut theirs = xml::read(&text).expect("a Cib").config;

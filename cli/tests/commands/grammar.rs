@@ -1,4 +1,4 @@
-//! The rows of the grammar themselves.
+//! The command table and its parser.
 
 use std::time::Duration;
 
@@ -47,7 +47,7 @@ fn every_command_has_a_name_of_its_own_and_help() {
 }
 
 #[test]
-fn what_asks_the_living_cluster_touches_no_file() {
+fn cluster_commands_refuse_a_cib_file() {
     let mut exempt = Vec::new();
     for syntax in help::visible() {
         let name = Vec::from_iter(syntax.path()).join(" ");
@@ -62,9 +62,8 @@ fn what_asks_the_living_cluster_touches_no_file() {
     assert_eq!(command.run(&arguments.words()).unwrap_err().code().name, "only-live");
 }
 
-/// That a majority decides helps nobody who has none.
 #[test]
-fn who_wants_to_unblock_the_quorum_is_told_the_ways_out() {
+fn quorum_unblock_suggests_alternatives() {
     let cib = Cib::default();
     let context = super::on_file(&cib);
     let said = run(&line("quorum unblock"), &context).expect_err("it is no command of ours");
@@ -74,14 +73,14 @@ fn who_wants_to_unblock_the_quorum_is_told_the_ways_out() {
 }
 
 #[test]
-fn options_are_taken_apart_as_their_command_has_them() {
+fn options_are_parsed_per_command() {
     let given = line("cluster cib F --config");
     let words = |given: &[String]| -> Result<usize, UserError> {
         let arguments = parsed(&given.join(" "))?;
         let words = arguments.words();
         Ok(words.words().len() + usize::from(words.has("--config")))
     };
-    // A switch here, a directory there.
+    // `--config` is a flag in one command, and takes a directory in the other.
     assert_eq!(words(&given), Ok(2));
     assert_eq!(words(&line("cluster init c --config DIR")), Ok(2));
     for odd in [
@@ -99,7 +98,7 @@ fn options_are_taken_apart_as_their_command_has_them() {
 }
 
 #[test]
-fn words_that_people_know_from_elsewhere_are_answered_with_what_to_type_here() {
+fn foreign_commands_suggest_the_rota_equivalent() {
     for syntax in app::syntaxes() {
         let Style::Renamed(new) = syntax.style else { continue };
         assert!(help_for(new).replace(['[', ']'], "").contains(&format!("rota {new}")), "{new}");
@@ -122,9 +121,9 @@ fn words_that_people_know_from_elsewhere_are_answered_with_what_to_type_here() {
     }
 }
 
-/// Scripts clean up with them, and end at the first command that fails.
+/// Cleanup scripts use them, and abort on the first failure.
 #[test]
-fn where_there_is_nothing_to_do_a_command_says_why_and_ends_well() {
+fn unnecessary_commands_explain_and_succeed() {
     for typed in [
         "stonith history cleanup n2",
         "host deauth n1 n2",
@@ -142,7 +141,7 @@ fn where_there_is_nothing_to_do_a_command_says_why_and_ends_well() {
 }
 
 #[test]
-fn what_pcs_takes_with_every_command_is_taken() {
+fn global_pcs_options_are_accepted() {
     for typed in [
         "--debug resource enable web --request-timeout=30",
         "--request-timeout 30 resource enable web",
@@ -172,7 +171,7 @@ fn secrets_are_known_by_their_names() {
 }
 
 #[test]
-fn names_stand_for_what_serves_and_configurations_for_what_would_follow() {
+fn tags_expand_to_primitives_and_unchanged_config_has_no_consequences() {
     const DOCUMENT: &str = "<cib><configuration><resources><group id='g'>\
         <primitive id='a' class='ocf' provider='heartbeat' type='Dummy'/>\
         <primitive id='b' class='ocf' provider='heartbeat' type='Dummy'/></group></resources>\
@@ -185,9 +184,9 @@ fn names_stand_for_what_serves_and_configurations_for_what_would_follow() {
     assert!(same.contains("No resource would start"), "{same}");
 }
 
-/// The page has `rota` run, and nobody reads there what an option is called by now.
+/// The web UI runs `rota`, so a renamed option would break it unnoticed.
 #[test]
-fn whatever_the_page_asks_for_is_a_command() {
+fn web_ui_commands_parse() {
     let commands = rota_lookout::web::commands::all();
     let commands = commands.map(|words| words.iter().map(ToString::to_string).collect());
     for given in commands.chain(rota_lookout::web::edits::examples()) {
@@ -196,9 +195,9 @@ fn whatever_the_page_asks_for_is_a_command() {
     }
 }
 
-/// A question is answered without a quorum; that a change is needless is not.
+/// A query works without quorum, but confirming that a change is a no-op does not.
 #[test]
-fn changes_are_told_from_questions() {
+fn changes_are_distinguished_from_queries() {
     let is_change = |line: &str| Request::parse(&super::stories::words(line)).unwrap().is_change();
     for line in ["node standby", "resource clear a", "node attribute n1 a=", "stonith disable f"] {
         assert!(is_change(line), "{line}");

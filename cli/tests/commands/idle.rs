@@ -1,4 +1,4 @@
-//! Options are read by somebody, or said to have no effect.
+//! Every option is either used or reported as ignored.
 
 use std::path::{Path, PathBuf};
 
@@ -8,14 +8,13 @@ use super::run;
 use super::stories::words;
 use rota_cli::edit::idle::IDLE;
 
-/// Written by tools for people to read.
+/// Informational properties.
 const NOTES: [&str; 2] = ["dc-version", "last-lrm-refresh"];
 
 /// In the plans that `crm_simulate` shows; no node acts upon them.
 const SHOWN: [&str; 2] = ["cluster-delay", "enable-startup-probes"];
 
-/// Whether these sources act upon what they name: neither tests do, nor the tables of options and of their
-/// older names.
+/// Whether a source file counts as using the options that it names. Tests and option tables do not.
 fn is_reader(path: &Path) -> bool {
     let path = path.to_string_lossy();
     let is_table = path.contains("cib/src/options/") || path.ends_with("cib/src/xml/upgrade.rs");
@@ -33,7 +32,7 @@ fn sources(folder: &Path, into: &mut Vec<PathBuf>) {
 }
 
 #[test]
-fn every_option_has_a_reader_or_says_that_it_has_none() {
+fn every_option_is_used_or_listed_as_ignored() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
     let mut files = Vec::new();
     for part in ["crmd", "fencing", "membership", "resource-agents"] {
@@ -73,7 +72,7 @@ fn remarks(line: &str) -> String {
 }
 
 #[test]
-fn what_does_nothing_where_it_stands_is_said_when_it_comes_in() {
+fn ineffective_settings_cause_a_warning() {
     for (line, said) in [
         ("resource op add web start on-fail=demote", "no effect on the start of web"),
         ("resource op add web stop on-fail=demote", "no effect on the stop of web"),
@@ -111,7 +110,7 @@ fn what_does_nothing_where_it_stands_is_said_when_it_comes_in() {
 }
 
 #[test]
-fn services_that_nothing_could_fence_for_are_warned_of() {
+fn resources_without_fencing_cause_a_warning() {
     let is_warned = |resources: &str| {
         let text =
             format!("<cib><configuration><resources>{resources}</resources></configuration></cib>");

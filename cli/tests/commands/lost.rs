@@ -1,4 +1,4 @@
-//! While somebody is lost, fencing is not switched off by the way, nor is it forgotten what ran there.
+//! While a node is lost, fencing cannot be disabled by accident, and the node's history is kept.
 
 use rota_cib::change::Change;
 use rota_cib::xml;
@@ -46,14 +46,14 @@ fn fencing_stays_on_while_a_node_is_lost_unless_forced() {
 }
 
 #[test]
-fn only_what_ends_fencing_looks_at_the_cluster_first() {
+fn property_set_reads_the_cib_only_to_disable_fencing() {
     let needs = |words: &str| needs(&words.split(' ').map(str::to_owned).collect::<Vec<_>>());
     assert_eq!(needs("property set batch-limit=3"), Needs::Nothing);
     assert_eq!(needs("property set stonith-enabled=false"), Needs::Configuration);
 }
 
 #[test]
-fn a_document_that_ends_fencing_is_no_way_around() {
+fn pushed_document_cannot_disable_fencing_of_a_lost_node() {
     let lost = cib(LOST);
     let mut wanted = cib(LOST);
     assert_eq!(objection_for_lost_nodes(&lost, &wanted.config, WallTime(0)), None);
@@ -65,7 +65,7 @@ fn a_document_that_ends_fencing_is_no_way_around() {
     assert_eq!(objection_for_lost_nodes(&wanted, &wanted.config, WallTime(0)), None);
 }
 
-/// What `web` last `did` on both nodes, with its exit code; what `words` then forget, by node, and say.
+/// Runs `words` after `web` has had the result `did` on both nodes. Returns the cleaned nodes and the messages.
 fn forgotten(state: &str, class: &str, did: (&str, u8), words: &str) -> Result<String, String> {
     let (operation, rc) = did;
     let agent = format!(r#"id="web" class="{class}" type="x""#);
@@ -91,7 +91,7 @@ fn forgotten(state: &str, class: &str, did: (&str, u8), words: &str) -> Result<S
 }
 
 #[test]
-fn what_a_lost_node_ran_is_not_forgotten() {
+fn history_of_a_lost_node_is_kept() {
     let kept = "1; warning: n2 is lost and not fenced yet: its resource history is kept";
     for (state, class, did, words, expected) in [
         (LOST, "lsb", ("start", 0), "resource refresh web", kept),
@@ -111,7 +111,7 @@ fn what_a_lost_node_ran_is_not_forgotten() {
 }
 
 #[test]
-fn a_cleanup_of_an_operation_that_has_not_failed_says_what_has() {
+fn cleanup_without_a_match_lists_remaining_failures() {
     let said = |words| forgotten(MEMBER, "lsb", ("start", 1), words).expect("it is taken");
     assert_eq!(said("resource cleanup web operation=start"), "all");
     assert_eq!(

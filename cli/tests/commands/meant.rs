@@ -1,5 +1,4 @@
-//! What a name stands for where things run and have failed: a resource and those that go with it, a member
-//! and its group, an instance and its clone.
+//! How commands extend from a resource to its dependents, its group and its clone.
 
 use rota_cib::change::Change;
 use rota_cib::constraint::Role;
@@ -66,7 +65,7 @@ pub fn done(line: &str) -> Outcome {
 }
 
 #[test]
-fn what_goes_alone_or_not_at_all_takes_nobody_along() {
+fn strict_move_refuses_to_affect_other_resources() {
     done("resource move db n2");
     let refused = tried(&shop(), "resource move db n2 --strict").expect_err("web goes along");
     assert!(refused.to_string().contains("affect web"), "{refused}");
@@ -77,14 +76,14 @@ fn what_goes_alone_or_not_at_all_takes_nobody_along() {
 }
 
 #[test]
-fn a_restart_is_over_when_as_much_runs_as_before() {
+fn restart_records_the_number_of_running_instances() {
     let restart = |line: &str| done(line).restart.expect("a restart");
     let wanted = |id: &str, places| Restart { resource: id.into(), places, ..Restart::default() };
     assert_eq!(restart("resource restart db"), wanted("db", 1));
     assert_eq!(restart("resource restart g"), wanted("g", 2));
     assert_eq!(restart("resource restart www"), wanted("www", 1));
     assert_eq!(done("resource move db n2").restart, None);
-    // What was inside has to stop as well.
+    // The members must stop too.
     assert_eq!(done("resource delete g").deleted, ["g", "ip", "www"]);
 }
 
@@ -145,7 +144,7 @@ fn failures_of_instances_and_of_one_interval_are_counted() {
 }
 
 #[test]
-fn a_standby_that_a_failure_has_caused_is_not_ended_in_silence() {
+fn unstandby_warns_about_standby_caused_by_a_failure() {
     let mut cib = shop();
     assert!(tried(&cib, "node unstandby n1").expect("it is taken").messages.is_empty());
     let made = tried(&cib, "resource op add db start on-fail=standby").expect("it is taken");
@@ -166,7 +165,7 @@ fn a_clone_without_instances_is_still_configured() {
 }
 
 #[test]
-fn tags_and_templates_are_not_said_not_to_exist() {
+fn error_names_a_tag_or_template_given_as_a_resource() {
     let mut cib = shop();
     cib.config = tried(&cib, "tag create both db web").expect("a tag").config.expect("a change");
     let like = cib.config.all_primitives().next().expect("a service").clone();

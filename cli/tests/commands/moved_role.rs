@@ -62,16 +62,16 @@ fn written(before: [Option<i32>; 3], then: [Option<i32>; 3]) -> Vec<String> {
     changes.iter().map(text).collect()
 }
 
-/// Redis's agent keeps the scores that it gave first: the role went back.
+/// The Redis agent keeps its first scores, which would move the role back.
 #[test]
-fn who_took_the_role_over_is_rated_best() {
+fn new_primary_gets_the_highest_score() {
     let scores = [Some(1000), Some(1), Some(1)];
     assert_eq!(written(scores, scores), ["2=1001"]);
 }
 
-/// MariaDB's agent rates one instance, by a vote: it was a third one, and the role went on to it.
+/// The MariaDB agent scores one instance after an election, which may be on a third node.
 #[test]
-fn where_one_instance_is_rated_it_is_the_promoted_one() {
+fn single_score_moves_to_the_new_primary() {
     assert_eq!(written([Some(100), None, None], [None, None, Some(100)]), ["2=100", "3 has none"]);
     assert_eq!(written([Some(100), None, None], [None, None, None]), ["2=100"]);
 }
@@ -93,7 +93,7 @@ fn only_a_promotion_that_fails_after_the_move_began_counts_against_it() {
     let role: MovedRole = outcome.expect("it may move").moved_role.expect("it is a role");
     assert_eq!(role.has_failed(&cib), None);
     assert_eq!(role.has_failed(&failed(2)), Some(("db".into(), vec!["n2".into()])));
-    // The next best was tried before anybody looked, and has the lower name.
+    // The next candidate, whose name sorts first, also failed before the check.
     let mut both = failed(2);
     both.status.nodes[0].attributes = both.status.nodes[1].attributes.clone();
     assert_eq!(role.has_failed(&both), Some(("db".into(), vec!["n1".into(), "n2".into()])));

@@ -1,29 +1,29 @@
-//! What is deleted stops first, in an order that only the configuration knows.
+//! Resources are stopped in their configured order before deletion.
 
 use rota_cib::xml;
 use rota_cli::edit::Outcome;
 
 use super::meant::done;
 
-/// What stands in the configuration while it stops, as XML.
+/// The stop phase's configuration as XML.
 fn meanwhile(outcome: &Outcome) -> String {
     outcome.stopped_first.as_ref().map(xml::write_config).unwrap_or_default()
 }
 
 #[test]
-fn several_services_stop_in_their_order_before_they_go() {
+fn resources_stop_in_order_before_deletion() {
     let outcome = done("resource delete g");
     let stopping = meanwhile(&outcome);
     assert!(stopping.contains("name=\"target-role\" value=\"Stopped\""), "{stopping}");
     assert!(stopping.contains("<group id=\"g\">"), "{stopping}");
-    // Who stays does not follow them.
+    // Remaining resources must not stop with them.
     let both = meanwhile(&done("resource delete db g"));
     assert!(!both.contains("together"), "{both}");
     assert!(meanwhile(&done("resource delete db web")).contains("together"), "both go");
 }
 
 #[test]
-fn one_service_stops_with_its_own_options_too_and_takes_nobody_along() {
+fn stop_phase_keeps_own_options_and_stops_no_other_resource() {
     let alone = meanwhile(&done("resource delete db"));
     assert!(
         alone.contains("db-meta_attributes-target-role") && !alone.contains("together"),
@@ -35,6 +35,6 @@ fn one_service_stops_with_its_own_options_too_and_takes_nobody_along() {
 }
 
 #[test]
-fn who_insists_does_not_wait() {
+fn forced_deletion_skips_the_stop_phase() {
     assert_eq!(meanwhile(&done("resource delete g --force")), "");
 }

@@ -1,4 +1,4 @@
-//! A configuration written as commands makes itself again.
+//! Exported commands recreate the configuration.
 
 use rota_cib::change::{Author, apply};
 use rota_cib::{Cib, xml};
@@ -41,7 +41,7 @@ fn told(cib: &Cib, line: &str) -> String {
 }
 
 #[test]
-fn a_configuration_written_as_commands_makes_itself_again() {
+fn exported_commands_recreate_the_configuration() {
     let shop = xml::read(SHOP.as_bytes()).expect("a readable Cib");
     let commands = told(&shop, "rota config --output-format cmd --show-secrets");
     let mut again = Cib::default();
@@ -57,7 +57,7 @@ fn a_configuration_written_as_commands_makes_itself_again() {
             apply(&mut again, &change, WallTime(0)).unwrap_or_else(|e| panic!("{line}: {e}"));
         }
     }
-    // Where something stands in a list means nothing.
+    // The order of lines is irrelevant.
     let sorted = |text: String| {
         let mut lines: Vec<String> = text.lines().map(str::to_owned).collect();
         lines.sort();
@@ -71,7 +71,7 @@ fn a_configuration_written_as_commands_makes_itself_again() {
 }
 
 #[test]
-fn a_ban_with_an_end_is_understood_when_it_is_typed_again() {
+fn exported_ban_with_lifetime_can_be_replayed() {
     let mut shop = xml::read(SHOP.as_bytes()).expect("a readable Cib");
     let carry_out = |cib: &mut Cib, line: &str| {
         let context = super::on_file(cib);
@@ -91,9 +91,8 @@ fn a_ban_with_an_end_is_understood_when_it_is_typed_again() {
     assert_eq!(location(&shop), ban);
 }
 
-/// What no command makes must not be taken for something else.
 #[test]
-fn what_cannot_be_written_as_a_command_is_named() {
+fn unexportable_elements_become_comments() {
     const ODD: &str = r#"<cib validate-with="pacemaker-3.9"><configuration><crm_config/><nodes><node id="1" uname="n1"/></nodes>
 <resources><template id="t" class="ocf" provider="heartbeat" type="Dummy"/><primitive id="web" template="t"/>
 <primitive id="db" class="ocf" provider="heartbeat" type="Dummy"><instance_attributes id="by-day">
@@ -109,7 +108,7 @@ fn what_cannot_be_written_as_a_command_is_named() {
 }
 
 #[test]
-fn passwords_do_not_stand_in_commands() {
+fn exported_commands_contain_no_passwords() {
     let shop = xml::read(SHOP.as_bytes()).expect("a readable Cib");
     for words in ["rota config --output-format cmd", "rota stonith config --output-format cmd"] {
         let commands = told(&shop, words);
@@ -132,9 +131,9 @@ fn a_move_says_which_ban_it_lifts() {
     assert!(!says_so("n2"));
 }
 
-/// The database ran on the banned node again three seconds later.
+/// The resource could otherwise return to the banned node unexpectedly.
 #[test]
-fn a_ban_for_a_while_says_that_it_replaces_one_for_good() {
+fn temporary_ban_reports_replacing_a_permanent_one() {
     let mut shop = xml::read(SHOP.as_bytes()).expect("a readable Cib");
     let ban = "<cib validate-with='pacemaker-3.9'><configuration><crm_config/><nodes/><resources/><constraints>\
         <rsc_location id='cli-ban-c-all-on-n2' rsc='c-all' role='Started' node='n2' score='-INFINITY'/>\

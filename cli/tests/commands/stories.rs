@@ -92,7 +92,7 @@ fn answer(cib: &mut Cib, line: &str) -> String {
     let context =
         Context { cib, agents: &ByHeart, local_node: Some("n1"), now: NOW, restraint: None };
     let answered = run(&words[1..], &context);
-    // What the program does when it is given less must come to the same.
+    // The result must be the same with only the part of the CIB that the command declares.
     let less = match needs(&words[1..]) {
         Needs::Nothing | Needs::NoCluster => Cib::default(),
         Needs::Named | Needs::Configuration => cib.without_history(),
@@ -135,14 +135,14 @@ fn answer(cib: &mut Cib, line: &str) -> String {
     lines.join("\n") + "\n"
 }
 
-/// Runs a story; gives it with the answers as they are, and lets `see` have each Cib.
+/// Replays a story, and returns it with the current answers. `see` gets the CIB after each command.
 fn replay(story: &str, mut see: impl FnMut(&Cib)) -> String {
     let mut cib = xml::read(BASE.as_bytes()).expect("a readable base");
     let (mut told, mut in_answer) = (String::new(), false);
     let mut lines = story.lines().peekable();
     while let Some(line) = lines.next() {
         match line {
-            // Answers may begin like commands (help does); only commands have a rule below them.
+            // Help output also begins with `rota`; only a command is followed by the separator.
             _ if line.starts_with("rota ") && lines.peek() == Some(&"----") => {
                 in_answer = false;
                 let answer = answer(&mut cib, line);
@@ -169,9 +169,9 @@ fn stories() -> Vec<PathBuf> {
     files
 }
 
-/// Each command of the stories that is carried out, with a word behind it that means nothing.
+/// Appends a meaningless argument to each successful command of the stories.
 #[test]
-fn a_word_that_nobody_looks_at_is_refused() {
+fn unexpected_argument_is_refused() {
     let (mut tried, mut taken) = (0, Vec::new());
     for path in stories() {
         let story = std::fs::read_to_string(&path).expect("a readable story");
@@ -185,7 +185,7 @@ fn a_word_that_nobody_looks_at_is_refused() {
             words.push("%nobody%".to_owned());
             let before = cib.clone();
             let is_good = !answer(&mut cib, line).starts_with("error: ");
-            // What is forced is taken as it is, and help is about words, not made of them.
+            // `--force` and help accept arbitrary arguments.
             let asks_help = words.iter().any(|word| word == "help" || word == "--help");
             if is_good && !asks_help && !line.contains("--force") {
                 tried += 1;
@@ -207,7 +207,7 @@ fn a_word_that_nobody_looks_at_is_refused() {
 }
 
 #[test]
-fn stories_are_told_as_written() {
+fn stories_match_their_recorded_output() {
     let bless = std::env::var_os("ROTA_BLESS").is_some();
     let mut wrong = Vec::new();
     for path in stories() {
@@ -229,7 +229,7 @@ fn stories_are_told_as_written() {
 }
 
 #[test]
-fn what_stories_make_follows_pacemakers_schema() {
+fn story_results_follow_the_pacemaker_schema() {
     let schema = Path::new("/usr/share/pacemaker/pacemaker-3.9.rng");
     if !schema.exists() || Command::new("xmllint").arg("--version").output().is_err() {
         skip::missing("Pacemaker's schema and xmllint are not installed");

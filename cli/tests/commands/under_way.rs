@@ -1,4 +1,4 @@
-//! Commands that look ahead while an agent is at work.
+//! Commands that simulate their effect while an operation is pending.
 
 use rota_cib::{Cib, xml};
 
@@ -31,9 +31,8 @@ fn starting(constraints: &str) -> Cib {
     xml::read(text.as_bytes()).expect("a readable Cib")
 }
 
-/// It was refused, for it "would not stay there", with the advice to pin it.
 #[test]
-fn what_is_being_started_may_be_moved() {
+fn starting_resource_can_be_moved() {
     for command in ["resource move s n2", "resource move s"] {
         let moved = run(&words(command), &on_file(&starting("")));
         assert!(moved.is_ok(), "{command}: {moved:?}");
@@ -41,7 +40,7 @@ fn what_is_being_started_may_be_moved() {
 }
 
 #[test]
-fn what_is_being_started_is_not_moved_if_it_would_be_pulled_back() {
+fn move_of_a_starting_resource_is_refused_if_it_would_move_back() {
     let cib = starting(r#"<rsc_location id="l" rsc="s" node="n1" score="500"/>"#);
     let refused = run(&words("resource move s n2"), &on_file(&cib)).expect_err("it comes back");
     assert!(refused.to_string().contains("would move it away from the target node"), "{refused}");

@@ -1,4 +1,4 @@
-//! What tools change in a file, and what they leave.
+//! Edits of CIB files by the compatibility tools.
 
 use std::os::unix::fs::PermissionsExt as _;
 use std::process::{Command, Stdio};
@@ -7,7 +7,7 @@ use super::{ROTA, run, stories, words};
 
 /// `pcs` keeps its file open, lets tools work on it, and reads it again from there.
 #[test]
-fn a_file_is_edited_in_place_and_keeps_what_nobody_asked_to_change() {
+fn file_is_edited_in_place_and_otherwise_preserved() {
     use std::io::{Read, Seek};
     let directory = tempfile::tempdir().unwrap();
     let cib = directory.path().join("cib.xml");
@@ -23,7 +23,7 @@ fn a_file_is_edited_in_place_and_keeps_what_nobody_asked_to_change() {
 }
 
 #[test]
-fn a_shadow_copy_changes_only_what_was_changed_on_it() {
+fn shadow_commit_applies_only_its_own_changes() {
     let directory = tempfile::tempdir().unwrap();
     let cib = directory.path().join("cib.xml");
     std::fs::copy(stories().join("rules.xml"), &cib).unwrap();
@@ -35,18 +35,18 @@ fn a_shadow_copy_changes_only_what_was_changed_on_it() {
     };
     good("crm_attribute -n cluster-name -v shop", &[]);
     good("crm_shadow -b -c try", &[]);
-    // There are passwords in it.
+    // Copies contain passwords.
     for copy in std::fs::read_dir(directory.path()).unwrap().map(Result::unwrap) {
         let mode = copy.metadata().unwrap().permissions().mode() & 0o777;
         assert!(copy.path() == cib || mode == 0o600, "{copy:?}: {mode:o}");
     }
     good("crm_attribute -n batch-limit -v 3", &on_copy);
-    // Somebody else works on the cluster meanwhile.
+    // Another client changes the cluster meanwhile.
     good("crm_attribute -n migration-limit -v 4", &[]);
     good("crm_shadow -b -C try -f", &on_copy);
     assert!(good("crm_attribute -n batch-limit -G", &[]).contains("value=3"));
     assert!(good("crm_attribute -n migration-limit -G", &[]).contains("value=4"));
-    // What was brought over once is not brought over again.
+    // Committed changes are not applied twice.
     good("crm_attribute -n batch-limit -v 5", &[]);
     good("crm_attribute -n cluster-delay -v 61s", &on_copy);
     good("crm_shadow -b -C try -f", &on_copy);
@@ -55,7 +55,7 @@ fn a_shadow_copy_changes_only_what_was_changed_on_it() {
 }
 
 #[test]
-fn what_would_spoil_the_document_or_is_not_understood_is_refused() {
+fn duplicate_ids_and_invalid_xpath_are_refused() {
     let directory = tempfile::tempdir().unwrap();
     let cib = directory.path().join("cib.xml");
     std::fs::copy(stories().join("shop.xml"), &cib).unwrap();
@@ -70,9 +70,8 @@ fn what_would_spoil_the_document_or_is_not_understood_is_refused() {
     assert_eq!(code("cibadmin -D --xpath '//primitive['"), "64");
 }
 
-/// Whoever works on a file believes that nothing happens to the cluster, and loses nothing in it.
 #[test]
-fn a_file_is_changed_whole_and_nothing_moves_in_it() {
+fn file_edits_are_atomic_and_never_touch_the_cluster() {
     use std::os::unix::fs::PermissionsExt;
     let directory = tempfile::tempdir().unwrap();
     let cib = directory.path().join("cib.xml");
@@ -88,7 +87,7 @@ fn a_file_is_changed_whole_and_nothing_moves_in_it() {
     let said = String::from_utf8_lossy(&done.stderr);
     assert!(!done.status.success() && said.contains("not a file"), "{said}");
     assert_eq!(std::fs::read(&cib).unwrap(), before);
-    // The file is asked, not a daemon.
+    // The command uses the file, not a daemon.
     let spec = directory.path().join("spec");
     std::fs::write(&spec, rota("topology example collapsed").stdout).unwrap();
     let done = rota(&format!("topology generate collapsed --spec {} --apply", spec.display()));
@@ -105,9 +104,9 @@ fn a_file_is_changed_whole_and_nothing_moves_in_it() {
     assert_eq!(left, 3, "nothing is left beside it");
 }
 
-/// `stonith_admin --reboot n1 --help` reboots nobody.
+/// For example, `stonith_admin --reboot n1 --help` must not fence.
 #[test]
-fn whoever_asks_for_help_changes_nothing() {
+fn help_and_version_flags_prevent_changes() {
     let directory = tempfile::tempdir().unwrap();
     let cib = directory.path().join("cib.xml");
     std::fs::copy(stories().join("shop.xml"), &cib).unwrap();
@@ -137,7 +136,7 @@ fn whoever_asks_for_help_changes_nothing() {
 
 /// `cibadmin -D -o constraints -x FILE`, the file being a section as `-Q` gives it.
 #[test]
-fn of_a_section_what_stands_in_it_is_deleted_and_never_the_section() {
+fn deleting_a_section_removes_only_the_listed_children() {
     let directory = tempfile::tempdir().unwrap();
     let cib = directory.path().join("cib.xml");
     std::fs::copy(stories().join("shop.xml"), &cib).unwrap();
@@ -160,9 +159,9 @@ fn of_a_section_what_stands_in_it_is_deleted_and_never_the_section() {
     assert!(!fewest.contains("db-before-web") && fewest.contains("web-with-db"), "{fewest}");
 }
 
-/// Of a clone's value and one inside, the latter counts; a member of a cloned group is no clone.
+/// A child's value overrides its clone's. A member of a cloned group does not stand for the clone.
 #[test]
-fn a_meta_attribute_is_changed_where_it_counts_and_of_nobody_else() {
+fn meta_attribute_is_changed_only_where_it_takes_effect() {
     let directory = tempfile::tempdir().unwrap();
     let cib = directory.path().join("cib.xml");
     std::fs::copy(stories().join("odd.xml"), &cib).unwrap();
@@ -186,9 +185,9 @@ fn a_meta_attribute_is_changed_where_it_counts_and_of_nobody_else() {
     assert_eq!(changed("-r pairs -d target-role"), of("pairs", false));
 }
 
-/// Some agents write the name of their host in small letters, whatever the cluster has.
+/// Some agents pass the host name in lower case.
 #[test]
-fn a_node_s_name_is_known_in_other_letters() {
+fn node_names_match_without_case() {
     let directory = tempfile::tempdir().unwrap();
     let cib = directory.path().join("cib.xml");
     std::fs::copy(stories().join("shop.xml"), &cib).unwrap();
@@ -201,7 +200,7 @@ fn a_node_s_name_is_known_in_other_letters() {
 }
 
 #[test]
-fn a_resource_leaves_where_it_runs_and_a_clone_where_it_is_promoted() {
+fn ban_defaults_to_the_current_or_promoted_node() {
     let directory = tempfile::tempdir().unwrap();
     let cib = directory.path().join("cib.xml");
     std::fs::copy(stories().join("shop.xml"), &cib).unwrap();
@@ -217,7 +216,7 @@ fn a_resource_leaves_where_it_runs_and_a_clone_where_it_is_promoted() {
 }
 
 #[test]
-fn a_clean_up_reaches_the_whole_group_and_what_was_deleted() {
+fn cleanup_covers_whole_groups_and_deleted_resources() {
     let directory = tempfile::tempdir().unwrap();
     let cib = directory.path().join("cib.xml");
     let stray = "<lrm_resources><lrm_resource id=\"old\" class=\"ocf\" provider=\"pacemaker\" \

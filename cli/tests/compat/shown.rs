@@ -1,4 +1,4 @@
-//! What tools show, and where.
+//! The output of the compatibility tools.
 
 use std::path::Path;
 use std::process::{Command, Stdio};
@@ -9,7 +9,7 @@ use super::{ROTA, run, stories, words};
 
 /// `crm_simulate -LS`, as agents call it, and what `pcs resource move` reads of it.
 #[test]
-fn what_would_happen_is_told_of_the_cluster_itself_and_saved() {
+fn live_simulation_saves_its_input_and_graph() {
     let directory = tempfile::tempdir().unwrap();
     let (cib, saved) = (directory.path().join("cib.xml"), directory.path().join("saved.xml"));
     let graph = directory.path().join("graph.xml");
@@ -23,9 +23,8 @@ fn what_would_happen_is_told_of_the_cluster_itself_and_saved() {
     assert!(graph.contains("operation=\"start\" operation_key=\"vip_start_0\" on_node=\"alpha\""));
 }
 
-/// A rule of the configuration means the afternoon where the cluster stands.
 #[test]
-fn dates_without_a_zone_are_meant_by_the_clocks_of_this_host() {
+fn dates_without_a_zone_use_local_time() {
     let odd = std::fs::read_to_string(stories().join("odd.xml")).unwrap();
     // 06:00 UTC on the day of the rule.
     let then = odd.replacen("dc-uuid", "execution-date=\"1795327200\" dc-uuid", 1);
@@ -44,7 +43,7 @@ fn dates_without_a_zone_are_meant_by_the_clocks_of_this_host() {
     assert!(is_unmanaged("JST-9"), "it is afternoon");
 }
 
-/// Lines but those that tell of the moment, or of a daemon.
+/// The lines that depend on neither the time nor a daemon.
 fn timeless(text: &str) -> Vec<String> {
     let marks = ["<pacemakerd ", "<last_update ", "Status of pacemakerd", "Last updated"];
     let keeps = |line: &&str| !marks.iter().any(|mark| line.contains(mark));
@@ -52,7 +51,7 @@ fn timeless(text: &str) -> Vec<String> {
 }
 
 #[test]
-fn a_real_cluster_is_shown_as_the_real_tool_showed_it() {
+fn crm_mon_matches_recorded_pacemaker_output() {
     let Some(golden) = skip::shared("reference/golden") else { return };
     for state in ["up", "n3dead"] {
         let directory = tempfile::tempdir().unwrap();
@@ -107,9 +106,9 @@ fn the_xml_of_crm_mon_follows_its_schema() {
     }
 }
 
-/// As `ocf:pacemaker:ClusterMon` calls it: a page that is kept up to date, and a number to end it by.
+/// As `ocf:pacemaker:ClusterMon` calls it, with an HTML file and a pid file.
 #[test]
-fn the_state_is_written_into_a_page_by_a_daemon_until_it_is_ended() {
+fn daemonized_crm_mon_writes_html_until_killed() {
     let directory = tempfile::tempdir().unwrap();
     let (page, pid) = (directory.path().join("page.html"), directory.path().join("pid"));
     let cib = directory.path().join("cib.xml");
@@ -129,9 +128,8 @@ fn the_state_is_written_into_a_page_by_a_daemon_until_it_is_ended() {
     assert!(text.contains("<h2>Active Resources</h2>\n"), "{text}");
 }
 
-/// On a terminal it goes on by itself, unless it is asked for one look.
 #[test]
-fn one_look_is_one_look_on_a_terminal_too() {
+fn one_shot_exits_on_a_terminal() {
     let directory = tempfile::tempdir().unwrap();
     let cib = directory.path().join("cib.xml");
     std::fs::copy(stories().join("shop.xml"), &cib).unwrap();
@@ -149,7 +147,7 @@ fn one_look_is_one_look_on_a_terminal_too() {
 }
 
 #[test]
-fn a_node_that_comes_for_the_first_time_takes_part_in_the_rehearsal() {
+fn simulation_can_add_a_new_node() {
     let directory = tempfile::tempdir().unwrap();
     let cib = directory.path().join("cib.xml");
     std::fs::copy(stories().join("shop.xml"), &cib).unwrap();
@@ -158,7 +156,7 @@ fn a_node_that_comes_for_the_first_time_takes_part_in_the_rehearsal() {
 }
 
 #[test]
-fn answers_go_where_they_are_sent_and_are_what_was_asked_for() {
+fn output_to_and_output_as_are_honoured() {
     let directory = tempfile::tempdir().unwrap();
     let (cib, said) = (directory.path().join("cib.xml"), directory.path().join("said"));
     std::fs::copy(stories().join("shop.xml"), &cib).unwrap();

@@ -1,12 +1,12 @@
 //! Stories recorded from Pacemaker 2.1.5.
 //!
-//! A story (`*.story`) names a CIB and lists commands with what they print; each story works on its own copy of the
-//! CIB, so that later commands see what earlier ones changed. With `ROTA_RECORD=1` the stories are written anew by
-//! running the real tools of this host, all but that of what is refused in words of our own.
+//! A story (`*.story`) names a CIB and lists commands with their output. Each story has its own copy of the CIB, so
+//! later commands see earlier changes. `ROTA_RECORD=1` records the stories again with this host's Pacemaker tools,
+//! except for the story of Rota's own refusals.
 
 use super::{run, stories, words};
 
-/// Answers that are not those of the real tools, or in other words.
+/// The story whose output deliberately differs from Pacemaker's.
 const OURS: &str = "refused";
 
 fn story(name: &str) {
@@ -58,32 +58,32 @@ fn story(name: &str) {
 }
 
 #[test]
-fn attributes_are_asked_and_set_as_agents_do() {
+fn attribute_tools_match_pacemaker() {
     story("attributes");
 }
 
 #[test]
-fn times_are_written_as_people_know_them() {
+fn time_formats_match_pacemaker() {
     story("times");
 }
 
 #[test]
-fn pieces_of_the_cib_are_asked_and_changed() {
+fn cibadmin_matches_pacemaker() {
     story("cibadmin");
 }
 
 #[test]
-fn what_would_do_something_else_than_was_asked_for_is_refused() {
+fn misleading_requests_are_refused() {
     story(OURS);
 }
 
 #[test]
-fn differences_are_made_and_applied() {
+fn patches_match_pacemaker() {
     story("patch");
 }
 
 #[test]
-fn rules_dates_and_shadow_copies_are_as_they_are_used_to() {
+fn rules_dates_and_shadow_copies_match_pacemaker() {
     story("rules");
 }
 
@@ -98,12 +98,12 @@ fn resources_are_found_changed_and_moved() {
 }
 
 #[test]
-fn agents_are_asked_directly_and_constraints_end() {
+fn direct_agent_calls_and_lifetimes_match_pacemaker() {
     story("direct");
 }
 
 #[test]
-fn remote_nodes_containers_and_leftovers_are_shown_and_parts_by_themselves() {
+fn remote_nodes_containers_orphans_and_sections_match_pacemaker() {
     story("parts");
 }
 
@@ -118,6 +118,6 @@ fn a_stop_that_only_blocks_makes_no_node_unclean() {
 }
 
 #[test]
-fn small_tools_answer() {
+fn small_tools_match_pacemaker() {
     story("small");
 }

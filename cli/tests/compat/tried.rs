@@ -1,4 +1,4 @@
-//! Agents that are described, or tried by hand.
+//! Agent metadata and manual agent runs.
 
 use std::process::{Command, Stdio};
 
@@ -8,7 +8,7 @@ use super::{ROTA, run, words};
 
 /// `pcs` asks for it before it makes a resource of a unit or an init script.
 #[test]
-fn services_that_cannot_speak_for_themselves_are_described() {
+fn systemd_units_get_generated_metadata() {
     let directory = tempfile::tempdir().unwrap();
     let tool = |line: &str| run(&words(line), &[], &directory.path().join("none"), false);
     let units = tool("crm_resource --list-agents systemd");
@@ -39,9 +39,9 @@ fn host_with_agent(script: &str) -> (tempfile::TempDir, Vec<(&'static str, Strin
     (host, vec![("ROTA_CONFIG", place)])
 }
 
-/// With other tools an agent would fail for another reason than below the daemon.
+/// Otherwise a manual run could fail differently from the daemon's.
 #[test]
-fn an_agent_that_is_tried_finds_the_tools_and_the_environment_of_the_daemon() {
+fn manual_run_uses_the_tools_and_environment_of_the_daemon() {
     let (host, environment) = host_with_agent("echo $HA_SBIN_DIR $OURS");
     let environment: Vec<_> = environment.iter().map(|(n, v)| (*n, v.as_str())).collect();
     let line = words("crm_resource --force-check --class ocf --provider test --agent own");
@@ -50,9 +50,9 @@ fn an_agent_that_is_tried_finds_the_tools_and_the_environment_of_the_daemon() {
     assert!(shown.starts_with(&tools) && shown.ends_with("rc=0\n"), "{shown}");
 }
 
-/// Its template, its group and its clone have a say as well, and so have rules that ask for the node.
+/// Parameters also come from the template, the group, the clone and node rules.
 #[test]
-fn an_agent_that_is_tried_gets_what_the_cluster_gives_it_on_this_node() {
+fn manual_run_gets_the_resolved_parameters_for_this_node() {
     let says =
         "echo $OCF_RESKEY_a $OCF_RESKEY_b $OCF_RESKEY_c $OCF_RESKEY_d $OCF_RESKEY_CRM_meta_on_node";
     let (host, mut environment) = host_with_agent(says);
@@ -88,7 +88,7 @@ fn an_agent_that_is_tried_gets_what_the_cluster_gives_it_on_this_node() {
 }
 
 #[test]
-fn an_agent_that_is_tried_tells_more_if_it_is_asked_to() {
+fn verbose_manual_run_enables_agent_tracing() {
     let (host, environment) = host_with_agent("echo $HA_debug$OCF_TRACE_RA");
     let environment: Vec<_> = environment.iter().map(|(n, v)| (*n, v.as_str())).collect();
     for (more, says) in [("", "  out: 0\n"), (" -V", "  out: 11\n")] {
@@ -100,7 +100,7 @@ fn an_agent_that_is_tried_tells_more_if_it_is_asked_to() {
 }
 
 #[test]
-fn an_agent_that_is_tried_is_heard_at_once_and_does_not_hang_for_ever() {
+fn manual_run_streams_output_and_times_out() {
     use std::io::BufRead as _;
     let script = "case $1 in monitor) echo waiting
         for i in $(seq 100); do [ -e heard ] && exit 0; sleep 0.1; done; exit 1;; esac

@@ -1,9 +1,9 @@
-//! What others than root may see and do.
+//! Access control for non-root users.
 
 use super::*;
 
 #[test]
-fn access_rules_bind_whoever_is_not_root() {
+fn acls_apply_to_non_root_users() {
     let group = Group::from_name("haclient").unwrap().filter(|_| geteuid().is_root());
     let Some((user, group)) = User::from_name("nobody").unwrap().zip(group) else {
         return skip::missing("it takes root and the group haclient");
@@ -13,7 +13,7 @@ fn access_rules_bind_whoever_is_not_root() {
         std::fs::set_permissions(cluster.path(directory), Permissions::from_mode(0o755)).unwrap();
     }
     let may = |words: &str| {
-        // The program may lie where only root can go.
+        // The program may be in a directory that only root can enter.
         let mut command = Command::new("/proc/self/fd/0");
         command.arg0("rota").stdin(std::fs::File::open(ROTA).unwrap()).args(words.split(' '));
         command.uid(user.uid.as_raw()).gid(group.gid.as_raw()).current_dir("/");
@@ -31,7 +31,7 @@ fn access_rules_bind_whoever_is_not_root() {
     }
     cluster.good("acl role assign operator to nobody");
     assert_eq!(may("resource unmanage web"), Ok(()));
-    // What is hidden from somebody is neither in their way nor lost by them.
+    // Hidden elements neither block a user's edit nor get lost in it.
     for made in ["a --group g", "b --group g", "c --group g", "d clone"] {
         let (id, place) = made.split_once(' ').unwrap();
         cluster.good(&format!("resource create {id} ocf:test:None {place} --force --disabled"));
@@ -44,7 +44,7 @@ fn access_rules_bind_whoever_is_not_root() {
 }
 
 #[test]
-fn no_device_takes_its_password_from_where_others_can_read_it() {
+fn fence_device_cannot_reference_a_password_that_others_can_read() {
     let Some(cluster) = Cluster::start() else { return };
     cluster.good("resource create db ocf:test:None password=s3cret --force --disabled");
     let device = "<primitive id='f' class='stonith' type='fence_x'><instance_attributes \

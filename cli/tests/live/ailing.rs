@@ -1,9 +1,9 @@
-//! Alerts, and what is unwell without having failed.
+//! Alerts and warnings.
 
 use super::*;
 
 #[test]
-fn an_alert_hears_what_an_agent_did() {
+fn alert_agent_receives_resource_events() {
     let Some(cluster) = Cluster::start() else { return };
     // Alert agents do not run as root.
     let (agent, heard) = (cluster.path("alert"), cluster.path("heard"));
@@ -23,7 +23,7 @@ fn an_alert_hears_what_an_agent_did() {
 }
 
 #[test]
-fn that_nothing_can_fence_is_said_first_and_by_all_who_verify() {
+fn status_and_verify_warn_when_nothing_can_fence() {
     let Some(cluster) = Cluster::start() else { return };
     cluster.good("resource create web ocf:test:None --force --disabled");
     assert!(cluster.good("status").lines().next().unwrap().contains("NO RECOVERY"));
@@ -43,10 +43,10 @@ fn that_nothing_can_fence_is_said_first_and_by_all_who_verify() {
 }
 
 #[test]
-fn another_detection_time_is_in_the_history() {
+fn detection_time_change_appears_in_the_history() {
     let Some(cluster) = Cluster::start() else { return };
     let deadline = Instant::now() + Duration::from_secs(30);
-    // A node says what it understands a moment after it has begun.
+    // A node announces its feature level shortly after it starts.
     while cluster.run("cluster timing 2s").0 != 0
         || !cluster.good("history --changes").contains("set to 2000 ms")
     {
@@ -66,7 +66,7 @@ fn until_status(cluster: &Cluster, words: &str, is_said: bool) {
 }
 
 #[test]
-fn an_alert_that_tells_nobody_is_told_of_until_it_works() {
+fn failing_alert_is_reported_until_it_succeeds() {
     let Some(cluster) = Cluster::start() else { return };
     std::fs::set_permissions(cluster.path(""), Permissions::from_mode(0o755)).unwrap();
     let agent = cluster.path("alert");
@@ -80,7 +80,7 @@ fn an_alert_that_tells_nobody_is_told_of_until_it_works() {
 }
 
 #[test]
-fn a_degraded_service_is_told_of_as_long_as_it_is() {
+fn degraded_resource_is_reported_while_degraded() {
     let agents = tempfile::tempdir().unwrap();
     let (root, folder) = (agents.path().display(), agents.path().join("resource.d/test"));
     std::fs::create_dir_all(&folder).unwrap();

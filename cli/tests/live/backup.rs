@@ -1,4 +1,4 @@
-//! What the daemons themselves go by, and a backup of all of it.
+//! Cluster-wide daemon settings, and backups.
 
 use std::os::unix::fs::PermissionsExt as _;
 
@@ -7,7 +7,7 @@ use super::Cluster;
 const SECRET: &str = "S3cr3tXYZ42";
 
 #[test]
-fn the_detection_time_is_the_clusters_in_our_words_and_those_of_pcs() {
+fn detection_time_is_set_in_rota_and_pcs_syntax() {
     let Some(cluster) = Cluster::start() else { return };
     assert!(cluster.good("cluster timing").contains("400ms of silence, according to this host's"));
     assert!(cluster.good("cluster timing 5s").contains("5s of silence, on all nodes"));
@@ -22,7 +22,7 @@ fn the_detection_time_is_the_clusters_in_our_words_and_those_of_pcs() {
 }
 
 #[test]
-fn what_is_not_built_is_refused_with_the_way() {
+fn unsupported_features_are_refused_with_advice() {
     let Some(cluster) = Cluster::start() else { return };
     for (line, way) in [
         ("quorum update two_node=1", "--witness"),
@@ -41,7 +41,7 @@ fn what_is_not_built_is_refused_with_the_way() {
 }
 
 #[test]
-fn slow_a_backup_tells_nothing_without_its_passphrase_and_makes_another_cluster_the_same() {
+fn slow_backup_is_encrypted_and_restores_into_another_cluster() {
     let (Some(old), Some(new)) = (Cluster::start(), Cluster::start()) else { return };
     let port = format!("127.0.0.1:{}", rota_test_programs::own_port());
     old.good(&format!("cluster link add n1={port} options link_priority=7"));

@@ -1,17 +1,16 @@
-//! Documents of other clusters.
+//! Importing other clusters' configurations.
 
 use super::*;
 
-/// A configuration from elsewhere, before all hosts have joined: services that ask for what was said of a
-/// host started there nowhere, and nobody knew why.
+/// Without the warning, resources whose rules need those nodes' attributes would stay stopped unexplained.
 #[test]
-fn what_a_document_says_of_strangers_is_not_lost_without_a_word() {
+fn push_warns_about_attributes_of_unknown_nodes() {
     let Some(cluster) = Cluster::start() else { return };
     cluster.good("cluster cib all.xml");
     let all = std::fs::read_to_string(cluster.path("all.xml")).unwrap();
     let n2 = "<node id=\"2\" uname=\"n2\"><instance_attributes id=\"a\"><nvpair id=\"b\" name=\"host-role\" \
               value=\"control\"/></instance_attributes></node></nodes>";
-    // It is of another cluster, whose hosts are all lost; this one has nothing to lose.
+    // The document is from another cluster, and this one is still empty.
     let all = all.replace("</nodes>", n2).replace(" epoch=\"", " epoch=\"9");
     std::fs::write(cluster.path("all.xml"), all).unwrap();
     let told = cluster.good("cluster cib-push all.xml");
@@ -38,7 +37,7 @@ fn pacemakers(runs_on: &str, maintenance: bool) -> String {
 }
 
 #[test]
-fn an_import_says_what_does_not_hold_and_lets_nothing_run_twice() {
+fn import_reports_differences_and_prevents_double_starts() {
     let Some(cluster) = Cluster::start() else { return };
     let import = "cluster import --cib old.xml";
     let write = |text: String| std::fs::write(cluster.path("old.xml"), text).unwrap();

@@ -1,8 +1,8 @@
-//! What people get wrong is answered with a code and the way out.
+//! Common mistakes get an error code and advice.
 
 use super::*;
 
-/// What people get wrong: the command, the code of its refusal, and a piece of the way out.
+/// Each line has a command, its error code, and part of the advice.
 const MISTAKES: &str = "\
 resurce | unknown-command | did you mean 'resource'
 resource creat x | unknown-command | did you mean 'create'
@@ -56,7 +56,7 @@ history --since yesterdy | usage | 2h
 cluster token --valid soon | usage | 30min";
 
 #[test]
-fn mistakes_are_answered_with_a_code_and_the_way_out() {
+fn mistakes_get_an_error_code_and_advice() {
     let Some(cluster) = shop() else { return };
     std::fs::write(cluster.path("broken.xml"), "<cib><configuration>").unwrap();
     cluster.good("cluster cib old.xml");

@@ -1,4 +1,4 @@
-//! Commands beside others who write without a pause.
+//! Commands that race with continuous writers.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -14,9 +14,9 @@ impl Drop for Done<'_> {
 }
 
 #[test]
-fn commands_on_nodes_come_through_while_others_write_lasting_attributes() {
+fn node_commands_succeed_during_permanent_attribute_writes() {
     let Some(cluster) = Cluster::start() else { return };
-    // So much to read that somebody is always faster.
+    // A large CIB makes the command lose every race.
     let ballast: Vec<String> = (0..600).map(|number| format!("ballast{number}=1")).collect();
     cluster.good(&format!("resource defaults update {} --force", ballast.join(" ")));
     let is_done = AtomicBool::new(false);

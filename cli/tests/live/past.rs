@@ -1,14 +1,14 @@
-//! The history: plans are made again, changes taken back.
+//! The history: replaying transitions and reverting changes.
 
 use super::*;
 
 #[test]
-fn a_plan_of_the_past_is_made_again() {
+fn past_transition_can_be_replayed() {
     let Some(cluster) = Cluster::start() else { return };
     cluster.good("resource create gone ocf:test:None --force --disabled --wait=60");
     cluster.good("resource delete gone --force");
     let deadline = Instant::now() + Duration::from_secs(30);
-    // Nobody waits for the history, nor for what is kept beside it.
+    // The history and the scheduler inputs are written asynchronously.
     let (plan, again) = loop {
         let told = cluster.good("history transition gone_monitor_0");
         let plan = told.split([' ', ',']).find(|word| word.contains('/')).unwrap_or_default();
@@ -58,7 +58,7 @@ alert create path=/bin/true
 acl role create reader read xpath /cib";
 
 #[test]
-fn slow_a_change_of_each_kind_is_taken_back() {
+fn slow_every_kind_of_change_can_be_undone() {
     let Some(cluster) = shop() else { return };
     let state = || cluster.good("config --show-secrets") + &cluster.good("resource status");
     let newest = || cluster.good("history --changes --limit 1 --output-format json");
@@ -67,7 +67,7 @@ fn slow_a_change_of_each_kind_is_taken_back() {
         cluster.good(change);
         cluster.good("wait 60");
         assert_ne!(state(), before, "{change}");
-        // The history is written beside everything else.
+        // The history is written asynchronously.
         let epoch = cluster.good("cluster cib").split(" epoch=\"").nth(1).unwrap().to_owned();
         let epoch: u64 = epoch.split('"').next().unwrap().parse().unwrap();
         let deadline = Instant::now() + Duration::from_secs(30);

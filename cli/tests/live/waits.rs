@@ -2,10 +2,9 @@
 
 use super::*;
 
-/// A restart that takes longer than somebody wants to wait for leaves nothing behind that keeps the service
-/// from starting, and where nobody manages it, it is refused.
+/// Also checks that an unmanaged resource cannot be restarted.
 #[test]
-fn a_restart_that_is_not_waited_for_bans_nothing() {
+fn timed_out_restart_leaves_no_bans() {
     if !Path::new("/usr/lib/ocf/resource.d/pacemaker/Dummy").exists() {
         skip::missing("there is no ocf:pacemaker:Dummy");
         return;
@@ -32,10 +31,9 @@ fn a_restart_that_is_not_waited_for_bans_nothing() {
     assert!(!state.exists(), "what was deleted runs no more when the command has ended");
 }
 
-/// A volume and its filesystem were deleted as one group, and stopped at once: the volume was in use, did not stop,
-/// and its host was fenced for that.
+/// Stopping a volume together with its filesystem would fail, and get the node fenced.
 #[test]
-fn what_is_deleted_together_stops_in_its_order() {
+fn resources_deleted_together_stop_in_order() {
     if !Path::new("/usr/lib/ocf/resource.d/pacemaker/Dummy").exists() {
         skip::missing("there is no ocf:pacemaker:Dummy");
         return;
@@ -69,9 +67,8 @@ fn what_is_deleted_together_stops_in_its_order() {
     assert!(!left.contains("storage") && !left.contains("volume"), "{left}");
 }
 
-/// The daemon had died, and its database ran on when nobody knew of it any more.
 #[test]
-fn a_cluster_is_not_forgotten_over_what_still_runs() {
+fn destroy_is_refused_while_resources_of_a_crashed_daemon_may_run() {
     if !Path::new("/usr/lib/ocf/resource.d/pacemaker/Dummy").exists() {
         skip::missing("there is no ocf:pacemaker:Dummy");
         return;
@@ -87,7 +84,7 @@ fn a_cluster_is_not_forgotten_over_what_still_runs() {
     cluster.good("cluster destroy --force --config etc");
 }
 
-/// Something else takes long to start, or a host is being fenced: the service was down for all of that time.
+/// Waiting for an unrelated start or fencing would prolong the outage.
 #[test]
 fn a_restart_waits_for_its_own_service_alone() {
     if !Path::new("/usr/lib/ocf/resource.d/pacemaker/Dummy").exists() {

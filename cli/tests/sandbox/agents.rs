@@ -1,8 +1,8 @@
-//! Agents of a test's own making in the sandbox: one that reloads, and one with roles.
+//! Sandbox tests with custom agents: a reloadable one and a promotable one.
 
 use super::*;
 
-/// An agent that takes up `tone` while it runs, and needs a restart for anything else.
+/// An agent that can reload `tone`, and needs a restart for other parameters.
 const MODES: &str = r#"#!/bin/sh
 if [ "$1" = meta-data ]; then
     cat <<'END'
@@ -30,7 +30,7 @@ exit 0
 "#;
 
 #[test]
-fn slow_a_changed_parameter_is_taken_up_by_an_agent_that_can_and_else_needs_a_restart() {
+fn slow_parameter_change_reloads_if_possible_and_restarts_otherwise() {
     let sandbox = Sandbox::new();
     sandbox.say(&["up"]);
     let agent = sandbox.dir.join("ocf/resource.d/rota-sandbox/modes");
@@ -48,7 +48,7 @@ fn slow_a_changed_parameter_is_taken_up_by_an_agent_that_can_and_else_needs_a_re
     let history = on_n1(&["history", "m"]);
     assert_eq!(history.matches("reload-agent of m").count(), 2, "a reload is no start: {history}");
 
-    // The daemon that ordered it may die: what was taken up is on record.
+    // The reload is recorded, so a daemon crash does not repeat it.
     sandbox.say(&["crash", "n1"]);
     on_n1(&["wait"]);
     assert_eq!(told(&log), "start low\nreload-agent high\nreload-agent higher\n");
@@ -58,7 +58,7 @@ fn slow_a_changed_parameter_is_taken_up_by_an_agent_that_can_and_else_needs_a_re
     assert_eq!(told(&other), "start higher\n");
     assert!(told(&log).ends_with("stop higher\n"), "stopped as what it was: {}", told(&log));
 
-    // Who waits for a restart outlasts its daemon: the bans stayed, and the service down for twenty minutes.
+    // A restart must survive a daemon crash, or its bans would keep the service down until they expire.
     let hold = sandbox.dir.join("other.log.hold");
     std::fs::write(&hold, "").expect("a file");
     std::thread::scope(|threads| {
@@ -104,9 +104,8 @@ stop) rm -f "$state" ;;
 esac
 "#;
 
-/// The move had kept the role for a host that could not take it, for as long as somebody waited.
 #[test]
-fn slow_a_role_is_moved_with_a_word_on_its_score_and_not_to_where_promotions_fail() {
+fn slow_role_move_reports_its_score_and_is_cancelled_if_promotion_fails() {
     let sandbox = Sandbox::new();
     sandbox.say(&["up"]);
     write_program(&sandbox.dir.join("ocf/resource.d/rota-sandbox/roles"), ROLES);
@@ -130,9 +129,8 @@ fn slow_a_role_is_moved_with_a_word_on_its_score_and_not_to_where_promotions_fai
     assert!(status.contains(" Promoted n2"), "{status}");
 }
 
-/// "db runs on n1, n2, n3." was all that somebody heard who waited for a database that takes writes.
 #[test]
-fn slow_whoever_waits_is_told_that_nothing_is_promoted() {
+fn slow_wait_reports_that_nothing_is_promoted() {
     let sandbox = Sandbox::new();
     sandbox.say(&["up"]);
     let unrated = ROLES.replace("crm_master", ":");
@@ -160,9 +158,9 @@ fn slow_a_node_that_leaves_says_what_it_leaves_running() {
     assert!(why.contains("n2 left the cluster without stopping it"), "{why}");
 }
 
-/// "Not installed" was taken for "stopped": it was started elsewhere as well.
+/// Treating it as stopped would start a second instance elsewhere.
 #[test]
-fn slow_an_agent_that_cannot_look_any_more_has_not_found_its_service_stopped() {
+fn slow_monitor_result_not_installed_does_not_mean_stopped() {
     let sandbox = Sandbox::new();
     sandbox.say(&["up"]);
     let blind = r#"[ "$1" = monitor ] && [ -e "$on" ] && rm "$OCF_RESKEY_log.blind" && exit 5"#;

@@ -1,6 +1,6 @@
-//! `rota config backup` and `restore`: all that people have said of a cluster, in one sealed file.
+//! `rota config backup` and `restore`: a cluster's whole configuration in one encrypted file.
 //!
-//! Keys and the log are not in it: hosts that have lost them join anew.
+//! It contains neither keys nor the Raft log: hosts that have lost those join again.
 
 mod seal;
 
@@ -42,7 +42,7 @@ pub const COMMANDS: &[Command] = &[
     ),
 ];
 
-/// What is sealed, as JSON.
+/// The content of a backup, stored as JSON.
 #[derive(Serialize, Deserialize)]
 struct Backup {
     cluster: String,
@@ -51,7 +51,7 @@ struct Backup {
     lost_after_ms: Option<u64>,
     #[serde(default)]
     link_priorities: BTreeMap<u32, u32>,
-    /// Empty where it is the usual one.
+    /// Empty for the default mode.
     #[serde(default)]
     link_mode: String,
     /// The host on which it was made, and its `rotad.toml`.
@@ -63,7 +63,7 @@ struct Backup {
 /// `rota config backup FILE`
 ///
 /// # Errors
-/// When there is no quorum, passwords are hidden from who asks, or the file cannot be written.
+/// When there is no quorum, passwords are redacted for the caller, or the file cannot be written.
 pub fn write(words: &Words<'_>) -> Result<(), Error> {
     let [path] = words.words() else {
         return Err(Error::Usage("rota config backup FILE".to_owned()));
@@ -125,7 +125,7 @@ fn gather(words: &Words<'_>) -> Result<Backup, Error> {
     })
 }
 
-/// The backup of yesterday stays until that of today is whole.
+/// Writes the backup. An existing regular file is replaced only when the new one is complete.
 fn keep(path: &Path, sealed: &[u8]) -> std::io::Result<()> {
     use std::io::Write as _;
     use std::os::unix::fs::OpenOptionsExt as _;
@@ -146,7 +146,7 @@ fn keep(path: &Path, sealed: &[u8]) -> std::io::Result<()> {
 /// `rota config restore FILE`
 ///
 /// # Errors
-/// When the file does not open, hosts of it are missing, or something would be lost and nobody said `--force`.
+/// When the file cannot be decrypted, its nodes are missing, or data would be lost without `--force`.
 pub fn restore(words: &Words<'_>) -> Result<(), Error> {
     let [path] = words.words() else {
         return Err(Error::Usage("rota config restore FILE".to_owned()));
@@ -216,7 +216,7 @@ pub fn restore(words: &Words<'_>) -> Result<(), Error> {
     crate::transaction::wait_if_asked(&mut client, words)
 }
 
-/// The detection time, and links that the cluster lacks.
+/// Restores the failure detection time and missing links.
 fn restore_the_rest(client: &mut Client, backup: &Backup, roster: &Roster) -> Result<(), Error> {
     let lost_after_ms = backup.lost_after_ms;
     if client.agreed()?.lost_after_ms != lost_after_ms {
@@ -234,7 +234,7 @@ fn restore_the_rest(client: &mut Client, backup: &Backup, roster: &Roster) -> Re
                     "Link {link} of the backup was added; 'rota cluster link' shows its new number."
                 )
             }
-            // Other hosts may well have other addresses.
+            // Not fatal: replacement hosts may have different addresses.
             Err(error) => eprintln!(
                 "link {link} of the backup was skipped, because adding it to this cluster \
                  failed: {error}"
@@ -244,7 +244,7 @@ fn restore_the_rest(client: &mut Client, backup: &Backup, roster: &Roster) -> Re
     Ok(())
 }
 
-/// Links have the priorities and the mode of then. One that was put back may have another number.
+/// Restores link priorities and the link mode. A restored link may have a different number.
 fn restore_use_of_links(
     client: &mut Client,
     backup: &Backup,
@@ -273,7 +273,7 @@ fn restore_use_of_links(
     Ok(())
 }
 
-/// Links of then of which no address is in use now, with the addresses of those who are still nodes.
+/// The backup's links of which no address is in use, with the addresses of the remaining nodes.
 fn missing_links(then: &Roster, now: &Roster) -> BTreeMap<usize, HashMap<String, String>> {
     let mut links: BTreeMap<usize, HashMap<String, String>> = BTreeMap::new();
     let mut in_use = Vec::new();

@@ -1,5 +1,4 @@
-//! A file that only a passphrase opens: PBKDF2-HMAC-SHA256 (RFC 8018) makes the key for ChaCha20-Poly1305
-//! (RFC 8439).
+//! Passphrase encryption: PBKDF2-HMAC-SHA256 (RFC 8018) derives a key for ChaCha20-Poly1305 (RFC 8439).
 
 use std::num::NonZeroU32;
 
@@ -7,32 +6,32 @@ use ring::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, NONCE_LEN, Nonce, UnboundK
 use ring::pbkdf2;
 use ring::rand::{SecureRandom as _, SystemRandom};
 
-/// What every backup begins with, and what follows that in this format. Then come the salt and what is sealed.
+/// The magic prefix. The format version, the salt and the ciphertext follow it.
 const KIND: &[u8] = b"rota backup ";
 const FORMAT: &[u8] = b"1\n";
 const SALT_LEN: usize = 16;
 
-/// As OWASP's "Password Storage Cheat Sheet" has it. Another number is another format.
+/// From OWASP's "Password Storage Cheat Sheet". Changing it needs a new format version.
 const ROUNDS: NonZeroU32 = NonZeroU32::new(600_000).expect("not zero");
 
 /// Why a backup cannot be made or read.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Error {
-    /// It does not begin as one.
+    /// The magic prefix is missing.
     #[error("the file is not a Rota backup; restore a CIB with 'rota cluster cib-push'")]
     OtherKind,
-    /// It is one of another format.
+    /// The format version is unknown.
     #[error("the backup was written by a newer release: install that release")]
     Newer,
-    /// The seal does not hold.
+    /// Authentication of the ciphertext failed.
     #[error("the passphrase is wrong, or the file is damaged")]
     Shut,
-    /// The system failed.
+    /// The random number generator or the cipher failed.
     #[error("encryption failed: no random numbers are available")]
     NoKey,
 }
 
-/// The file for this content.
+/// Encrypts `content`, and returns the bytes of the file.
 ///
 /// # Errors
 /// When the system has no random numbers.
@@ -45,17 +44,17 @@ pub fn seal(mut content: Vec<u8>, passphrase: &str) -> Result<Vec<u8>, Error> {
     Ok([KIND, FORMAT, &salt, &content].concat())
 }
 
-/// A file that may be a backup.
+/// An encrypted backup with a valid header.
 pub struct Sealed<'a> {
     salt: &'a [u8],
     content: &'a [u8],
 }
 
 impl<'a> Sealed<'a> {
-    /// Looks at its head, before anybody is asked for a passphrase.
+    /// Checks the header, which needs no passphrase.
     ///
     /// # Errors
-    /// When it is none that this version reads.
+    /// When the file is not a backup that this release can read.
     pub fn of(file: &'a [u8]) -> Result<Self, Error> {
         let rest = file.strip_prefix(KIND).ok_or(Error::OtherKind)?;
         let rest = rest.strip_prefix(FORMAT).ok_or(Error::Newer)?;
@@ -63,10 +62,10 @@ impl<'a> Sealed<'a> {
         Ok(Self { salt, content })
     }
 
-    /// What is in it.
+    /// Decrypts the content.
     ///
     /// # Errors
-    /// When the passphrase is another one, or a bit has changed.
+    /// When the passphrase is wrong or the file is damaged.
     pub fn open(&self, passphrase: &str) -> Result<Vec<u8>, Error> {
         let (key, mut content) = (key(passphrase, self.salt)?, self.content.to_vec());
         let opened = key.open_in_place(nonce(), Aad::from(FORMAT), &mut content);
@@ -80,7 +79,7 @@ fn key(passphrase: &str, salt: &[u8]) -> Result<LessSafeKey, Error> {
     UnboundKey::new(&CHACHA20_POLY1305, &key).map(LessSafeKey::new).map_err(|_| Error::NoKey)
 }
 
-/// Each file has a salt of its own, and so a key that seals nothing else.
+/// A fixed nonce is safe: each file has its own salt, so each key is used once.
 fn nonce() -> Nonce {
     Nonce::assume_unique_for_key([0; NONCE_LEN])
 }
@@ -90,7 +89,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn other_files_are_told_from_backups() {
+    fn invalid_headers_are_rejected() {
         let why = |file: &[u8]| Sealed::of(file).err();
         assert_eq!(why(b"<cib/>"), Some(Error::OtherKind));
         assert_eq!(why(b"rota backup 2\n0123456789abcdef"), Some(Error::Newer));

@@ -45,7 +45,7 @@ pub const COMMANDS: &[Command] = &[
     ),
 ];
 
-/// How often a merge is worked out anew when somebody else was faster.
+/// The maximum number of attempts when other clients change the configuration concurrently.
 const ATTEMPTS: usize = 20;
 
 /// Prints the CIB or a part of it, or writes it to a file that only its owner reads: it holds the
@@ -84,18 +84,16 @@ pub fn query(words: &Words<'_>) -> Result<(), Error> {
     }
 }
 
-/// Whether passwords were hidden from whoever asked: another cluster cannot be made of it.
+/// Whether a CIB has redacted passwords, and so cannot be used to recreate the cluster.
 pub fn holds_veils(text: &[u8]) -> bool {
     let veil = format!("value=\"{VEIL}\"");
     text.windows(veil.len()).any(|part| part == veil.as_bytes())
 }
 
-/// Makes a file's configuration the cluster's. Its status part is ignored: what runs where is
-/// found out, not written.
+/// Replaces the configuration with that of a file. The status section is ignored, because probes determine it.
 ///
 /// # Errors
-/// When the file is no CIB, the cluster refuses it, or others changed the configuration since it
-/// was read.
+/// When the file is not a CIB, the cluster refuses it, or the configuration has changed since the export.
 pub fn replace(words: &Words<'_>) -> Result<(), Error> {
     let usage =
         || Error::Usage("rota cluster cib-push FILE [diff-against=FILE | scope=SCOPE]".into());
@@ -136,10 +134,10 @@ pub fn read(path: &str) -> Result<Vec<u8>, Error> {
     input::xml(path).map(String::into_bytes).map_err(|error| Error::unreadable(path, &error))
 }
 
-/// The Cib in the text of a file.
+/// Parses a CIB file.
 ///
 /// # Errors
-/// When it is none, or has no configuration.
+/// When it is invalid or has no configuration section.
 pub fn parse(path: &str, text: &[u8]) -> Result<Cib, Error> {
     let cib = xml::read(text).map_err(|error| Error::document(path, &error))?;
     let root = Element::parse(&String::from_utf8_lossy(text));
@@ -154,8 +152,7 @@ pub fn parse(path: &str, text: &[u8]) -> Result<Cib, Error> {
     Ok(cib)
 }
 
-/// Works out what the configuration shall be from the one that there is, and asks for it; again, if
-/// somebody else was faster.
+/// Commits the configuration that `work_out` derives from the current one. Retries after a concurrent change.
 ///
 /// # Errors
 /// When `work_out` or the cluster refuses.
@@ -205,7 +202,7 @@ pub fn push(
     Err(Error::Refused("the change was not applied, because other clients keep changing the configuration; try again".to_owned()))
 }
 
-/// Nodes of which a document says something, and that are none here.
+/// The nodes that have attributes or utilization in `wanted` but are not in this cluster.
 fn strangers(wanted: &Config, now: &Config) -> Option<String> {
     let says_something = |node: &&Node| !node.attributes.is_empty() || !node.utilization.is_empty();
     let is_known = |node: &&Node| now.nodes.iter().any(|known| known.uname == node.uname);
@@ -218,10 +215,10 @@ fn strangers(wanted: &Config, now: &Config) -> Option<String> {
     (!names.is_empty()).then(|| names.join(", "))
 }
 
-/// What replaces the configuration does not end the fencing of lost nodes by the way.
+/// Checks that a new configuration does not cancel the fencing of lost nodes as a side effect.
 ///
 /// # Errors
-/// When it would, and nobody said `--force`.
+/// When it does, unless `force` is set.
 pub fn keeps_fencing(now: &Cib, wanted: &Config, force: bool) -> Result<(), Error> {
     match objection_for_lost_nodes(now, wanted, crate::host::clock::now()) {
         Some(why) if !force => Err(Error::Doubted(format!("{why}. To do it anyway, use --force"))),
@@ -229,7 +226,7 @@ pub fn keeps_fencing(now: &Cib, wanted: &Config, force: bool) -> Result<(), Erro
     }
 }
 
-/// A file that was cut short, or never written, stops nothing.
+/// Refuses to delete all resources without `--force`, so that a truncated or empty file stops nothing.
 fn keeps_something(wanted: &Config, now: &Config, force: bool) -> Result<(), Error> {
     if !wanted.resources.is_empty() || now.resources.is_empty() {
         return Ok(());
@@ -246,8 +243,7 @@ fn keeps_something(wanted: &Config, now: &Config, force: bool) -> Result<(), Err
     Ok(())
 }
 
-/// Which configuration a document holds: two that say the same here hold the same one, unless
-/// somebody edited it. `rota -f FILE …` leaves it as it is.
+/// Identifies the configuration that a document was exported from. `rota -f FILE …` does not change this value.
 pub fn as_of(cib: &Cib) -> String {
     let version = cib.header.version;
     let written = cib.header.other.iter().find(|(name, _)| name == "cib-last-written");
@@ -255,7 +251,7 @@ pub fn as_of(cib: &Cib) -> String {
     format!("{}.{}{written}", version.admin_epoch, version.epoch)
 }
 
-/// A whole document in place of the configuration that it was read from, and of no other.
+/// Accepts a whole document unless it is based on an outdated configuration.
 fn whole<'c>(
     path: &str,
     mine: &Cib,
@@ -273,11 +269,11 @@ fn whole<'c>(
     Err(stale(path, Some(&as_of(mine)), now, &advice))
 }
 
-/// Whether people have configured nothing yet: a new cluster takes any document.
+/// Whether the configuration is still that of a new cluster, which any document may replace.
 pub fn has_nothing_to_lose(config: &Config) -> bool {
     let begins_so = |sets: &[NvSet]| sets.iter().flat_map(|set| &set.pairs).all(is_of_founding);
     let is_bare = |node: &Node| {
-        // A witness has one: it is in standby.
+        // A witness starts with one attribute: standby.
         let said: usize = node.attributes.iter().map(|set| set.pairs.len()).sum();
         node.utilization.is_empty() && said <= usize::from(node.is_witness())
     };
@@ -293,7 +289,7 @@ pub fn has_nothing_to_lose(config: &Config) -> bool {
         && config.nodes.iter().all(is_bare)
 }
 
-/// Whether clusters have this from their founding.
+/// Whether this value is set when a cluster is created.
 fn is_of_founding(pair: &NvPair) -> bool {
     match pair.name.as_deref() {
         Some("cluster-infrastructure" | "cluster-name" | "have-watchdog") => true,
@@ -317,16 +313,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_backup_that_has_marks_for_passwords_is_known() {
+    fn redacted_passwords_are_detected() {
         let device =
             |password: &str| format!("<nvpair id=\"p\" name=\"passwd\" value=\"{password}\"/>");
         assert!(holds_veils(device(VEIL).as_bytes()));
         assert!(!holds_veils(device("a***b").as_bytes()));
     }
 
-    /// All hosts were lost, the new ones were founded, and the backup was refused.
+    /// A backup must be accepted by a cluster that was recreated after the loss of all hosts.
     #[test]
-    fn what_a_cluster_has_from_its_founding_is_no_loss() {
+    fn initial_configuration_may_be_replaced() {
         let set = |pairs: &[(&str, &str)]| {
             let pair = |(name, value): &(&str, &str)| NvPair {
                 name: Some((*name).into()),

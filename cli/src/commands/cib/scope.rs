@@ -1,4 +1,4 @@
-//! Parts of the configuration as documents of their own: `scope=resources`.
+//! Sections of the configuration as separate documents: `scope=resources`.
 
 use rota_cib::{Cib, Config, xml};
 
@@ -6,7 +6,7 @@ use crate::commands::cib::as_of;
 use crate::error::Error;
 use rota_tree::Element;
 
-/// Names of parts, as `pcs` and `cibadmin` have them.
+/// The section names of `pcs` and `cibadmin`.
 const NAMES: [&str; 11] = [
     "acls",
     "alerts",
@@ -21,14 +21,14 @@ const NAMES: [&str; 11] = [
     "tags",
 ];
 
-/// What a document says of the configuration that it was read from.
+/// Delimits the comment that records which configuration a section was exported from.
 const MARK: (&str, &str) = ("<!-- as of ", " -->");
 
 /// A part of the configuration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Scope(&'static str);
 
-/// A part that was read, within the configuration that there is.
+/// A section from a file, merged into the current configuration.
 pub struct Part {
     /// The whole configuration with the part in it.
     pub config: Config,
@@ -37,7 +37,7 @@ pub struct Part {
 }
 
 impl Scope {
-    /// The part that `scope=NAME` or `--config` asks for; none, if neither is there.
+    /// The section that `scope=NAME` or `--config` selects, if either is given.
     ///
     /// # Errors
     /// When there is no such part.
@@ -53,10 +53,10 @@ impl Scope {
         })
     }
 
-    /// The part as a document that remembers which configuration it is of.
+    /// Exports the section, with a comment that records the configuration's version.
     ///
     /// # Errors
-    /// When the configuration has none.
+    /// When the configuration cannot be converted.
     pub fn write(self, cib: &Cib) -> Result<String, Error> {
         let odd = |error: String| Error::Refused(format!("the configuration is invalid: {error}"));
         let whole = Element::parse(&xml::write_config(&cib.config)).map_err(odd)?;
@@ -68,7 +68,7 @@ impl Scope {
         Ok(format!("{}{}{}\n{}\n", MARK.0, as_of(cib), MARK.1, part.trim_end()))
     }
 
-    /// Puts the part that a document holds into the configuration that there is.
+    /// Merges the section from a document into the current configuration.
     ///
     /// # Errors
     /// When the document does not hold it.

@@ -1,5 +1,4 @@
-//! Whether the daemons of other hosts have ended, seen from a host whose own has: nobody can be asked any
-//! more, but a daemon listens to its peers until its end.
+//! Waits for other hosts' daemons to exit without a local daemon. A daemon's peer port stays open until it exits.
 
 use std::time::{Duration, Instant};
 
@@ -7,19 +6,19 @@ use rota_settings::{Member, Seen};
 
 use crate::error::Error;
 
-/// How long a host may be silent until it counts as out of reach.
+/// How long a host may be silent before it counts as unreachable.
 const SILENT_FOR: Duration = Duration::from_secs(10);
 
-/// How long a daemon that has said goodbye may take to end.
+/// How long a daemon may take to exit after leaving the cluster.
 const ENDS_WITHIN: Duration = Duration::from_secs(15);
 
-/// Between two looks.
+/// The polling interval.
 const LOOK_AGAIN: Duration = Duration::from_millis(250);
 
-/// Waits until the daemons of these hosts have ended.
+/// Waits until these hosts' daemons have exited.
 ///
 /// # Errors
-/// When one runs on after all that time, or cannot be seen: what it does is not known.
+/// When one is still running after `patience`, or is unreachable.
 pub(super) fn until_ended(members: &[Member], patience: Duration) -> Result<(), Error> {
     let began = Instant::now();
     let mut waits: Vec<(&Member, Instant)> = members.iter().map(|one| (one, began)).collect();
@@ -56,11 +55,11 @@ pub(super) fn until_ended(members: &[Member], patience: Duration) -> Result<(), 
     if parts.is_empty() { Ok(()) } else { Err(Error::TimedOut(parts.join("\n"))) }
 }
 
-/// Waits for the end of a daemon that has said goodbye; whether it came. What is typed next on that host must not
-/// meet it.
+/// Waits for a daemon that has left the cluster to exit, so that the next command there does not find it running.
+/// Returns whether it exited.
 pub(super) fn ends_soon(member: &Member) -> bool {
     let began = Instant::now();
-    // Each knock at a daemon that runs takes its time.
+    // No sleep is needed: checking a running daemon takes time.
     while member.look() == Seen::Runs {
         if began.elapsed() > ENDS_WITHIN {
             return false;
@@ -78,7 +77,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn who_listens_has_not_left() {
+    fn daemon_counts_as_running_while_its_port_is_open() {
         let door = TcpListener::bind("127.0.0.1:0").expect("a port");
         let links = vec![door.local_addr().expect("its address")];
         let member = Member { node_id: NodeId(2), name: "n2".to_owned(), links };

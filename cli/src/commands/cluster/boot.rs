@@ -25,21 +25,21 @@ pub const COMMANDS: &[args::Command] = &[
     ),
 ];
 
-/// The name under which systemd knows the daemon.
+/// The daemon's systemd unit.
 const UNIT: &str = "rotad.service";
 
-/// What the package brings; a host without the package gets the same.
+/// The packaged unit file, which is also installed on hosts without the package.
 const TEXT: &str = include_str!("../../../../packaging/rotad.service");
 
-/// What the daemon's unit is ordered after, with its name.
+/// The name and text of the target that the daemon's unit is ordered after.
 const UNITS: (&str, &str) =
     ("rota-units.target", include_str!("../../../../packaging/rota-units.target"));
 
-/// Where units of a host are (systemd.unit(5)); the first is for people.
+/// The unit directories (systemd.unit(5)). The first is the administrator's.
 const FOLDERS: [&str; 3] =
     ["/etc/systemd/system", "/lib/systemd/system", "/usr/lib/systemd/system"];
 
-/// Whether systemd knows the daemon; it then is the one of the usual place.
+/// Whether a systemd unit exists for this settings directory. Only the default directory has one.
 fn is_known(place: &Directory) -> bool {
     let is_usual = place.path() == Path::new("/etc/rota");
     is_usual && FOLDERS.iter().any(|folder| Path::new(folder).join(UNIT).exists())
@@ -57,7 +57,7 @@ pub fn run(words: &Words<'_>, on: bool) -> Result<(), Error> {
     switch(&place, &names, on)
 }
 
-/// The same for hosts that are named.
+/// Enables or disables the start at boot on the named hosts.
 pub(super) fn switch(place: &Directory, names: &[String], on: bool) -> Result<(), Error> {
     let own = place.base_settings()?.node;
     let verb = ["cluster", if on { "enable" } else { "disable" }];
@@ -102,11 +102,11 @@ fn no_systemd(why: &str) -> Error {
     ))
 }
 
-/// Has systemd start the daemon, where it knows it: it will then end it in time when the host goes down.
-/// Whether it was asked.
+/// Starts the daemon through systemd if its unit exists, so that systemd also stops it at shutdown. Returns whether
+/// systemd was used.
 ///
 /// # Errors
-/// When it refuses.
+/// When `systemctl` fails.
 pub(super) fn start(place: &Directory) -> Result<bool, Error> {
     let is_running = Path::new("/run/systemd/system").is_dir();
     if !is_running || !is_known(place) {

@@ -1,5 +1,5 @@
-//! Two who stop a node each at the same moment must not each count on the other one's. Each says in the log whom it
-//! means to stop, and looks then: the later one sees the earlier. Whoever sees too many steps back.
+//! Keeps concurrent stop commands from losing quorum together. Each commits a claim on its nodes and then rechecks, so
+//! the later command sees the earlier. A command that finds too many claims withdraws its own.
 
 use std::time::Duration;
 
@@ -11,19 +11,19 @@ use crate::client::{Client, Histories};
 use crate::error::Error;
 use crate::host::clock::now;
 
-/// A private attribute of the node that is meant, which ends with it: when that was said.
+/// The claim: a private transient attribute of the node to stop, holding a timestamp.
 const ATTRIBUTE: &str = "#rota-about-to-leave";
 
-/// The word of a command that was killed counts for so many seconds.
+/// A claim expires after this many seconds, in case its command was killed.
 const HOLDS_FOR_S: u64 = 30;
 
-/// Both may have stepped back: each looks once more, after this for each node before its own.
+/// Both commands may have withdrawn. Each retries once, after this delay times its node's position.
 const STEP_BACK: Duration = Duration::from_millis(300);
 
-/// Says that these nodes are about to leave, if `may` lets them beside those that are on the way out.
+/// Claims these nodes for shutdown, if `may` allows that given the nodes already leaving.
 ///
 /// # Errors
-/// With what `may` holds against it, or when the cluster does not answer.
+/// When `may` refuses, or the cluster does not answer.
 pub(super) fn claim(
     client: &mut Client,
     report: &StatusReport,
@@ -36,7 +36,7 @@ pub(super) fn claim(
         write(client, names, &NewValue::Set(now().0.to_string().into()))?;
         let mut others = on_the_way_out(client)?;
         others.retain(|name| !names.contains(&name.as_str()));
-        // Somebody may be gone by now.
+        // A node may have left meanwhile.
         may(&client.status()?.nodes, &others)
             .or_else(|why| write(client, names, &NewValue::Unset).and(Err(why)))
     };
@@ -54,7 +54,7 @@ fn write(client: &mut Client, names: &[&str], value: &NewValue) -> Result<(), Er
     names.iter().try_for_each(|name| client.set_private(name, ATTRIBUTE, value).map(drop))
 }
 
-/// Who is about to leave, or is leaving.
+/// The nodes that are claimed or shutting down.
 fn on_the_way_out(client: &mut Client) -> Result<Vec<String>, Error> {
     let is_fresh = |at: &str| at.parse().is_ok_and(|at| now().0.abs_diff(at) <= HOLDS_FOR_S);
     let claimed = client.private()?.attributes.into_iter();

@@ -20,12 +20,11 @@ const GOES_WITHIN: Duration = Duration::from_secs(3);
 /// How long a daemon may take to answer after its start.
 const START_PATIENCE: Duration = Duration::from_secs(15);
 
-/// Whether the daemon that listens there runs and stays: one that has just said goodbye answers for a moment.
+/// Whether a daemon is running and not about to exit. One that has just left the cluster still answers briefly.
 pub(super) fn runs_on(socket: &Path) -> bool {
     let deadline = Instant::now() + GOES_WITHIN;
     while Instant::now() < deadline {
-        // Only where nobody listens none runs. (A shell that worked on a shadow copy could not ask, and the
-        // cluster was forgotten under a running daemon.)
+        // Test the socket directly: the client can also fail for other reasons while the daemon is running.
         match UnixStream::connect(socket) {
             Err(error)
                 if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::ConnectionRefused) =>

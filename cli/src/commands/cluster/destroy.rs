@@ -1,4 +1,4 @@
-//! `rota cluster destroy`: what a cluster left on this host goes, and nothing else.
+//! `rota cluster destroy`: removes Rota's files from this host, and no others.
 
 use std::ffi::OsStr;
 use std::fs::File;
@@ -23,7 +23,7 @@ pub const COMMANDS: &[Command] = &[Command::new(
     run,
 )];
 
-/// What Rota keeps beside its settings. Those come last: while they are there, it can be repeated.
+/// Rota's files in the settings directory. The settings are removed last, so an interrupted run can be repeated.
 const BESIDE_SETTINGS: [&str; 18] = [
     rota_settings::formats::FILE,
     "ca.pem",
@@ -69,14 +69,14 @@ const KEPT: [&str; 19] = [
     "plans",
 ];
 
-/// What a host with an older Rota refuses with when it has forgotten the cluster already.
+/// Part of the error that older releases return when the cluster is already destroyed.
 const NOTHING_THERE: &str = "holds no cluster";
 
-/// `rota cluster destroy [--all] [--yes | --force]`: forgets the cluster on this host, or on all; here last, so
-/// that it can be repeated when another host has not done it. `--force` ends what runs first, as `pcs` does.
+/// `rota cluster destroy [--all] [--yes | --force]`. The local host goes last, so the command can be repeated if
+/// another host fails. As in `pcs`, `--force` stops the node first.
 ///
 /// # Errors
-/// When the daemon or what it has begun runs and nobody said `--force`, or nobody is sure.
+/// When the daemon or its resources are running without `--force`, or confirmation is missing.
 pub fn run(words: &Words<'_>) -> Result<(), Error> {
     let place = directory(words.value("--config"));
     let is_forced = words.has("--force");
@@ -93,7 +93,7 @@ pub fn run(words: &Words<'_>) -> Result<(), Error> {
         return Err(Error::Refused(why.to_owned()));
     }
     let Some(kept) = check(&place, is_sure)? else {
-        // Whoever automates it runs it twice.
+        // Succeed, so that the command is idempotent.
         out!("{} {NOTHING_THERE}. Nothing was removed.", place.path().display());
         return Ok(());
     };
@@ -120,7 +120,7 @@ pub fn run(words: &Words<'_>) -> Result<(), Error> {
     forget(&place, &kept)
 }
 
-/// What a host was that joins anew. It is forgotten only when the host has been let in.
+/// The previous membership of a host that uses `--anew`. It is deleted only after the join succeeds.
 pub(super) struct Former {
     kept: Kept,
     settings: Settings,
@@ -128,10 +128,10 @@ pub(super) struct Former {
 }
 
 impl Former {
-    /// That of this host, if it was in a cluster.
+    /// This host's previous membership, if any.
     ///
     /// # Errors
-    /// When its daemon runs, or something that it has begun.
+    /// When its daemon or its resources are running.
     pub(super) fn of(place: &Directory) -> Result<Option<Self>, Error> {
         let Some(kept) = check(place, true)? else { return Ok(None) };
         let _no_supervisor = keep_supervisors_away(place)?;
@@ -144,7 +144,7 @@ impl Former {
         Ok(Some(Self { kept, settings: place.base_settings()?, _no_supervisor }))
     }
 
-    /// The addresses that it had.
+    /// The previous link addresses.
     pub(super) fn links(&self) -> Vec<std::net::SocketAddr> {
         self.settings
             .links
@@ -154,7 +154,7 @@ impl Former {
             .collect()
     }
 
-    /// Forgets it. The settings of the new node, with what people had set for this host.
+    /// Deletes the previous membership. Returns `new` merged with the host's local settings.
     pub(super) fn give_way(self, place: &Directory, new: Settings) -> Result<Settings, Error> {
         forget(place, &self.kept)?;
         let Settings { cluster, node, node_id, links, founder, key_number, .. } = new;
@@ -163,29 +163,29 @@ impl Former {
     }
 }
 
-/// Whether the daemon of this place runs, and is the one that this shell is set to talk to.
+/// Whether this directory's daemon is running and is the one that the environment selects.
 fn runs(place: &Directory) -> bool {
     let run = place.base_settings().map_or_else(|_| run_dir(place), |settings| settings.run_dir);
     let socket = run.join("rota.sock");
     socket == socket_path() && daemon::runs_on(&socket)
 }
 
-/// Takes the lock of `rotad supervise`. Between two starts of a daemon that keeps failing nobody listens, and the next
-/// one would vote with a log that is being removed.
+/// Takes the lock of `rotad supervise`. A crash-looping daemon looks stopped between restarts, and would then vote with
+/// a Raft log that is being removed.
 fn keep_supervisors_away(place: &Directory) -> Result<Option<File>, Error> {
-    // Where no lock can be taken no supervisor has one.
+    // If locking is impossible here, no supervisor holds the lock either.
     let Ok(held) = supervisor::lock(place.path(), supervisor::ENDS_WITHIN) else { return Ok(None) };
     let why = "a supervisor keeps restarting the daemon: stop 'rotad supervise' first (SIGTERM)";
     held.map(Some).ok_or_else(|| Error::Refused(why.to_owned()))
 }
 
-/// Where a host keeps what is not in its directory of settings.
+/// The state and run directories.
 struct Kept {
     state: PathBuf,
     run: PathBuf,
 }
 
-/// Whether the cluster may be forgotten here; none if there is none.
+/// Checks that the cluster may be destroyed on this host. Returns `None` if there is no cluster.
 fn check(place: &Directory, is_sure: bool) -> Result<Option<Kept>, Error> {
     let is_there = place.is_provisioned();
     let settings = place.base_settings().ok();
@@ -193,7 +193,7 @@ fn check(place: &Directory, is_sure: bool) -> Result<Option<Kept>, Error> {
         || (state_dir(place), run_dir(place)),
         |settings| (settings.state_dir, settings.run_dir),
     );
-    // The daemon of this place, whatever others this shell is set to talk to.
+    // Check this directory's daemon, whichever socket the environment selects.
     if daemon::runs_on(&run.join("rota.sock")) {
         return Err(Error::Refused(
             "the daemon is running: stop it first, with 'rota cluster stop'".to_owned(),
@@ -213,16 +213,15 @@ fn check(place: &Directory, is_sure: bool) -> Result<Option<Kept>, Error> {
 }
 
 fn forget(place: &Directory, Kept { state, run }: &Kept) -> Result<(), Error> {
-    // What this boot remembers of the cluster goes with it, or the next one would stumble over it.
+    // Stale runtime state would confuse the next cluster.
     for (path, own) in [(state, state_dir(place)), (run, run_dir(place))] {
-        // A directory that somebody else chose may hold more than ours.
+        // A custom directory may contain other files.
         if *path == own { whole(path)? } else { parts(path, &KEPT)? }
     }
     parts(place.path(), &BESIDE_SETTINGS)
 }
 
-/// Removes all that is in a directory, also behind a link to it. The directory itself may be a file system of
-/// its own, and stays then.
+/// Removes a directory's content, following a symlink to it. A mount point itself stays.
 fn whole(path: &Path) -> Result<(), Error> {
     let entries = match std::fs::read_dir(path) {
         Ok(entries) => entries,
@@ -245,7 +244,7 @@ fn whole(path: &Path) -> Result<(), Error> {
     Ok(())
 }
 
-/// Removes what has one of the names, and the directory if nothing else is in it.
+/// Removes the named entries, and the directory if it is then empty.
 fn parts(dir: &Path, names: &[&str]) -> Result<(), Error> {
     let entries = match std::fs::read_dir(dir) {
         Ok(entries) => entries.flatten().map(|entry| entry.path()).collect::<Vec<PathBuf>>(),
@@ -267,7 +266,7 @@ fn parts(dir: &Path, names: &[&str]) -> Result<(), Error> {
     Ok(())
 }
 
-/// A file of that name, one that was being written (`.NAME.new`, `NAME.new`) or was set aside.
+/// Matches `name`, its temporary files (`.NAME.new`, `NAME.new`) and copies that were set aside.
 fn is_named(path: &Path, name: &str) -> bool {
     let Some(found) = path.file_name().and_then(OsStr::to_str) else { return false };
     let rest = found.trim_start_matches('.').strip_prefix(name);
@@ -296,7 +295,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_is_forgotten_under_a_supervisor() {
+    fn destroy_is_refused_while_a_supervisor_runs() {
         let root = tempfile::tempdir().expect("a directory");
         let supervisor = File::open(root.path()).expect("it is there");
         supervisor.lock().expect("nobody has it");
@@ -306,7 +305,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_is_ours_goes() {
+    fn only_rota_files_are_removed() {
         let root = tempfile::tempdir().expect("a directory");
         let put = |path: &str| {
             let path = root.path().join(path);

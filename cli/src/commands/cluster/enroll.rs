@@ -1,5 +1,5 @@
-//! `rota cluster setup NAME HOST…`, `cluster node add` and `cluster node remove`: other hosts are
-//! brought in from here, by ssh. Whoever has none uses the line of 'rota cluster token' there.
+//! `rota cluster setup`, `cluster node add` and `cluster node remove`, which manage other hosts over ssh. Without ssh,
+//! hosts join with a token from `rota cluster token`.
 
 use std::net::{IpAddr, SocketAddr};
 
@@ -60,7 +60,7 @@ struct Newcomer<'a> {
 }
 
 impl<'a> Newcomer<'a> {
-    /// Where it is asked.
+    /// The ssh destination.
     fn host(&self) -> Host<'a> {
         let ip = |link: &&str| {
             link.parse::<IpAddr>().or_else(|_| link.parse::<SocketAddr>().map(|at| at.ip())).ok()
@@ -107,8 +107,8 @@ fn newcomers<'a>(words: &[&'a str]) -> Result<Vec<Newcomer<'a>>, Error> {
 /// `rota cluster setup NAME [HOST [addr=ADDRESS]…]…`
 ///
 /// # Errors
-/// When this host is not among them or belongs to a cluster, or ssh does not get to all others: nothing is
-/// done then. When one does not join: those before it are in the cluster.
+/// Before any change, when this host is not listed, is already in a cluster, or cannot reach all others by ssh. If a
+/// host fails to join, those before it remain members.
 pub fn setup(words: &Words<'_>) -> Result<(), Error> {
     let place = directory(words.value("--config"));
     // The older form has the name in an option.
@@ -144,7 +144,7 @@ pub fn setup(words: &Words<'_>) -> Result<(), Error> {
     afterwards(words, &names)
 }
 
-/// This host among them: by its name, by addresses that it has, or by its name without the domain.
+/// Finds this host in the list by name, then by address, then by short name.
 fn this_host<'n, 'a>(
     hosts: &'n [Newcomer<'a>],
     name: &str,
@@ -160,7 +160,7 @@ fn this_host<'n, 'a>(
         .or_else(|| only(&|host| short(host.name) == short(name)))
 }
 
-/// Whether ssh gets to these hosts. What is founded before that is known cannot be founded again.
+/// Checks ssh access first, because setup cannot be repeated once the cluster exists.
 fn check_reach(newcomers: &[&Newcomer<'_>]) -> Result<(), Error> {
     let hosts: Vec<Host<'_>> = newcomers.iter().map(|newcomer| newcomer.host()).collect();
     let answers = remote::at_once(remote::patience(), &hosts, &["--version"]);
@@ -182,7 +182,7 @@ fn names(hosts: &[Newcomer<'_>]) -> Vec<String> {
     hosts.iter().map(|host| host.name.to_owned()).collect()
 }
 
-/// An even number of nodes is one too few, or one too many.
+/// Prints a hint if the number of voters is even.
 fn say_what_votes_mean() -> Result<(), Error> {
     let nodes = Client::connect()?.status()?.nodes.len();
     votes::even(votes::voters(nodes)).into_iter().for_each(|hint| out!("{hint}"));
@@ -198,10 +198,10 @@ fn afterwards(words: &Words<'_>, names: &[String]) -> Result<(), Error> {
     hosts::wait_for_members(words, names)
 }
 
-/// `rota host auth HOST…`: nobody keeps passwords here; what counts is whether ssh gets there.
+/// `rota host auth HOST…`: checks ssh access. Rota stores no passwords.
 ///
 /// # Errors
-/// When it does not, for some.
+/// When a host is unreachable.
 pub fn trust(words: &Words<'_>) -> Result<(), Error> {
     let named = without_account(words.words());
     if named.len() < words.words().len() {
@@ -213,14 +213,14 @@ pub fn trust(words: &Words<'_>) -> Result<(), Error> {
     let named: Vec<Host<'_>> = newcomers(&named)?.iter().map(Newcomer::host).collect();
     let version = ["--version"];
     let answers = match named.is_empty() {
-        // 'rota cluster auth' means all of them.
+        // 'rota cluster auth' checks all nodes.
         true => remote::everywhere(&hosts::members(&directory(None))?.1, &version),
         false => remote::at_once(remote::patience(), &named, &version),
     };
     remote::report(&answers, &version)
 }
 
-/// The hosts without `-u USER` and `-p PASSWORD`, which may stand before them.
+/// The arguments without `-u USER` and `-p PASSWORD`.
 fn without_account<'a>(words: &[&'a str]) -> Vec<&'a str> {
     let mut is_value = false;
     let is_host = |word: &&str| {
@@ -246,8 +246,7 @@ pub fn add(words: &Words<'_>) -> Result<(), Error> {
     }
 }
 
-/// Has a host join. The line with the secret goes through its standard input: arguments can be read
-/// by everybody there.
+/// Joins a host. The token goes through standard input, because any user there can read arguments.
 fn bring_in(host: &Newcomer<'_>, is_witness: bool) -> Result<(), Error> {
     let line = Client::connect()?.token(super::TOKEN_VALID)?;
     let mut join = vec!["cluster", "join", "-", "--node", host.name];
@@ -261,16 +260,16 @@ fn bring_in(host: &Newcomer<'_>, is_witness: bool) -> Result<(), Error> {
             host.name
         ))
     })?;
-    // What the votes mean is said when all are in.
+    // The hint about votes is printed once, after all hosts have joined.
     let news = said.lines().filter(|line| !line.contains("--witness"));
     news.for_each(|line| out!("{}: {line}", host.name));
     Ok(())
 }
 
-/// `rota cluster node remove NODE…`: those that run are stopped first, and forget the cluster.
+/// `rota cluster node remove NODE…`. Running nodes are stopped first, and their cluster data is deleted.
 ///
 /// # Errors
-/// When one is unknown, does not get empty, or the quorum would go.
+/// When a node is unknown or fails to stop, or quorum would be lost.
 pub fn remove(words: &Words<'_>) -> Result<(), Error> {
     let mut client = Client::connect()?;
     let report = client.status()?;
@@ -285,7 +284,7 @@ pub fn remove(words: &Words<'_>) -> Result<(), Error> {
         })
     };
     let running: Vec<String> = named.iter().filter(is_up).map(|name| (*name).to_owned()).collect();
-    // The cluster forgets where they are.
+    // Look up the addresses before the removal deletes them.
     let leaving: Vec<Host<'_>> = running.iter().map(|name| Host::known(name)).collect();
     if !running.is_empty() {
         hosts::can_remove(&report.nodes, named, &hosts::leaving(&cib.status.nodes))?;
@@ -294,7 +293,7 @@ pub fn remove(words: &Words<'_>) -> Result<(), Error> {
     let mut keys_number = report.keys.number;
     for node in named {
         Client::connect()?.remove_node(node)?;
-        // It has a copy of the present ones.
+        // Each removal rotates the keys, because the node keeps a copy.
         keys_number += 1;
         out!("{node} is no longer a node of this cluster.");
         let entry = cib.config.nodes.iter().find(|entry| entry.uname.as_str() == *node);
@@ -312,7 +311,7 @@ pub fn remove(words: &Words<'_>) -> Result<(), Error> {
     say_what_votes_mean()
 }
 
-/// Whether these are other hosts, that obey if they run.
+/// Checks that these nodes are other hosts and can be shut down.
 pub(super) fn can_be_asked(report: &StatusReport, named: &[&str]) -> Result<(), Error> {
     if named.is_empty() {
         return Err(Error::Usage("rota cluster node remove NODE…".to_owned()));
@@ -325,12 +324,12 @@ pub(super) fn can_be_asked(report: &StatusReport, named: &[&str]) -> Result<(), 
             report.via
         )));
     }
-    // Who stands at the door obeys nobody yet.
+    // A pending node does not accept requests yet.
     let waits = |name: &&&str| {
         let node = report.nodes.iter().find(|node| node.name.as_str() == **name);
         node.is_some_and(|node| node.state == NodeCondition::Pending)
     };
-    // It would leave with that running, and could not be taken out.
+    // The node would leave with the resource running, and could then not be removed.
     if let Some((one, node)) = super::unmanaged::on(report, |node| named.contains(&node)).first() {
         return Err(Error::Refused(format!(
             "resource {} runs on {node} and cannot be stopped, because the resource is unmanaged \
@@ -353,7 +352,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn this_host_is_known_by_its_name_its_address_and_its_short_name() {
+    fn local_host_is_found_by_name_address_or_short_name() {
         let among = |words: &str, name: &str| {
             let words: Vec<&str> = words.split(' ').collect();
             let hosts = newcomers(&words).expect("good words");
@@ -369,7 +368,7 @@ mod tests {
     }
 
     #[test]
-    fn accounts_are_no_hosts() {
+    fn user_and_password_options_are_not_hosts() {
         for given in ["-u hacluster -p secret n1 n2", "n1 n2 -u hacluster -p -p", "n1 -p x n2"] {
             let words: Vec<&str> = given.split(' ').collect();
             assert_eq!(without_account(&words), ["n1", "n2"], "{given}");
@@ -377,7 +376,7 @@ mod tests {
     }
 
     #[test]
-    fn hosts_are_named_as_pcs_names_them() {
+    fn host_list_uses_pcs_syntax() {
         let found = newcomers(&["n1", "addr=10.0.0.1", "addr=10.1.0.1", "n2"]).expect("good words");
         let links = vec!["10.0.0.1", "10.1.0.1"];
         let n2 = Newcomer { name: "n2", links: Vec::new() };

@@ -33,19 +33,19 @@ pub const COMMANDS: &[Command] = &[
 /// How long nodes may take to be members after their daemons came up, unless `--wait=TIME` says so.
 pub(super) const JOIN_PATIENCE: Duration = Duration::from_secs(60);
 
-/// How often the cluster is asked how far it is.
+/// The polling interval.
 const LOOK_AGAIN: Duration = Duration::from_millis(100);
 
-/// Which hosts are meant.
+/// The hosts that a command applies to.
 pub(super) struct Meant {
-    /// Whether this host is.
+    /// Whether the local host is included.
     pub(super) here: bool,
-    /// Names of others.
+    /// The other hosts.
     pub(super) others: Vec<String>,
 }
 
 impl Meant {
-    /// Those that `NODE… | --all` names; this one, if none is named.
+    /// Parses `NODE… | --all`. The default is the local host.
     pub(super) fn by(words: &Words<'_>, own: &str, known: &[String]) -> Result<Self, Error> {
         let named: Vec<String> = match (words.has("--all"), words.words()) {
             (true, []) => known.to_vec(),
@@ -68,14 +68,14 @@ impl Meant {
     }
 }
 
-/// Starts daemons; those of other hosts by ssh, since nobody else listens there.
+/// Starts daemons, on other hosts over ssh.
 ///
 /// # Errors
-/// When one does not come up or a host cannot be reached; all others were started then.
+/// When one fails to start or is unreachable. The others are still started.
 pub fn start(words: &Words<'_>) -> Result<(), Error> {
     let place = directory(words.value("--config"));
     if !place.is_provisioned() {
-        // Says what to do.
+        // Fails with advice.
         return super::start(&place);
     }
     let (own, known) = members(&place)?;
@@ -94,7 +94,7 @@ pub fn start(words: &Words<'_>) -> Result<(), Error> {
     wait_for_members(words, &all)
 }
 
-/// How long other hosts may take to do what is asked of them, if somebody says so.
+/// The value of `--request-timeout`.
 fn request_timeout(words: &Words<'_>) -> Result<Option<Duration>, Error> {
     words.value("--request-timeout").map(time).transpose()
 }
@@ -125,7 +125,7 @@ const fn is_there(state: NodeCondition) -> bool {
     !matches!(state, NodeCondition::Offline | NodeCondition::Pending | NodeCondition::Unclean)
 }
 
-/// This host's name in the cluster, and those of all nodes as this host last heard of them.
+/// The local node's name, and all node names from the local roster.
 pub(super) fn members(place: &Directory) -> Result<(String, Vec<String>), Error> {
     let own = place.base_settings()?.node;
     let mut known: Vec<String> =
@@ -136,10 +136,10 @@ pub(super) fn members(place: &Directory) -> Result<(String, Vec<String>), Error>
     Ok((own, known))
 }
 
-/// Moves resources away from nodes, and lets them go.
+/// Moves resources off nodes and stops their daemons.
 ///
 /// # Errors
-/// When the quorum would go with them and nobody said `--force`, or they do not get empty.
+/// When quorum would be lost without `--force`, or resources fail to stop.
 pub fn stop(words: &Words<'_>) -> Result<(), Error> {
     let patience = request_timeout(words)?.unwrap_or(super::STOP_PATIENCE);
     let mut client = match Client::connect() {
@@ -185,7 +185,7 @@ pub fn stop(words: &Words<'_>) -> Result<(), Error> {
     }
     out!("Moving resources away …");
     until_all(&others, patience, "gone", |state| state == NodeCondition::Offline)?;
-    // Who was switched off for a service that does not stop is off, too, and comes back.
+    // A node that was fenced after a failed stop is also offline, but will reboot.
     let shot = Client::connect()?.status()?.fencing_history.into_iter().find(|shot| {
         let is_news = !report.fencing_history.contains(shot);
         shot.proven && is_news && others.iter().any(|name| name == shot.target.as_str())
@@ -201,7 +201,7 @@ pub fn stop(words: &Words<'_>) -> Result<(), Error> {
     Ok(())
 }
 
-/// Without a quorum the cluster can tell nobody to leave: each host is asked by itself.
+/// Stops each host directly, because a shutdown request cannot be committed without quorum.
 fn stop_each(
     words: &Words<'_>,
     others: &[String],
@@ -219,9 +219,9 @@ fn stop_each(
     remote::report(&others, &asks).and(here)
 }
 
-/// The cluster knows of a goodbye before the daemon that said it has ended.
+/// Reports whether each daemon has exited, which happens some time after its node has left.
 fn say_who_has_ended(meant: &[String], asked: &[String]) {
-    // Not everybody who may stop a node can read this.
+    // A user who may stop a node cannot always read the roster.
     let members = directory(None).roster().unwrap_or_default().members;
     for name in meant {
         let member = members.iter().find(|member| member.name == *name && asked.contains(name));
@@ -242,7 +242,7 @@ fn wait_for_others(
     if names.is_empty() {
         return Ok(());
     }
-    // Who stands at the door obeys nobody yet, nor does one that was lost and runs.
+    // Pending nodes, and unclean nodes that still run, do not receive the request.
     let is_deaf = |member: &Member| {
         let node = nodes.iter().find(|node| node.name.as_str() == member.name);
         match node.map(|node| node.state) {
@@ -264,7 +264,7 @@ fn wait_for_others(
     }
 }
 
-/// Who is on the way out, whoever asked: two that leave at once would each count on the other.
+/// The nodes that are shutting down. They must not count towards the remaining quorum.
 pub(super) fn leaving(states: &[NodeState]) -> Vec<String> {
     let is_asked = |state: &&NodeState| {
         let mut asked = state.attributes.iter().filter_map(|set| set.get("shutdown"));
@@ -273,7 +273,7 @@ pub(super) fn leaving(states: &[NodeState]) -> Vec<String> {
     states.iter().filter(is_asked).map(|state| state.uname.to_string()).collect()
 }
 
-/// Those on the way out, as the end of a refusal.
+/// The suffix of a refusal that lists the nodes already shutting down.
 fn besides(leaving: &[String]) -> String {
     match leaving {
         [] => String::new(),
@@ -281,19 +281,19 @@ fn besides(leaving: &[String]) -> String {
     }
 }
 
-/// Of the voters: how many would be up without those that leave, and how many there are.
+/// The number of voters that would remain online, and the total.
 fn votes_without(nodes: &[NodeReport], leaves: impl Fn(&str) -> bool) -> (usize, usize) {
     let voters: Vec<_> = nodes.iter().filter(|node| node.votes).collect();
     let stay = voters.iter().filter(|node| is_there(node.state) && !leaves(node.name.as_str()));
     (stay.count(), voters.len())
 }
 
-/// Whether so many of the voters can go on. Of two the other one does, since whoever leaves says so.
+/// Whether `stay` voters keep quorum. One of two does, because the other leaves gracefully.
 const fn go_on(stay: usize, voters: usize) -> bool {
     stay * 2 > voters || stay == 1 && voters == 2
 }
 
-/// Nodes that stay without a quorum stop everything: nobody means that by stopping one node.
+/// Refuses a stop that would leave the remaining nodes without quorum, since they would stop all resources.
 fn keeps_quorum(
     nodes: &[NodeReport],
     leaves: impl Fn(&str) -> bool,
@@ -312,7 +312,7 @@ fn keeps_quorum(
     )))
 }
 
-/// Only a majority takes a node out. With none left, '--force' would stop all services and remove nobody.
+/// A removal needs quorum. Without it, `--force` would stop all services and remove no node.
 pub(super) fn can_remove(
     nodes: &[NodeReport],
     removed: &[&str],
@@ -332,7 +332,7 @@ pub(super) fn can_remove(
     )))
 }
 
-/// Waits until all nodes are as they should be.
+/// Waits until the state of every named node satisfies `is_right`.
 fn until_all(
     names: &[String],
     patience: Duration,
@@ -377,9 +377,8 @@ mod tests {
         nodes.collect()
     }
 
-    /// All services stopped, and the second of two nodes was still one.
     #[test]
-    fn nobody_is_taken_out_when_no_majority_is_left_to_do_it() {
+    fn removal_is_refused_if_no_majority_would_remain() {
         use NodeCondition::{Offline, Online};
         let asked = |states: &[NodeCondition], removed: &[&str]| {
             can_remove(&nodes(states), removed, &[]).map_err(|why| why.to_string())
@@ -392,7 +391,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_takes_the_quorum_along_by_accident() {
+    fn stop_is_refused_if_the_remaining_nodes_would_lose_quorum() {
         use NodeCondition::{Offline, Online};
         let asked = |states: &[NodeCondition], leaving: &[&str]| {
             keeps_quorum(&nodes(states), |name| leaving.contains(&name), &[]).is_ok()
@@ -401,14 +400,14 @@ mod tests {
         assert!(!asked(&[Online, Online, Online], &["n1", "n2"]));
         assert!(!asked(&[Online, Online, Offline], &["n2"]));
         assert!(asked(&[Online, Online], &["n2"]), "the other one goes on");
-        // All of them: that is what was asked for.
+        // Stopping all nodes is deliberate.
         assert!(asked(&[Online, Online, Offline], &["n1", "n2"]));
         assert!(asked(&[Online], &["n1"]));
     }
 
-    /// Two hosts that were stopped at once took the quorum along.
+    /// Two concurrent stops must not lose quorum together.
     #[test]
-    fn who_is_on_the_way_out_is_not_counted_on() {
+    fn nodes_shutting_down_do_not_count_towards_quorum() {
         let state = |name: &str, asked: Option<&str>| {
             let pair = |at: &str| NvPair {
                 name: Some("shutdown".into()),

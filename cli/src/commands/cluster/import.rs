@@ -1,4 +1,4 @@
-//! `rota cluster import`: a Pacemaker cluster's configuration becomes this one's.
+//! `rota cluster import`: imports a Pacemaker cluster's configuration.
 
 pub mod corosync;
 mod protection;
@@ -26,7 +26,7 @@ pub const COMMANDS: &[Command] = &[Command::new(
     run,
 )];
 
-/// Says what cannot be honoured, and has the cluster take the rest. With `--dry-run` no cluster is needed.
+/// Reports unsupported settings and imports the rest. `--dry-run` needs no cluster.
 ///
 /// # Errors
 /// When a file cannot be read, the cluster has a configuration of its own, or a service might come to run twice.
@@ -99,9 +99,9 @@ pub fn run(words: &Words<'_>) -> Result<(), Error> {
     crate::transaction::wait_if_asked(&mut client, words)
 }
 
-/// Why what is `kept` of their configuration had better not take the place of ours.
+/// Why the imported configuration `kept` should not replace `ours`, if there is a reason.
 fn objection(theirs: &Cib, kept: &Config, ours: &Config) -> Option<String> {
-    // Nodes have other numbers here.
+    // Node ids differ between the clusters.
     let is_done = Config { nodes: ours.nodes.clone(), ..kept.clone() } == *ours;
     if !is_done && !cib::has_nothing_to_lose(ours) {
         return Some("this cluster has a configuration already; --force replaces all of it".into());

@@ -1,4 +1,4 @@
-//! `rota cluster join LINE`: this host knocks at the members that the line names.
+//! `rota cluster join LINE`: joins through the members that the token lists.
 
 use std::io::Write as _;
 use std::net::SocketAddr;
@@ -33,7 +33,7 @@ pub const COMMANDS: &[args::Command] = &[args::Command::new(
 /// `rota cluster join LINE`
 ///
 /// # Errors
-/// When this host belongs to a cluster, or no member lets it in.
+/// When this host is already in a cluster, or no member accepts it.
 pub(super) fn join(options: &Words<'_>) -> Result<(), Error> {
     let place = &crate::host::directory(options.value("--config"));
     let former = options.has("--anew").then(|| Former::of(place)).transpose()?.flatten();
@@ -64,7 +64,7 @@ pub(super) fn join(options: &Words<'_>) -> Result<(), Error> {
     };
     order::refuse_crossed(&links, &line.addresses)?;
     let (key, csr) = Identity::request()?;
-    // The line is used up by whoever is let in, also when nothing of it can be kept.
+    // Check write access first: joining consumes the token even if the result cannot be saved.
     place.try_out()?;
     let request = JoinRequest {
         secret: line.secret.to_vec(),
@@ -81,7 +81,7 @@ pub(super) fn join(options: &Words<'_>) -> Result<(), Error> {
     })?;
     let me = (NodeId(reply.node_id), node);
     let roster = roster(&reply)?;
-    // At the places that the cluster's links have.
+    // Use the cluster's link numbering.
     let own = roster.members.iter().find(|member| member.node_id == me.0);
     let links = own.map_or(links, |own| own.links.clone());
     let mut settings = settings(place, &reply.cluster_name, me, links, false);
@@ -111,12 +111,12 @@ fn joined_as_full_node(node: &impl std::fmt::Display) -> Error {
     ))
 }
 
-/// Begins anew with the line on standard input: while a member is looked for, everybody on this host could
-/// read it among the arguments. Returns only when that fails.
+/// Re-executes the command with the token on standard input, because any local user can read arguments. Returns only on
+/// failure.
 fn take_by_standard_input(line: &str) -> Error {
     let begin = || -> std::io::Result<std::convert::Infallible> {
         let (read, mut write) = std::io::pipe()?;
-        // A pipe holds more than the longest line.
+        // The token fits in the pipe buffer, so this cannot block.
         write.write_all(line.as_bytes())?;
         drop(write);
         let mut words = std::env::args_os();
@@ -151,7 +151,7 @@ fn roster(reply: &JoinReply) -> Result<Roster, Error> {
     Ok(Roster { members })
 }
 
-/// Asks one member after the other. The line names the only authority that is believed.
+/// Tries each member in turn, trusting only the CA that the token identifies.
 fn ask_to_join(line: &JoinLine, request: &JoinRequest) -> Result<JoinReply, Error> {
     let runtime = crate::host::runtime::here().map_err(|error| {
         Error::File(format!("could not initialise networking for this command: {error}"))

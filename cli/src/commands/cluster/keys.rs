@@ -1,4 +1,4 @@
-//! `rota cluster keys rotate`: other keys for all nodes, while everything runs.
+//! `rota cluster keys rotate`: replaces the keys of a running cluster.
 
 use std::time::{Duration, Instant};
 
@@ -20,10 +20,10 @@ pub const COMMANDS: &[Command] = &[
     }),
 ];
 
-/// How long all nodes usually take at most; then somebody is away.
+/// How long to wait for a rotation before assuming that a node is offline.
 const PATIENCE: Duration = Duration::from_secs(10);
 
-/// Has all nodes go over to new keys, and waits for it.
+/// Rotates the keys and waits for all nodes.
 ///
 /// # Errors
 /// When it is refused, or there is no quorum.
@@ -38,14 +38,13 @@ pub fn rotate() -> Result<(), Error> {
     Ok(())
 }
 
-/// Waits until all use the keys of this number, which begin when hosts have been taken out: a join line from
-/// before that is worthless, and meanwhile nobody is let in.
+/// Waits for the key rotation that follows a node removal. It invalidates join tokens, and blocks joins while it runs.
 pub(super) fn wait_for(number: u64) -> Result<(), Error> {
     say_who_is_away(&wait(&mut Client::connect()?, number)?);
     Ok(())
 }
 
-/// How it stands when all use the keys of this number or newer ones, or somebody is away.
+/// Waits until all nodes use key generation `number` or later, or until the timeout. Returns the last report.
 fn wait(client: &mut Client, number: u64) -> Result<KeysReport, Error> {
     let deadline = Instant::now() + PATIENCE;
     loop {
@@ -78,9 +77,9 @@ fn say_who_is_away(keys: &KeysReport) {
 mod tests {
     use super::*;
 
-    /// A host that was taken out could not be let in again at once.
+    /// Otherwise a removed host could not rejoin immediately.
     #[test]
-    fn new_keys_are_waited_for_before_they_have_begun() {
+    fn rotation_that_has_not_started_is_not_complete() {
         let keys = |number, is_changing| KeysReport { number, is_changing, waits_for: Vec::new() };
         assert!(!are_used(&keys(3, false), 4), "the log has not begun with them");
         assert!(!are_used(&keys(4, true), 4));

@@ -1,4 +1,4 @@
-//! `rota cluster link …`: the networks between the nodes, looked at and changed while they are in use.
+//! `rota cluster link …`: shows and changes the links of a running cluster.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, SocketAddr};
@@ -34,7 +34,7 @@ pub const COMMANDS: &[Command] = &[
     ),
 ];
 
-/// Why there are no other options.
+/// The advice for unsupported link options.
 pub(super) const NO_OPTIONS: &str = "heartbeats use all links, encrypted; other traffic follows 'rota cluster config \
      update transport link_mode=passive|active|rr'. To prefer a link: rota cluster link update LINK options \
      link_priority=N. To keep the cluster off a network: rota cluster link remove LINK";
@@ -42,11 +42,11 @@ pub(super) const NO_OPTIONS: &str = "heartbeats use all links, encrypted; other 
 /// `rota cluster link add NODE=ADDRESS… [options link_priority=N]`
 ///
 /// # Errors
-/// When a node cannot use its address, or is away.
+/// When a node cannot use its address, or is offline.
 pub fn add(words: &Words<'_>) -> Result<(), Error> {
     let (given, priority) = with_options(words.words())?;
     let addresses = addresses(given)?;
-    // It takes the first number that is free.
+    // The new link gets the lowest free number.
     let before = priority.map(|_| in_use()).transpose()?.unwrap_or_default();
     let link = (0..=u8::MAX.into()).find(|link| !before.contains(link)).unwrap_or_default();
     change(LinkChange { link: None, addresses })?;
@@ -57,7 +57,7 @@ pub fn add(words: &Words<'_>) -> Result<(), Error> {
 /// `rota cluster link remove LINK…`
 ///
 /// # Errors
-/// When it is the last one, or somebody hears another node on it only.
+/// When it is the last link, or the only working link between two nodes.
 pub fn remove(words: &Words<'_>) -> Result<(), Error> {
     if words.words().is_empty() {
         return Err(Error::Usage("rota cluster link remove LINK…".to_owned()));
@@ -73,7 +73,7 @@ pub fn remove(words: &Words<'_>) -> Result<(), Error> {
     Ok(())
 }
 
-/// They go one by one, and the refusal of a later one would leave the cluster with fewer than it had.
+/// Checks all links first: they are removed one by one, and a later refusal would leave the command half done.
 fn can_go_together(links: &BTreeSet<u32>, in_use: &BTreeSet<u32>) -> Result<(), Error> {
     let why = match links.difference(in_use).next() {
         Some(link) => format!("there is no link {link}"),
@@ -101,7 +101,7 @@ pub fn update(words: &Words<'_>) -> Result<(), Error> {
         ));
     };
     let (link, (given, priority)) = (number(link)?, with_options(rest)?);
-    // Without any address the link would go.
+    // An empty address list would remove the link.
     if !given.is_empty() {
         change(LinkChange { link: Some(link), addresses: addresses(given)? })?;
     }
@@ -109,7 +109,7 @@ pub fn update(words: &Words<'_>) -> Result<(), Error> {
     show()
 }
 
-/// The words before `options`, and the priority that stands behind it; an empty one is none.
+/// The arguments before `options`, and the priority after it. An empty priority means 0.
 fn with_options<'w, 'a>(words: &'w [&'a str]) -> Result<(&'w [&'a str], Option<u8>), Error> {
     let Some(at) = words.iter().position(|word| *word == "options") else {
         return Ok((words, None));
@@ -132,7 +132,7 @@ fn prefer(link: u32, priority: u8) -> Result<(), Error> {
     Client::connect()?.alter(What::Priority(LinkPriority { link, priority: priority.into() }))
 }
 
-/// Has all nodes use their links in another way.
+/// Sets the link mode for all nodes.
 ///
 /// # Errors
 /// When the cluster refuses it.
@@ -181,7 +181,7 @@ fn addresses(words: &[&str]) -> Result<std::collections::HashMap<String, String>
         .collect()
 }
 
-/// `rota cluster link`: who hears whom on which.
+/// `rota cluster link`: shows the connectivity on each link.
 ///
 /// # Errors
 /// When the daemon does not answer.
@@ -206,7 +206,7 @@ pub fn show() -> Result<(), Error> {
     Ok(())
 }
 
-/// One table a link: the rows say whom they hear, and how long the way there and back takes.
+/// One table per link, with the round-trip time from each row's node to each column's.
 fn matrix(names: &[&str], links: &[LinkReport]) -> String {
     let mut by_link: BTreeMap<u8, BTreeMap<(&str, &str), &LinkReport>> = BTreeMap::new();
     for link in links {
@@ -261,7 +261,7 @@ mod tests {
     }
 
     #[test]
-    fn who_is_not_heard_and_who_does_not_answer_are_told_apart() {
+    fn matrix_distinguishes_down_links_from_unknown_ones() {
         let links = [link("n1", "n2", true), link("n1", "n3", false)];
         let table = matrix(&["n1", "n2", "n3"], &links);
         let rows: Vec<Vec<&str>> =
@@ -272,7 +272,7 @@ mod tests {
     }
 
     #[test]
-    fn of_options_the_priority_is_taken_and_all_else_refused() {
+    fn link_priority_is_the_only_accepted_option() {
         let priority = |line: &str| {
             let words: Vec<&str> = line.split(' ').collect();
             with_options(&words).ok().map(|(given, priority)| (given.len(), priority))
@@ -286,7 +286,7 @@ mod tests {
     }
 
     #[test]
-    fn links_go_together_only_if_all_of_them_can() {
+    fn several_links_are_removed_only_if_all_are_removable() {
         let go = |links: [u32; 2], in_use: &[u32]| {
             can_go_together(&links.into(), &in_use.iter().copied().collect()).is_ok()
         };

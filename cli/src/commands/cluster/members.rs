@@ -1,4 +1,4 @@
-//! `rota cluster config`: who the nodes are, and where.
+//! `rota cluster config`: node names and addresses.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -22,7 +22,7 @@ pub const COMMANDS: &[Command] = &[Command::new(
     show,
 )];
 
-/// Shows names and addresses, for people, for programs, or as the commands that found such a cluster.
+/// Prints names and addresses as text, as JSON, or as commands that recreate the cluster.
 ///
 /// # Errors
 /// When this host belongs to no cluster.
@@ -47,16 +47,16 @@ pub fn show(words: &Words<'_>) -> Result<(), Error> {
     Ok(())
 }
 
-/// What the log knows, and the files do not.
+/// Settings that are stored in the Raft log and not in local files.
 struct Options {
     priorities: BTreeMap<u32, u32>,
-    /// None where it is the usual one.
+    /// `None` for the default mode.
     link_mode: Option<String>,
     lost_after_ms: Option<u64>,
 }
 
 impl Options {
-    /// None where no daemon answers.
+    /// Queries the daemon. Returns the defaults if it does not answer.
     fn of(run_dir: &Path) -> Self {
         let client = Client::connect_to(&run_dir.join("rota.sock"));
         let agreed = client.and_then(|mut client| client.agreed()).unwrap_or_else(|_| {
@@ -86,7 +86,7 @@ impl Options {
         }
     }
 
-    /// Each after a line break. A cluster that is founded anew numbers its links without gaps.
+    /// The commands that set these options, each preceded by a newline. A new cluster has no gaps in link numbers.
     fn commands(&self, roster: &Roster) -> String {
         let in_use = roster.members.first().into_iter().flat_map(links).enumerate();
         let links = in_use.filter_map(|(anew, (link, _))| {
@@ -102,7 +102,7 @@ impl Options {
     }
 }
 
-/// Its links with their numbers; some may have been given up.
+/// A member's links with their numbers, skipping removed ones.
 pub fn links(member: &Member) -> impl Iterator<Item = (usize, &SocketAddr)> {
     member.links.iter().enumerate().filter(|(_, address)| **address != NO_LINK)
 }
@@ -155,7 +155,7 @@ fn json(
     })
 }
 
-/// Who is here for a vote only. The daemon knows that; the files do not.
+/// The names of the witnesses, which only the daemon knows.
 pub fn witnesses(cluster: &str) -> Vec<String> {
     let seen = Client::connect().and_then(|mut client| client.status());
     let Some(seen) = seen.ok().filter(|seen| seen.cluster.as_str() == cluster) else {
@@ -168,7 +168,7 @@ pub fn witnesses(cluster: &str) -> Vec<String> {
     seen.nodes.iter().filter(|node| node.witness).map(|node| node.name.to_string()).collect()
 }
 
-/// What founds such a cluster. Witnesses are let in as such.
+/// The commands that recreate the cluster, witnesses included.
 pub fn command(cluster: &str, roster: &Roster, witnesses: &[String]) -> String {
     let host = |member: &Member| {
         let links = links(member).map(|(_, address)| format!(" addr={address}"));
@@ -177,7 +177,7 @@ pub fn command(cluster: &str, roster: &Roster, witnesses: &[String]) -> String {
     let is_witness = |member: &&Member| witnesses.contains(&member.name);
     let (apart, others): (Vec<_>, Vec<_>) = roster.members.iter().partition(is_witness);
     let others: String = others.into_iter().map(host).collect();
-    // A witness founds nothing.
+    // A witness cannot create a cluster.
     let others = if others.is_empty() { " NODE addr=ADDRESS" } else { &others };
     let apart = apart.into_iter().map(host);
     let apart = apart.map(|host| format!("\nrota cluster node add{host} --witness"));
@@ -190,9 +190,8 @@ mod tests {
 
     use super::*;
 
-    /// Founded anew, the cluster had one more host that runs services.
     #[test]
-    fn a_witness_comes_back_as_one() {
+    fn exported_commands_keep_witnesses() {
         let member = |id: u8| Member {
             node_id: NodeId(id.into()),
             name: format!("n{id}"),

@@ -1,4 +1,4 @@
-//! `rota cluster …`: founding, joining, leaving.
+//! `rota cluster …`: creating, joining and leaving a cluster.
 
 mod away;
 mod bindable;
@@ -58,7 +58,7 @@ pub const COMMANDS: &[Command] = &[
     ),
 ];
 
-/// How long a node may take to empty itself.
+/// How long a node may take to stop or move its resources.
 const STOP_PATIENCE: Duration = Duration::from_secs(20 * 60);
 
 fn init(options: &Words<'_>) -> Result<(), Error> {
@@ -137,7 +137,7 @@ fn found(place: &Directory, name: &str, node: String, links: Vec<SocketAddr>) ->
     Ok(())
 }
 
-/// What a new node begins with.
+/// The initial settings of a new node.
 fn settings(
     place: &Directory,
     cluster: &str,
@@ -181,14 +181,14 @@ fn token(options: &Words<'_>) -> Result<(), Error> {
     Ok(())
 }
 
-/// Has this node leave, and waits for that.
+/// Shuts this node down, and waits for its daemon to exit.
 fn stop(patience: Duration) -> Result<(), Error> {
     match Client::connect()?.stop() {
         Ok(()) => out!("Moving resources away …"),
         // Without a quorum a node leaves when it has stopped what runs on it.
         Err(Error::NoDaemon(why)) => out!("{why}\nStopping the resources on this node …"),
         Err(error) if Client::connect().is_ok() => return Err(error),
-        // It has left already, with nobody to ask.
+        // The daemon has already exited.
         Err(_) => {}
     }
     let deadline = Instant::now() + patience;
@@ -206,7 +206,7 @@ fn stop(patience: Duration) -> Result<(), Error> {
     ))
 }
 
-/// The log counts as well: with it the daemon would go on in the cluster of before, and start its services.
+/// Refuses a host with settings or a Raft log. With an old log, the daemon would start the old cluster's services.
 fn refuse_second_cluster(place: &Directory) -> Result<(), Error> {
     let (settings, log) = (place.settings_path(), state_dir(place).join("log"));
     let Some(found) = [settings, log].into_iter().find(|path| path.exists()) else { return Ok(()) };
@@ -232,8 +232,7 @@ fn node_name(given: Option<&str>) -> Result<String, Error> {
     Ok(name)
 }
 
-/// The links of a new node. With an address that this host does not have it would be deaf there, which shows
-/// when the other networks are gone.
+/// The validated links of a new node. A wrong address would otherwise go unnoticed until the other links fail.
 fn given_links(options: &Words<'_>) -> Result<Vec<SocketAddr>, Error> {
     let links = own_links(&options.values("--link"))?;
     if !options.has("--no-start") && !options.has("--anew") {
@@ -242,7 +241,7 @@ fn given_links(options: &Words<'_>) -> Result<Vec<SocketAddr>, Error> {
     Ok(links)
 }
 
-/// The same of these words.
+/// Parses link addresses, and checks that this host has them.
 fn own_links(given: &[&str]) -> Result<Vec<SocketAddr>, Error> {
     let links = links(given)?;
     if let Some(link) = links.iter().find(|link| link.ip().is_unspecified() || link.port() == 0) {
@@ -260,10 +259,9 @@ fn own_links(given: &[&str]) -> Result<Vec<SocketAddr>, Error> {
     }
 }
 
-/// The first link that is none of these addresses. To try and listen there says nothing: hosts with load balancers
-/// let programs do that at addresses that they do not have.
+/// The first link whose address is not in `own`. Binding is no test: load balancers often enable non-local binds.
 fn foreign<'l>(links: &'l [SocketAddr], own: &[IpAddr]) -> Option<&'l SocketAddr> {
-    // All of 127.0.0.0/8 is here, and one address of it is named.
+    // All of 127.0.0.0/8 is local, though the interface lists one address.
     links.iter().find(|link| !link.ip().is_loopback() && !own.contains(&link.ip()))
 }
 
@@ -309,13 +307,13 @@ fn run_dir(place: &Directory) -> PathBuf {
     beside(place, "/run/rota", "run")
 }
 
-/// The directory of links to this program under the names that agents call, when it was made.
+/// The directory of symlinks for the compatibility tools that agents call, if it exists.
 fn tools_dir() -> Option<PathBuf> {
     let dir = sibling("tools");
     (dir.is_absolute() && dir.is_dir()).then_some(dir)
 }
 
-/// A program of ours: beside this one, or wherever PATH has it.
+/// The path of another Rota program: beside this one, or else through `PATH`.
 pub fn sibling(name: &str) -> PathBuf {
     std::env::current_exe()
         .ok()
@@ -328,9 +326,9 @@ pub fn sibling(name: &str) -> PathBuf {
 mod tests {
     use super::*;
 
-    /// With ip_nonlocal_bind=1 a slip was taken for an address of this host, which then heard nobody there.
+    /// With `ip_nonlocal_bind=1`, a mistyped address can be bound but receives nothing.
     #[test]
-    fn only_what_an_interface_has_is_an_address_of_this_host() {
+    fn only_interface_addresses_count_as_local() {
         let links = ["127.0.0.7:1", "10.0.0.1:1", "[fd00::1]:1", "10.0.0.2:1"];
         let links = links.map(|link| link.parse::<SocketAddr>().expect("an address"));
         let own = ["10.0.0.1", "fd00::1"].map(|ip| ip.parse::<IpAddr>().expect("an address"));

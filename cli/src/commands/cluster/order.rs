@@ -1,10 +1,10 @@
-//! The order of a newcomer's links.
+//! Checks the order of a joining node's links.
 
 use std::net::{IpAddr, SocketAddr};
 
 use crate::error::Error;
 
-/// Links stand in the same order on all nodes: else each of a pair's links needs both cables.
+/// Links must be in the same order on all nodes. Otherwise each link depends on both networks.
 pub fn refuse_crossed(links: &[SocketAddr], theirs: &[SocketAddr]) -> Result<(), Error> {
     let own: Vec<IpAddr> = links.iter().map(SocketAddr::ip).collect();
     let theirs: Vec<IpAddr> = theirs.iter().take(own.len()).map(SocketAddr::ip).collect();
@@ -48,7 +48,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn links_in_another_order_are_noticed() {
+    fn crossed_links_are_detected() {
         let ip = |text: &str| text.parse::<IpAddr>().expect("an address");
         let theirs = [ip("10.0.0.1"), ip("10.1.0.1")];
         // The second byte is the network.

@@ -1,4 +1,4 @@
-//! What runs here although its daemon has died: only that daemon's memory knows of it.
+//! Finds resources that a crashed daemon left running, from its runtime state.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::ErrorKind;
@@ -9,24 +9,24 @@ use rota_settings::marks;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 
-/// What is looked at of the daemon's memory (`rota_node::local::Memory`).
+/// The fields of `rota_node::local::Memory` that are needed here.
 #[derive(Deserialize)]
 struct Memory {
-    /// What was begun here and is not known to have ended, by resource or instance.
+    /// The resources or instances that were started and are not known to have stopped.
     #[serde(default)]
     running: BTreeMap<String, IgnoredAny>,
-    /// There may be more.
+    /// Whether `running` may be incomplete.
     #[serde(default)]
     is_in_doubt: bool,
 }
 
-/// What a daemon that has died in this boot may have left running, in words; none, if nothing.
+/// Describes the resources that a crashed daemon may have left running in this boot, if any.
 pub(super) fn left_by_daemon(run: &Path) -> Option<String> {
     if marks::is_idle(run) {
         return None;
     }
     let memory = match std::fs::read(run.join("memory")) {
-        // It is written before anything begins.
+        // The file is written before any resource starts.
         Err(error) if error.kind() == ErrorKind::NotFound => return None,
         read => read.ok().and_then(|bytes| rmp_serde::from_slice::<Memory>(&bytes).ok()),
     };
@@ -44,7 +44,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_a_dead_daemon_has_begun_is_named() {
+    fn resources_of_a_crashed_daemon_are_listed() {
         let run = tempfile::tempdir().expect("a directory");
         let write = |name: &str, text: &[u8]| {
             std::fs::write(run.path().join(name), text).expect("a file");

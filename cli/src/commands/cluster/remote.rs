@@ -1,5 +1,4 @@
-//! What only another host can do, asked of it by ssh: nobody else listens there while its daemon is
-//! down.
+//! Runs `rota` on other hosts over ssh, which works while their daemons are down.
 
 use std::io::Write as _;
 use std::net::{IpAddr, SocketAddr};
@@ -13,31 +12,31 @@ use crate::host::directory;
 /// The variable that names another program than ssh, as `RSYNC_RSH` does; words are split at blanks.
 pub const VARIABLE: &str = "ROTA_RSH";
 
-/// How long a host may take to answer ssh, unless somebody says otherwise.
+/// The default ssh connection timeout.
 const CONNECT: Duration = Duration::from_secs(10);
 
-/// The same as somebody says with `--request-timeout`.
+/// The timeout from `--request-timeout`.
 static ASKED: OnceLock<Duration> = OnceLock::new();
 
-/// Gives hosts so long to answer ssh, in all that this program asks of them.
+/// Sets the ssh connection timeout for this process.
 pub fn answer_within(time: Duration) {
-    // It is said once.
+    // Only the first call has an effect.
     let _ = ASKED.set(time);
 }
 
-/// How long a host may take to answer ssh.
+/// The ssh connection timeout.
 pub fn patience() -> Duration {
     ASKED.get().copied().unwrap_or(CONNECT)
 }
 
-/// What ssh says of a name that nobody knows. Nothing was done then.
+/// ssh's error for an unresolvable name. The command has not run in that case.
 const UNKNOWN_NAME: &str = "Could not resolve hostname";
 
-/// A host that can be asked.
+/// An ssh destination.
 pub struct Host<'a> {
-    /// Its name, by which ssh is asked for it: that may have settings of its own for it.
+    /// The name passed to ssh, so that per-host ssh settings apply.
     pub name: &'a str,
-    /// Where it is if nobody knows that name.
+    /// The fallback if the name does not resolve.
     pub address: Option<IpAddr>,
 }
 
@@ -51,11 +50,11 @@ impl<'a> Host<'a> {
     }
 }
 
-/// What a host answered.
+/// The result of a command on one host.
 pub struct Answer {
     /// The host.
     pub host: String,
-    /// What `rota` printed there, or why it could not be asked.
+    /// The command's output, or the error.
     pub said: Result<String, String>,
 }
 
@@ -64,13 +63,13 @@ pub fn everywhere(hosts: &[String], words: &[&str]) -> Vec<Answer> {
     everywhere_within(patience(), hosts, words)
 }
 
-/// The same; a host that does not answer ssh for so long is given up.
+/// Like [`everywhere`], with a connection timeout.
 pub fn everywhere_within(connect: Duration, hosts: &[String], words: &[&str]) -> Vec<Answer> {
     let hosts: Vec<Host<'_>> = hosts.iter().map(|name| Host::known(name)).collect();
     at_once(connect, &hosts, words)
 }
 
-/// The same for hosts that need not be nodes yet.
+/// Like [`everywhere_within`], for hosts that need not be nodes yet.
 pub fn at_once(connect: Duration, hosts: &[Host<'_>], words: &[&str]) -> Vec<Answer> {
     let ask = |host: &Host<'_>| Answer {
         host: host.name.to_owned(),
@@ -82,10 +81,10 @@ pub fn at_once(connect: Duration, hosts: &[Host<'_>], words: &[&str]) -> Vec<Ans
     })
 }
 
-/// Runs `rota WORDS` on a host, with a text that it can read; what it printed.
+/// Runs `rota WORDS` on a host with `input` on standard input, and returns its output.
 ///
 /// # Errors
-/// With what it said instead, if it failed or cannot be reached.
+/// The error output, if the command fails or the host is unreachable.
 pub fn on(host: &Host<'_>, words: &[&str], input: &str) -> Result<String, String> {
     ask(patience(), host, words, input)
 }
@@ -106,7 +105,7 @@ fn ask_at(
     words: &[&str],
     input: &str,
 ) -> Result<String, String> {
-    // As a program uses it: it asks nobody for passwords.
+    // Batch mode never prompts for a password.
     let ssh = || format!("ssh -o BatchMode=yes -o ConnectTimeout={}", connect.as_secs().max(1));
     let shell = std::env::var(VARIABLE).unwrap_or_else(|_| ssh());
     let mut shell = shell.split_whitespace();
@@ -123,7 +122,7 @@ fn ask_at(
         .spawn()
         .map_err(explain)?;
     if let Some(mut stdin) = asked.stdin.take() {
-        // Who does not read it answers nevertheless.
+        // The command may exit without reading its input.
         let _ = stdin.write_all(input.as_bytes());
     }
     let done = asked.wait_with_output().map_err(explain)?;
@@ -131,16 +130,16 @@ fn ask_at(
     if done.status.success() {
         return Ok(text(&done.stdout));
     }
-    // It is told behind our own name and code.
+    // Strip the remote prefix and error code, since the caller adds its own.
     let said = text(&done.stderr);
     let coded = said.strip_prefix("rota: [").and_then(|rest| rest.split_once("] "));
     Err(coded.map_or(said.as_str(), |(_, words)| words).to_owned())
 }
 
-/// Prints what hosts answered.
+/// Prints each host's output.
 ///
 /// # Errors
-/// When some did not do it, with what to type there.
+/// When any host failed. The message gives the command to run there.
 pub fn report(answers: &[Answer], words: &[&str]) -> Result<(), Error> {
     let mut failed = String::new();
     for Answer { host, said } in answers {

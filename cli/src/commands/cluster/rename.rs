@@ -1,7 +1,7 @@
-//! Other names for the cluster and its nodes.
+//! Renames the cluster or a node.
 //!
-//! Histories, proofs of fencing and agents know a node by its name. So one that is renamed leaves, and comes back
-//! as another node: nothing that was said of the old name is taken for the new one by mistake.
+//! Operation history, fencing confirmations and agents identify a node by name. A renamed node therefore leaves and
+//! rejoins as a new node, so that no old record applies to it by mistake.
 
 mod mentions;
 mod plugs;
@@ -43,7 +43,7 @@ pub const COMMANDS: &[Command] = &[
 /// `rota cluster rename NAME`
 ///
 /// # Errors
-/// When rules ask for the name and nobody said `--force`, or the cluster refuses.
+/// When rules use the name and `--force` is missing, or the cluster refuses.
 pub fn cluster(words: &Words<'_>) -> Result<(), Error> {
     let [name] = words.words() else {
         return Err(Error::Usage("rota cluster rename NAME".to_owned()));
@@ -60,7 +60,7 @@ pub fn cluster(words: &Words<'_>) -> Result<(), Error> {
 /// `rota cluster node rename-cib OLD NEW`
 ///
 /// # Errors
-/// When OLD is still a node, or something is left that names it and nobody said `--force`.
+/// When OLD is still a node, or references to it would remain and `--force` is missing.
 pub fn in_configuration(words: &Words<'_>) -> Result<(), Error> {
     let (old, new) = names(words)?;
     let mut client = Client::connect()?;
@@ -76,7 +76,7 @@ pub fn in_configuration(words: &Words<'_>) -> Result<(), Error> {
         out!("No constraint, fencing level or fence device names {old}. Nothing was changed.");
         return Ok(());
     }
-    // A slip of the pen would give the node another machine's plug.
+    // A typo would give the node another machine's plug.
     if !mentions::names(&cib.config, old, new) {
         let what = format!(
             "the configuration does not refer to {old}, and {new} would be fenced through this plug"
@@ -94,8 +94,8 @@ pub fn in_configuration(words: &Words<'_>) -> Result<(), Error> {
 /// `rota cluster node rename OLD NEW`
 ///
 /// # Errors
-/// When it is not a member beside this one, ssh does not get there, or as [`in_configuration`]: nothing is done then.
-/// Later ones say what is left to do.
+/// Before any change, when OLD is not another member, is unreachable by ssh, or as [`in_configuration`]. Later errors
+/// list the remaining steps.
 pub fn node(words: &Words<'_>) -> Result<(), Error> {
     let (old, new) = names(words)?;
     let mut client = Client::connect()?;
@@ -131,7 +131,7 @@ pub fn node(words: &Words<'_>) -> Result<(), Error> {
     let nodes = client.cib_and_name(Histories::LeftOut)?.0.config.nodes;
     let entry = nodes.into_iter().find(|entry| entry.uname == old).unwrap_or_default();
     let entry = Node { uname: new.into(), ..entry };
-    // From here on nobody else knows it, and this command may be ended at any moment.
+    // After the removal only this process has the node's entry, and it may be killed at any moment.
     out!("{}", by_hand(old, &join, &entry));
     if let Err(error) = client.remove_node(old) {
         remote::on(&host, &["cluster", "start"], "").map_err(Error::Refused)?;
@@ -157,7 +157,7 @@ fn names<'a>(words: &Words<'a>) -> Result<(&'a str, &'a str), Error> {
     Ok((old, new))
 }
 
-/// Whether it is a witness, if it can go and come back.
+/// Checks that the node can leave and rejoin. Returns whether it is a witness.
 fn may_leave(report: &StatusReport, old: &str, new: &str) -> Result<bool, Error> {
     let find = |name: &str| report.nodes.iter().find(|node| node.name.as_str() == name);
     let refused = |why: String| Err(Error::Refused(why));
@@ -168,7 +168,7 @@ fn may_leave(report: &StatusReport, old: &str, new: &str) -> Result<bool, Error>
         ));
     }
     enroll::can_be_asked(report, &[old])?;
-    // Nobody is let in until all have the keys that the leaver does not know.
+    // No node can join until all have completed the key rotation that follows the removal.
     let away = report.nodes.iter().find(|node| is_away(node.state));
     match (find(old), find(new), away) {
         (None, ..) => refused(format!("there is no node '{old}'; 'rota status' lists them")),
@@ -180,7 +180,7 @@ fn may_leave(report: &StatusReport, old: &str, new: &str) -> Result<bool, Error>
     }
 }
 
-/// The commands that do the rest.
+/// The commands that finish an interrupted rename.
 fn by_hand(old: &str, join: &[String], entry: &Node) -> String {
     let (new, join) = (&entry.uname, join.join(" "));
     let said = said::again(entry).into_iter().filter(|line| !line.contains("cluster join"));
@@ -198,7 +198,7 @@ fn renamed(words: &Words<'_>, config: &Config) -> Result<Config, Error> {
     let (old, new) = names(words)?;
     let mut after = config.clone();
     if mentions::names(config, new, old) {
-        // Unless it was done before.
+        // If only the new name occurs, the rename was already done.
         return if mentions::names(config, old, new) { Err(is_taken(new)) } else { Ok(after) };
     }
     mentions::rename(&mut after, old, new);
@@ -206,7 +206,7 @@ fn renamed(words: &Words<'_>, config: &Config) -> Result<Config, Error> {
     Ok(after)
 }
 
-/// The host would have the plugs and bans of another one.
+/// The error for a name in use, whose plugs and bans the node would inherit.
 fn is_taken(new: &str) -> Error {
     Error::Refused(format!(
         "cannot rename the node: constraints, fencing levels or fence devices already use the name {new}. Nothing \
@@ -238,7 +238,7 @@ fn doubt(words: &Words<'_>, what: &str, which: &[String]) -> Result<(), Error> {
     )))
 }
 
-/// What the host is told. It is started later: rules may ask for its attributes.
+/// The join command. It does not start the daemon: rules may need the node's attributes, which are restored first.
 fn join_words(old: &str, new: &str, is_witness: bool) -> Result<Vec<String>, Error> {
     let roster = directory(None).roster()?;
     let links = roster.members.iter().filter(|member| member.name == old).flat_map(members::links);
@@ -249,7 +249,7 @@ fn join_words(old: &str, new: &str, is_witness: bool) -> Result<Vec<String>, Err
     Ok(words)
 }
 
-/// All that follows when the old node is gone; `entry` is what the configuration said of it.
+/// Updates the configuration and rejoins the host after its removal. `entry` is its former node entry.
 fn come_back(
     words: &Words<'_>,
     host: &Host<'_>,

@@ -1,4 +1,4 @@
-//! `rota cluster stop` where it was run before: whoever automates it runs it twice.
+//! Makes `rota cluster stop` idempotent on a stopped host.
 
 use rota_settings::{Seen, marks};
 
@@ -9,17 +9,17 @@ use crate::client::socket_path;
 use crate::error::Error;
 use crate::host::directory;
 
-/// Whether this host's daemon has ended, and nothing runs that it had begun. Of one that has died nobody knows that.
+/// Whether the daemon has exited and left no resources running. False after a crash.
 pub(super) fn is_so_here() -> bool {
     let socket = socket_path();
-    // It lies in the run directory.
+    // The socket is in the run directory.
     socket.parent().is_some_and(marks::is_idle) && !daemon::runs_on(&socket)
 }
 
-/// Says so. Other hosts that are named say it of themselves: that nobody listens there proves nothing.
+/// Reports that this node is stopped, and checks other named hosts over ssh: a closed port does not prove a clean stop.
 ///
 /// # Errors
-/// When one of them runs, for it takes a member to stop others; or when one cannot be asked.
+/// When one of them is running, since only a member can stop others, or is unreachable.
 pub(super) fn say(words: &Words<'_>) -> Result<(), Error> {
     let place = directory(None);
     let is_about_others = !words.words().is_empty() || words.has("--all") && place.is_provisioned();

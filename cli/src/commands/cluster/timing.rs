@@ -1,4 +1,4 @@
-//! `rota cluster timing` and `cluster config update`: how long a silent node is waited for.
+//! `rota cluster timing` and `cluster config update`: the failure detection time and the link mode.
 
 use std::time::Duration;
 
@@ -41,7 +41,7 @@ const SEALED: &str = "cluster traffic is always encrypted with a fixed cipher, a
 /// `rota cluster timing [TIME | default]`
 ///
 /// # Errors
-/// When the time is none, or the cluster refuses it.
+/// When the time is invalid, or the cluster refuses it.
 pub fn run(words: &Words<'_>) -> Result<(), Error> {
     let wanted = match words.words() {
         [] => return advise(&mut Client::connect()?),
@@ -59,10 +59,10 @@ pub fn run(words: &Words<'_>) -> Result<(), Error> {
 /// `rota cluster config update [transport link_mode=MODE] [totem token=MILLISECONDS]`
 ///
 /// # Errors
-/// For all other options, with why; nothing is changed then.
+/// When any other option is given. Nothing is changed then.
 pub fn update(words: &Words<'_>) -> Result<(), Error> {
     let Wanted { token, mode } = wanted(words.words())?;
-    // What the cluster may refuse comes first.
+    // Make the change that may be refused first.
     token.map_or(Ok(()), change)?;
     mode.map_or(Ok(()), |mode| super::links::use_mode(&mut Client::connect()?, mode))
 }
@@ -73,7 +73,7 @@ fn change(lost_after_ms: Option<u64>) -> Result<(), Error> {
     show(&mut client)
 }
 
-/// Milliseconds. A bare number is none: it would be seconds here, and milliseconds to who knows Corosync.
+/// Parses a time into milliseconds. The unit is required: Rota would assume seconds, and Corosync users milliseconds.
 fn time(word: &str) -> Result<u64, Error> {
     let time = rota_cib::value::parse_duration(word).filter(|_| word.ends_with('s'));
     let millis = time.and_then(|time| u64::try_from(time.as_millis()).ok());
@@ -84,10 +84,10 @@ fn time(word: &str) -> Result<u64, Error> {
     })
 }
 
-/// What the words of `pcs` want changed.
+/// The changes that `cluster config update` requests.
 #[derive(Debug, Default, PartialEq)]
 struct Wanted {
-    /// The detection time, or that there be none for all.
+    /// The new failure detection time. `Some(None)` restores the default.
     token: Option<Option<u64>>,
     mode: Option<LinkMode>,
 }
@@ -128,7 +128,7 @@ fn wanted(words: &[&str]) -> Result<Wanted, Error> {
     Ok(wanted)
 }
 
-/// Says how long a silent node is waited for.
+/// Prints the failure detection time.
 ///
 /// # Errors
 /// When the daemon does not answer.
@@ -137,7 +137,7 @@ pub fn show(client: &mut Client) -> Result<(), Error> {
     Ok(())
 }
 
-/// The same, and how near to it the members have come.
+/// Prints the failure detection time and the longest recent heartbeat gap.
 fn advise(client: &mut Client) -> Result<(), Error> {
     let agreed = client.agreed()?;
     out!("{}", said(&agreed));
@@ -153,7 +153,7 @@ fn advise(client: &mut Client) -> Result<(), Error> {
     Ok(())
 }
 
-/// What follows from a silence: the next one may be twice as long.
+/// Advice for a heartbeat gap, assuming that the next may be twice as long.
 fn hint(longest: Duration, time: Duration) -> String {
     let wanted = (longest * 2).min(LOST_AFTER_MAX);
     if wanted <= time {
@@ -196,7 +196,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn of_the_words_of_pcs_token_and_mode_are_taken_and_all_else_refused() {
+    fn only_token_and_link_mode_are_accepted() {
         let read = |line: &str| wanted(&line.split_whitespace().collect::<Vec<_>>());
         for (line, token, mode) in [
             ("totem token=5000", Some(Some(5_000)), None),
@@ -221,7 +221,7 @@ mod tests {
     }
 
     #[test]
-    fn more_is_advised_when_a_silence_took_over_half_of_the_time() {
+    fn longer_timeout_is_advised_after_a_gap_of_over_half() {
         let hint =
             |longest, time| hint(Duration::from_millis(longest), Duration::from_millis(time));
         assert_eq!(
@@ -233,13 +233,13 @@ mod tests {
     }
 
     #[test]
-    fn a_time_has_its_unit() {
+    fn time_requires_a_unit() {
         assert_eq!([time("1500ms").ok(), time("5s").ok()], [Some(1_500), Some(5_000)]);
         assert!(["3000", "1.5s", "soon"].iter().all(|word| time(word).is_err()));
     }
 
     #[test]
-    fn a_watchdog_that_bites_sooner_is_told_of() {
+    fn shorter_watchdog_timeout_is_mentioned() {
         let with = |lost_after_ms| {
             said(&AgreedReply { lost_after_ms, watchdog_s: Some(4), ..AgreedReply::default() })
         };

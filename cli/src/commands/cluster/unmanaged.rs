@@ -1,21 +1,21 @@
-//! What a node that leaves does not stop, since it is unmanaged there.
+//! Unmanaged resources that keep running when their node leaves.
 
 use rota_ids::NodeName;
 use rota_node::report::{NodeCondition, ResourceReport, StatusReport};
 
-/// Each service that would stay behind on a node that goes, with that node.
+/// Each unmanaged resource on a leaving node, with that node.
 pub(super) fn on(
     report: &StatusReport,
     goes: impl Fn(&str) -> bool,
 ) -> Vec<(&ResourceReport, &NodeName)> {
-    // Where a fence device is watched from is nothing that a host keeps.
+    // A fence device leaves nothing running on the node that monitors it.
     let unmanaged =
         report.resources.iter().filter(|one| !one.managed && !one.agent.starts_with("stonith"));
     let places = unmanaged.flat_map(|one| one.nodes.iter().map(move |node| (one, node)));
     places.filter(|(_, node)| goes(node.as_str())).collect()
 }
 
-/// Says what stays behind, a line for each node: whoever stops a node takes it for empty.
+/// Prints the resources that stay behind on each node, since users assume that a stopped node runs none.
 pub(super) fn say(report: &StatusReport, goes: impl Fn(&str) -> bool) {
     let left = on(report, goes);
     for node in &report.nodes {

@@ -137,7 +137,7 @@ mod tests {
     }
 
     #[test]
-    fn who_is_older_or_away_holds_the_cluster_back_until_it_has_gone_on() {
+    fn older_or_offline_nodes_block_finalizing() {
         assert_eq!(holding_back(&at(12, [Some(14), Some(13), None])), ["n2", "n3"]);
         assert_eq!(holding_back(&at(14, [Some(14), Some(14), None])), [""; 0]);
     }

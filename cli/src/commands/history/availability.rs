@@ -1,4 +1,4 @@
-//! `rota availability`: nines, outages, and what began them.
+//! `rota availability`: uptime, outages and their causes.
 
 use rota_cib::Text;
 use rota_eyes::history::Record;
@@ -23,7 +23,7 @@ pub const COMMANDS: &[Command] = &[Command::new(
     run,
 )];
 
-/// Outages that are shown of each.
+/// The number of outages shown per resource.
 const SHOWN: usize = 10;
 
 /// Runs `rota availability [RESOURCE | TAG]…`.
@@ -82,7 +82,7 @@ fn is_device(resource: &rota_cib::resource::Resource) -> bool {
     !primitives.is_empty() && primitives.iter().all(class)
 }
 
-/// What consists of several serves when all of them do.
+/// The combined availability of `members`: available only while all of them are.
 fn account(
     members: &[Text],
     records: &[Record],
@@ -180,7 +180,7 @@ mod tests {
     use super::length;
 
     #[test]
-    fn lengths_have_two_units() {
+    fn durations_show_two_units() {
         assert_eq!(length(1_234), "1.234 s");
         assert_eq!(length(61_000), "1 min 1 s");
         assert_eq!(length(90 * 60_000), "1 h 30 min");

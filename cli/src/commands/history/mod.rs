@@ -1,4 +1,4 @@
-//! `rota history`, `rota events`: what this node keeps of the past.
+//! `rota history` and `rota events`: this node's event history.
 
 pub mod availability;
 mod steps;
@@ -40,10 +40,10 @@ pub const COMMANDS: &[Command] = &[
     ),
 ];
 
-/// How much `rota history` and `rota events` show where nobody says.
+/// The default number of records shown.
 const SHOWN: usize = 100;
 
-/// Which records are wanted, by the words of a command.
+/// The record filter from the command line.
 struct Filter<'w> {
     words: &'w [&'w str],
     since_ms: Option<i64>,
@@ -71,7 +71,7 @@ impl<'w> Filter<'w> {
     }
 }
 
-/// Whether a text has this word, and not just a longer one: who asks for `n1` does not mean `n10`.
+/// Whether `text` contains `word` as a whole word, so that `n1` does not match `n10`.
 fn names(text: &str, word: &str) -> bool {
     let goes_on = |inner: Option<char>, outer: Option<char>| {
         [inner, outer].iter().all(|letter| letter.is_some_and(char::is_alphanumeric))
@@ -91,7 +91,7 @@ fn limit(words: &Words<'_>) -> Result<usize, Error> {
     })
 }
 
-/// Writes one record; programs get a JSON object a line.
+/// Prints one record as a line of text or JSON.
 fn print(place: Place, record: &Record, as_json: bool) {
     if as_json {
         return out!("{}", as_value(place, record));
@@ -162,7 +162,7 @@ pub fn events(words: &Words<'_>) -> Result<(), Error> {
     })
 }
 
-/// All records from there on.
+/// All records starting at `from`.
 fn read(client: &mut Client, from: Place) -> Result<Vec<(Place, Record)>, Error> {
     let mut all = Vec::new();
     client.history(Remembered { from, ..Remembered::default() }, |place, record| {
@@ -228,7 +228,7 @@ pub fn show(words: &Words<'_>) -> Result<(), Error> {
 /// `rota history diff A [B]`
 ///
 /// # Errors
-/// When the history does not reach back to there.
+/// When the history does not reach back that far.
 pub fn diff(words: &Words<'_>) -> Result<(), Error> {
     let (first, second) = match words.words() {
         [first] => (*first, None),
@@ -259,9 +259,8 @@ mod tests {
 
     use super::*;
 
-    /// What goes into logs and to other programs has no more of them than what people see.
     #[test]
-    fn programs_are_told_no_password_either() {
+    fn json_output_redacts_passwords() {
         let text = r#"<cib><configuration><resources><primitive id="f1" class="stonith" type="fence_x">
             <instance_attributes id="i"><nvpair id="a" name="ip" value="10.0.0.1"/>
             <nvpair id="b" name="password" value="abc"/></instance_attributes></primitive></resources>
@@ -281,7 +280,7 @@ mod tests {
     }
 
     #[test]
-    fn a_word_is_not_found_in_a_longer_one() {
+    fn filter_matches_whole_words() {
         let found = |word| names("web_start_0 on n10 failed, and db:1 on n2", word);
         assert_eq!(["web", "n10", "db", "db:", "n2"].map(found), [true; 5]);
         assert_eq!(["n1", "eb", "d"].map(found), [false; 3]);

@@ -1,4 +1,4 @@
-//! `rota history undo NUMBER`: a change is taken back; what was changed since stays.
+//! `rota history undo NUMBER`: reverts one change and keeps later ones.
 
 use std::collections::BTreeSet;
 use std::io::{IsTerminal, Write};
@@ -140,7 +140,7 @@ fn edited(config: Config, edits: &[rota_cib::change::Edit]) -> Result<Config, Er
 /// Runs `rota history undo NUMBER`.
 ///
 /// # Errors
-/// When it is no change, or what it changed has been changed again since.
+/// When the entry is not a configuration change, or conflicts with a later one.
 pub fn undo(words: &Words<'_>) -> Result<(), Error> {
     let [number] = words.words() else {
         return Err(Error::Usage("rota history undo NUMBER".to_owned()));
@@ -182,7 +182,7 @@ pub fn undo(words: &Words<'_>) -> Result<(), Error> {
     crate::transaction::wait_if_asked(&mut client, words)
 }
 
-/// Behind a veil there is the present password: with an old address it would open nothing.
+/// Refuses to revert a redacted password: the current one would stay, and would not work with the old address.
 fn needs_no_hidden_password(change: &Configured, later: &[Configured]) -> Result<(), Error> {
     let devices = change.beyond_the_veil(later.iter());
     if devices.is_empty() {
@@ -196,9 +196,9 @@ fn needs_no_hidden_password(change: &Configured, later: &[Configured]) -> Result
     )))
 }
 
-/// The cluster puts right at once whatever the configuration says of its members: it would be no way back.
+/// Refuses to revert a change of the member list, which the cluster would restore at once.
 fn keeps_members(now: &Config, after: &Config) -> Result<(), Error> {
-    // Remote nodes are what people write.
+    // Remote nodes are ordinary configuration.
     let is_member = |node: &&Node| node.kind != Some(NodeKind::Remote);
     let names = |config: &Config| -> BTreeSet<Text> {
         config.nodes.iter().filter(is_member).map(|node| node.uname.clone()).collect()
@@ -213,7 +213,7 @@ fn keeps_members(now: &Config, after: &Config) -> Result<(), Error> {
     ))
 }
 
-/// Asks the person in front of the terminal, if there is one.
+/// Asks for confirmation. Fails without a terminal.
 fn is_wanted() -> Result<bool, Error> {
     if !std::io::stdin().is_terminal() {
         return Err(Error::Refused(
@@ -238,9 +238,8 @@ mod tests {
         rota_cib::xml::read(text.as_bytes()).expect("a Cib").config
     }
 
-    /// "node n4 added" was said to be taken back, and n4 stayed.
     #[test]
-    fn who_belongs_to_the_cluster_is_not_taken_back() {
+    fn membership_changes_cannot_be_undone() {
         let now = nodes("<node id='1' uname='n1'/><node id='4' uname='n4'/>");
         let refused = keeps_members(&now, &nodes("<node id='1' uname='n1'/>")).unwrap_err();
         assert!(refused.to_string().contains("rota cluster node remove"), "{refused}");

@@ -1,4 +1,4 @@
-//! `rota status`: what the cluster looks like from here.
+//! `rota status`: the cluster as this node sees it.
 
 mod narrow;
 mod remotes;
@@ -18,7 +18,7 @@ use crate::args::Words;
 use crate::client::Client;
 use crate::error::Error;
 
-/// All that is wrong, with times of this host's zone.
+/// All problems, with times in the local time zone.
 pub fn troubles(report: &StatusReport) -> Vec<Trouble> {
     let obstacles = rota_eyes::impact::fencing_obstacles(report).into_iter();
     let obstacles = obstacles.map(|what| Trouble { what: what.into(), command: None });
@@ -28,7 +28,7 @@ pub fn troubles(report: &StatusReport) -> Vec<Trouble> {
 /// Runs `rota status [NODE | RESOURCE | failures]`.
 ///
 /// # Errors
-/// When the daemon cannot answer, and for a name that nothing has.
+/// When the daemon cannot answer, or the name is unknown.
 pub fn run(words: &Words<'_>) -> Result<(), Error> {
     let page = page(words)?;
     match words.value("--output-format") {
@@ -81,7 +81,7 @@ pub fn seen(client: &mut Client) -> Result<StatusReport, Error> {
     Ok(report)
 }
 
-/// A daemon without a quorum gives none: they are worked out from its state.
+/// Computes the reasons locally, because a daemon without quorum reports none.
 fn work_out_reasons(report: &mut StatusReport, cib: &rota_cib::Cib) {
     let reasons = crate::transaction::verdict::reasons(cib, report);
     for resource in report.resources.iter_mut().filter(|resource| resource.why.is_none()) {
@@ -90,12 +90,12 @@ fn work_out_reasons(report: &mut StatusReport, cib: &rota_cib::Cib) {
     }
 }
 
-/// The report as people read it.
+/// The report as text.
 pub fn text(report: &StatusReport) -> String {
     part_of(report, report)
 }
 
-/// The same of a part; what is counted is the whole.
+/// Renders `part`, with the totals of `whole`.
 fn part_of(whole: &StatusReport, part: &StatusReport) -> String {
     let mut out = String::new();
     // Writing into a String cannot fail.
@@ -103,7 +103,7 @@ fn part_of(whole: &StatusReport, part: &StatusReport) -> String {
     out
 }
 
-/// The networks and their datagrams as people read them.
+/// The link statistics as text.
 fn links(report: &StatusReport) -> String {
     let mut out = String::from("\nLinks:\n");
     for link in &report.links {

@@ -1,4 +1,4 @@
-//! `rota status NODE | RESOURCE | failures`: a part of the picture.
+//! `rota status NODE | RESOURCE | failures`: filters the report.
 
 use rota_cib::near::nearest;
 use rota_ids::leaf;
@@ -7,10 +7,10 @@ use rota_node::report::{ResourceReport, StatusReport};
 use crate::commands::stonith::node_named;
 use crate::error::Error;
 
-/// The word that leaves only what needs attention.
+/// The argument that selects only problems.
 const FAILURES: &str = "failures";
 
-/// Leaves in the report what has to do with a node or a resource.
+/// Restricts the report to one node or resource.
 ///
 /// # Errors
 /// When there is neither of that name.
@@ -38,7 +38,7 @@ pub fn narrow(report: &mut StatusReport, what: &str) -> Result<(), Error> {
         report.fencing_now.retain(|now| now.target.as_str() == what);
     } else if report.resources.iter().any(is_meant) {
         let ids: Vec<_> = report.resources.iter().filter(|one| is_meant(one)).cloned().collect();
-        // Instances of a clone fail under its name, or under the number that they had then.
+        // A failure may be recorded without an instance number, or with an earlier one.
         let is_one = |id: &str| ids.iter().any(|one| leaf(&one.id) == leaf(id));
         report.failures.retain(|failure| is_one(&failure.resource));
         report.resources = ids;

@@ -77,7 +77,7 @@ fn web() -> Result<(), Error> {
     Ok(())
 }
 
-/// `rota status nodes`: names by what the nodes are.
+/// `rota status nodes`: node names grouped by state.
 fn nodes(words: &Words<'_>) -> Result<(), Error> {
     let report = Client::connect()?.status()?;
     if let Some(text) = pcs::nodes(&report, words.words()).filter(|_| words.is_pcs()) {

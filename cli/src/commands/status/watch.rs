@@ -1,18 +1,17 @@
-//! `rota status --watch`: the status again and again, from the top of the screen.
+//! `rota status --watch`: redraws the status periodically.
 
 use std::time::Duration;
 
 use crate::args::Words;
 use crate::error::Error;
 
-/// How often, where nobody says.
+/// The default interval.
 const EVERY: Duration = Duration::from_secs(2);
 
-/// Shows the status until it is interrupted, or nobody reads any more. A daemon that does not answer
-/// is waited for.
+/// Shows the status until interrupted or the output is closed. Continues while the daemon is unavailable.
 ///
 /// # Errors
-/// When the interval is no length of time.
+/// When the interval is invalid.
 pub fn run(words: &Words<'_>) -> Result<(), Error> {
     let every = match words.value("--watch") {
         None => EVERY,

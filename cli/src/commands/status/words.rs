@@ -1,4 +1,4 @@
-//! How states are called: `status` and `monitor` say the same.
+//! State descriptions shared by `status` and `monitor`.
 
 use rota_ids::NodeName;
 use rota_node::report::trouble;
@@ -6,7 +6,7 @@ use rota_node::report::{NodeCondition, NodeReport, ResourceReport, StatusReport}
 
 use crate::output::Colour;
 
-/// Which cluster this is, and whether it may act.
+/// The cluster's name, quorum and DC.
 pub fn headline(report: &StatusReport) -> String {
     let dc = report.dc.as_ref().map_or("none", |name| name.as_str());
     let quorum = if report.quorum { "has quorum" } else { "WITHOUT quorum" };
@@ -18,7 +18,7 @@ pub fn headline(report: &StatusReport) -> String {
     format!("Cluster {} seen from {}: {quorum}, DC is {dc}{unfenced}", report.cluster, report.via)
 }
 
-/// How much there is: whoever has a thousand resources reads no further if all is well.
+/// Node and resource totals, which show at a glance whether a large cluster is healthy.
 pub fn counts(report: &StatusReport) -> String {
     let online = report.nodes.iter().filter(|node| node.is_well()).count();
     let all = report.resources.len();
@@ -27,7 +27,7 @@ pub fn counts(report: &StatusReport) -> String {
     let disabled = report.resources.iter().filter(|one| trouble::is_disabled(one)).count();
     let disabled = if disabled == 0 { String::new() } else { format!(", {disabled} disabled") };
     let nodes = report.nodes.len();
-    // Else a cluster that is up and at rest reads like one that is lost.
+    // Otherwise a cluster in standby or maintenance would look offline.
     let at_rest = |state: NodeCondition, word: &str| {
         let count = report.nodes.iter().filter(|it| it.state == state && !it.is_well()).count();
         if count == 0 { String::new() } else { format!(", {count} in {word}") }
@@ -46,7 +46,7 @@ pub fn counts(report: &StatusReport) -> String {
     )
 }
 
-/// What a node is.
+/// A node's state.
 pub fn of_node(node: &NodeReport) -> String {
     let state = match node.state {
         NodeCondition::Standby if node.witness => return "witness".to_owned() + no_vote(node),
@@ -67,11 +67,11 @@ fn no_vote(node: &NodeReport) -> &'static str {
     if node.votes { "" } else { " (no vote yet)" }
 }
 
-/// What a resource does, and where.
+/// A resource's state and nodes.
 pub fn of_resource(resource: &ResourceReport, nodes: &[NodeReport]) -> String {
     let mark = |name: &NodeName| match nodes.iter().find(|n| n.name == *name).map(|n| n.state) {
         Some(NodeCondition::Unclean) => " (UNCLEAN)",
-        // The log tells of an earlier life.
+        // The record is from an earlier incarnation of the node.
         Some(state) if !state.is_member() => " (before it went offline)",
         _ => "",
     };
@@ -91,7 +91,7 @@ pub fn of_resource(resource: &ResourceReport, nodes: &[NodeReport]) -> String {
     state
 }
 
-/// The colour of a line of the status, by the words above.
+/// The colour of a status line, chosen by its keywords.
 pub fn colour(line: &str) -> Option<Colour> {
     let has = |words: &[&str]| words.iter().any(|word| line.contains(word));
     if line.starts_with("  ! ") || has(&["UNCLEAN", "(FAILED)", "(blocked)", "WITHOUT quorum"]) {
@@ -113,7 +113,7 @@ mod tests {
     use crate::output::Colour;
 
     #[test]
-    fn colours_follow_what_the_lines_say() {
+    fn colours_follow_keywords() {
         assert_eq!(colour("  n1               online\n"), None);
         assert_eq!(colour("  n2               UNCLEAN\n"), Some(Colour::Red));
         assert_eq!(colour("      -> rota resource cleanup web\n"), Some(Colour::Cyan));
@@ -121,7 +121,7 @@ mod tests {
     }
 
     #[test]
-    fn what_an_earlier_life_ran_is_not_shown_as_running() {
+    fn resource_of_an_earlier_incarnation_is_marked() {
         let node = |state| NodeReport {
             id: 1,
             name: "n1".into(),

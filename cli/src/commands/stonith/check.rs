@@ -15,21 +15,21 @@ use crate::error::Error;
 /// The exit code where a node could not be fenced.
 const UNCOVERED: u8 = 2;
 
-/// What the command was asked for.
+/// What to check.
 enum About<'a> {
     All,
     Device(&'a str),
     Node(&'a str),
 }
 
-/// A node from which nothing could be tried.
+/// A node that could not run the check.
 #[derive(Serialize)]
 struct Unasked {
     node: String,
     why: String,
 }
 
-/// What programs are given.
+/// The result, also used as JSON output.
 #[derive(Serialize)]
 struct Found {
     #[serde(flatten)]
@@ -37,10 +37,10 @@ struct Found {
     unasked: Vec<Unasked>,
 }
 
-/// Tries the devices from one node after the other, and prints what was found.
+/// Tests the devices from each node in turn, and prints the results.
 ///
 /// # Errors
-/// When the daemon does not answer, and for a name that nothing has.
+/// When the daemon does not answer, or the name is unknown.
 pub fn check(words: &Words<'_>) -> Result<ExitCode, Error> {
     let is_json = match words.value("--output-format") {
         None | Some("text") => false,
@@ -96,7 +96,7 @@ fn about<'a>(words: &Words<'a>, report: &'a StatusReport) -> Result<About<'a>, E
     )))
 }
 
-/// One node after the other: BMCs have few sessions.
+/// Queries nodes sequentially, because BMCs allow few sessions.
 fn ask_all(
     client: &mut Client,
     report: &StatusReport,
@@ -152,7 +152,7 @@ fn text(found: &Found) -> String {
         out += &format!("  ! could not query {node}: {why}\n");
     }
     let others = reach.others();
-    // Where enough others can do it, it is no trouble yet, and still somebody's to mend.
+    // Also show failures that are not yet critical because enough other nodes can fence.
     let quiet = reach.covers.iter().filter(|cover| cover.trouble(others).is_none());
     for cover in quiet.filter(|cover| !cover.failures.is_empty()) {
         out += &format!("  ! {}\n", cover.reasons());
@@ -161,7 +161,7 @@ fn text(found: &Found) -> String {
     out + &reach.verdict + ".\n"
 }
 
-/// A line for each device and node that it is for, a column for each node that tried.
+/// One row per device and target, and one column per testing node.
 fn table(looks: &[Look]) -> String {
     let target =
         |look: &Look| look.target.as_ref().map_or("no node", |name| name.as_str()).to_owned();
@@ -192,13 +192,13 @@ fn table(looks: &[Look]) -> String {
 fn cell(look: &Look) -> String {
     match (look.is_good(), look.target.as_ref() == Some(&look.node)) {
         (true, _) => format!("{}, {}", look.reply, time(look.took_ms * 1000)),
-        // Nobody has to fence itself.
+        // A node need not fence itself.
         (false, true) => "n/a (self)".to_owned(),
         (false, false) => "NO".to_owned(),
     }
 }
 
-/// Microseconds for people.
+/// Formats microseconds in a suitable unit.
 fn time(us: u64) -> String {
     match us {
         0..1_000 => format!("{us} µs"),
@@ -207,7 +207,7 @@ fn time(us: u64) -> String {
     }
 }
 
-/// Each once, sorted.
+/// Sorts and deduplicates.
 fn ordered<T: Ord>(all: impl Iterator<Item = T>) -> Vec<T> {
     all.collect::<BTreeSet<T>>().into_iter().collect()
 }
@@ -235,7 +235,7 @@ mod tests {
     }
 
     #[test]
-    fn the_table_says_from_where_it_works() {
+    fn table_shows_the_result_from_each_node() {
         let no = || Reply::Unreachable { why: "no answer".into() };
         let looks = vec![look("n1", Reply::On), look("n2", no()), look("n10", no())];
         let wanted = "device    for  from n1    from n10  from n2\n\

@@ -1,5 +1,4 @@
-//! `rota stonith confirm NODE`: somebody's word in the place of a proof. What its fence devices say is shown
-//! first.
+//! `rota stonith confirm NODE`: manual fencing confirmation. The power status is shown first.
 
 use std::collections::BTreeSet;
 
@@ -12,10 +11,10 @@ use crate::args::Words;
 use crate::client::Client;
 use crate::error::Error;
 
-/// What is to be typed: nobody types it by habit.
+/// The confirmation flag, chosen so that it is not typed by habit.
 const VERIFIED: &str = "--i-verified-it-is-off";
 
-/// `rota stonith confirm NODE --i-verified-it-is-off`; with `--force` nobody is asked, as scripts want it.
+/// `rota stonith confirm NODE --i-verified-it-is-off`. `--force` skips the checks, for scripts.
 ///
 /// # Errors
 /// When it is refused.
@@ -63,7 +62,7 @@ pub fn confirm(words: &Words<'_>) -> Result<(), Error> {
     Ok(())
 }
 
-/// What its devices show of a node, asked from one node after the other until one knows.
+/// Queries a node's power status from each online node in turn, until one succeeds.
 fn asked(client: &mut Client, report: &StatusReport, node: &str) -> Vec<Look> {
     let is_about = |look: &Look| look.target.as_ref().is_some_and(|name| name.as_str() == node);
     let known = client.try_devices("", &[]).map(|reach| reach.looks).unwrap_or_default();
@@ -77,7 +76,7 @@ fn asked(client: &mut Client, report: &StatusReport, node: &str) -> Vec<Look> {
     let devices: Vec<String> = devices.into_iter().collect();
     let mut found = Vec::new();
     for via in report.nodes.iter().filter(|node| node.state == NodeCondition::Online) {
-        // Whoever cannot be asked knows nothing; its fencing may be under way, and is shown.
+        // Skip a node that cannot run the query; it may be busy fencing.
         let Ok(reach) = client.try_devices(via.name.as_str(), &devices) else { continue };
         found = reach.looks;
         found.retain(|look| is_about(look) && look.node == via.name);

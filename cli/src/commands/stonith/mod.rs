@@ -44,7 +44,7 @@ pub const COMMANDS: &[Command] = &[
     ),
 ];
 
-/// How long a fencing by hand is waited for.
+/// The default timeout of `stonith fence`.
 const PATIENCE: Duration = Duration::from_secs(120);
 
 /// The node that a name on the command line refers to.
@@ -99,7 +99,7 @@ pub fn fence(words: &Words<'_>) -> Result<(), Error> {
 /// `rota stonith history [show] [NODE]`, `rota stonith history update`
 ///
 /// # Errors
-/// When the daemon cannot answer, and for a node that there is not.
+/// When the daemon cannot answer, or the node is unknown.
 pub fn history(words: &Words<'_>) -> Result<(), Error> {
     let report = Client::connect()?.status()?;
     if words.words() == ["update"] {

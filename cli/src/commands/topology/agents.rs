@@ -1,4 +1,4 @@
-//! Agents that are asked once each: a spec names the same ones again and again.
+//! Caches agent metadata, because a spec uses the same agents many times.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use crate::agents::HostAgents;
 use crate::edit::{AgentInfo, AgentMetadata, AgentSpec};
 
-/// The agents of this host, with what they have said of themselves.
+/// This host's agents, with cached metadata.
 #[derive(Default)]
 pub struct AskedOnce {
     host: HostAgents,

@@ -1,5 +1,5 @@
-//! `--apply`: the commands are carried out on an empty configuration, and what comes of them is put
-//! into the cluster's, as one change. So it can be done again and again.
+//! `--apply`: runs the generated commands on an empty configuration and merges the result into the cluster's as one
+//! change, so it is idempotent.
 
 use rota_cib::change::{
     Author, Change, Configure, Edit, Item, List, Place, apply as apply_change, diff,
@@ -20,8 +20,7 @@ use crate::error::Error;
 use crate::host::clock::now;
 use crate::transaction::CibFile;
 
-/// The options that plans set. All others are people's: nothing that somebody disabled is started because a
-/// spec is applied.
+/// The meta attributes that the generator owns. Others are kept, so applying a spec never starts a disabled resource.
 const OF_PLANS: [&str; 10] = [
     "clone-max",
     "clone-node-max",
@@ -64,7 +63,7 @@ pub fn apply(plan: &Plan, options: &Words<'_>, file: Option<&str>) -> Result<(),
     file.commit(change.as_slice())
 }
 
-/// Says what changes, and gives the change if there is any and it is wanted.
+/// Prints the differences. Returns the change, unless it is empty or this is a dry run.
 fn changes(plan: &Plan, options: &Words<'_>, cib: &Cib) -> Result<Option<Change>, Error> {
     let cluster = own(plan, cib)?;
     let force = options.has("--force");
@@ -104,7 +103,7 @@ fn changes(plan: &Plan, options: &Words<'_>, cib: &Cib) -> Result<Option<Change>
     Ok((!options.has("--dry-run")).then_some(Change::Configure(change)))
 }
 
-/// What edits put.
+/// The items that these edits add or replace.
 fn items(edits: &[Edit]) -> Vec<(List, Text)> {
     let item = |edit: &Edit| match edit {
         Edit::Put { item, .. } => Some(item.key()),
@@ -152,8 +151,8 @@ fn report_hosts(cluster: &Cluster, config: &Config) {
     }
 }
 
-/// The plan's cluster that this one is, by its members. Once a spec has been applied, it may list hosts
-/// that have not joined, so that they have a fence device when they do.
+/// The plan's cluster whose members match this one. Once a spec has been applied, it may list hosts that have not
+/// joined, so that they have a fence device when they do.
 fn own<'p>(plan: &'p Plan, cib: &Cib) -> Result<&'p Cluster, Error> {
     let mut here: Vec<String> = cib
         .config
@@ -181,7 +180,7 @@ fn own<'p>(plan: &'p Plan, cib: &Cib) -> Result<&'p Cluster, Error> {
     })
 }
 
-/// The configuration with all in it that the plan wants; the rest stays as it is.
+/// The current configuration with the plan merged into it.
 fn with_plan(cluster: &Cluster, cib: &Cib, options: &Words<'_>) -> Result<Config, Error> {
     let pending = pending(cluster, &cib.config);
     let mut empty = Config { nodes: cib.config.nodes.clone(), ..Config::default() };
@@ -223,7 +222,7 @@ fn with_plan(cluster: &Cluster, cib: &Cib, options: &Words<'_>) -> Result<Config
         }
     }
     let mut cib = cib.clone();
-    // Whether the result is valid is said when it is handed in.
+    // The result is validated when it is committed.
     let asked = Configure { edits, force: true, ..Configure::default() };
     change_to(&mut cib, &Change::Configure(asked))?;
     Ok(cib.config)
@@ -260,7 +259,7 @@ fn keep_of_people(new: &mut Resource, config: &Config, planned: &Config) {
         let Some(old) = old.primitives().iter().find(|old| old.id == new.id) else { continue };
         keep(&mut new.meta, &old.meta, &OF_PLANS);
         keep_host_order(&mut new.parameters, &old.parameters);
-        // Of a fence device the spec names all parameters; another agent takes other ones.
+        // The spec gives all parameters of a fence device, and a different agent has different ones.
         let agent = |one: &Primitive| (one.provider.clone(), one.agent.clone());
         if new.class != Some(AgentClass::Stonith) && agent(new) == agent(old) {
             keep(&mut new.parameters, &old.parameters, &[]);
@@ -287,7 +286,7 @@ fn keep_host_order(new: &mut [NvSet], old: &[NvSet]) {
     }
 }
 
-/// What somebody put into a group of the plan stays there, behind the same member as before.
+/// Keeps members that the user added to a generated group, after the same predecessor.
 fn keep_members(new: &mut Group, old: &Group, planned: &Config) {
     for (at, member) in old.members.iter().enumerate() {
         // The plan may have it elsewhere by now.
@@ -305,7 +304,7 @@ fn keep_members(new: &mut Group, old: &Group, planned: &Config) {
     }
 }
 
-/// Takes over what `new` does not set, save what has one of these names.
+/// Copies the values that `new` does not set, except those named in `not`.
 fn keep(new: &mut Vec<NvSet>, old: &[NvSet], not: &[&str]) {
     let Some(old) = old.first() else { return };
     let is_set = |name: &str| {

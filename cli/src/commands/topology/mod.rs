@@ -153,7 +153,7 @@ fn show(plan: &Plan) {
     plan.notes.iter().for_each(|note| out!("#   {note}"));
 }
 
-/// What configures a cluster, for a shell.
+/// The shell script that configures a cluster.
 fn script(cluster: &Cluster) -> String {
     let commands = cluster.commands.iter().map(|command| format!("{command}\n"));
     let members = cluster.members.join(" ");

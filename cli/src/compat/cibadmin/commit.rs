@@ -10,7 +10,7 @@ use crate::compat::source::{Source, read, read_known};
 use crate::document::{limits, schema};
 use crate::host::clock::now;
 
-/// Makes the edited document the cluster's, or the file's. `call` names what is done.
+/// Stores the edited document. `call` names the operation in error messages.
 ///
 /// # Errors
 /// The document is invalid, or another client has changed it.
@@ -51,7 +51,7 @@ pub fn commit(source: &mut Source, call: &str, old: &Element, mut new: Element) 
         source.change(&Change::RaiseAdminEpoch(after.header.version.admin_epoch))?;
     }
     if is_same_config {
-        // A whole document may carry another status; what runs where is found out, not written.
+        // A replacement may carry a different status, which is ignored because probes determine it.
         return if after.status == before.status || call == "replace" {
             let is_raised = after.header.version.admin_epoch > before.header.version.admin_epoch;
             if is_raised { Ok(()) } else { source.is_so_already(&before) }
@@ -64,7 +64,7 @@ pub fn commit(source: &mut Source, call: &str, old: &Element, mut new: Element) 
     let edits = diff(&before.config, &after.config);
     let author =
         Author { origin: source.node_or_local(None)?, client: "cibadmin".into(), user: user() };
-    // A raised admin epoch has begun a new count.
+    // Raising the admin epoch resets the other counters.
     let admin_epoch = after.header.version.admin_epoch;
     let is_raised = admin_epoch > before.header.version.admin_epoch;
     let raised = Version { admin_epoch, ..Version::default() };
@@ -90,7 +90,7 @@ fn validated(old: &Element, before: &Config, new: &Element) -> Result<Cib, Failu
     if faults.is_empty() { Ok(after) } else { Err(Failure::new(CONFIG, faults.join("\n"))) }
 }
 
-/// The name of the user who asks.
+/// The calling user's name.
 fn user() -> Text {
     let user = nix::unistd::User::from_uid(nix::unistd::getuid()).ok().flatten();
     user.map(|user| user.name).unwrap_or_default().into()

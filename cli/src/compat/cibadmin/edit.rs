@@ -5,7 +5,7 @@ use crate::document::patchset;
 use rota_tree::Element;
 use rota_tree::XPath;
 
-/// What is asked.
+/// The arguments of an edit.
 pub struct Asked<'a> {
     /// The XML given.
     pub given: Option<Element>,
@@ -13,22 +13,22 @@ pub struct Asked<'a> {
     pub scope: Option<&'a str>,
     /// The expression.
     pub xpath: Option<&'a str>,
-    /// Whether an object that is not there is made.
+    /// Whether a missing object is created.
     pub may_create: bool,
 }
 
 /// Why an edit was not made.
 #[derive(Debug, PartialEq)]
 pub enum Refused {
-    /// There is nothing like it.
+    /// No object matches.
     NoSuch,
-    /// There is one like it already.
+    /// The object already exists.
     Exists(Element),
     /// The expression is invalid or exceeds a limit.
     XPath(rota_tree::XPathError),
-    /// The command lacks something.
+    /// A required argument is missing.
     Usage(&'static str),
-    /// It is a patch that does not fit.
+    /// The patch does not apply.
     Patch(patchset::Refused),
 }
 
@@ -54,7 +54,7 @@ impl Asked<'_> {
     }
 }
 
-/// The section named, made if it is not there.
+/// The path of a section, which is created if missing.
 fn make_section(root: &mut Element, name: &str) -> Option<Vec<usize>> {
     if let Some(path) = section(root, Some(name)) {
         return Some(path);
@@ -66,7 +66,7 @@ fn make_section(root: &mut Element, name: &str) -> Option<Vec<usize>> {
     Some(path)
 }
 
-/// Puts an object into the document; it must not be there.
+/// Adds an object that must not exist yet.
 pub fn create(root: &mut Element, asked: &Asked<'_>) -> Edited {
     let given = asked.given()?.clone();
     if asked.is_frame(&given) {
@@ -96,7 +96,7 @@ fn add_or_merge(parent: &mut Element, given: &Element) -> Edited {
     Ok(())
 }
 
-/// Gives the objects inside sections to `each`, with the section that they belong into.
+/// Calls `each` for every object in the given sections, with its target section.
 fn merge_frame(
     root: &mut Element,
     given: &Element,
@@ -113,7 +113,7 @@ fn merge_frame(
     given.children.iter().try_for_each(|child| each(target, child))
 }
 
-/// Merges attributes and objects inside into what is there.
+/// Merges attributes and children into an existing object.
 pub fn modify(root: &mut Element, asked: &Asked<'_>) -> Edited {
     let given = asked.given()?.clone();
     if let Some(found) = asked.selected(root)? {
@@ -155,7 +155,7 @@ fn merge(target: &mut Element, given: &Element) {
     }
 }
 
-/// Attributes get the values given; `NAME++` and `NAME+=N` count up.
+/// Sets attributes. `NAME++` and `NAME+=N` are increments.
 fn merge_attributes(target: &mut Element, given: &Element) {
     for (name, value) in &given.attributes {
         let step = value.strip_prefix(name.as_str()).and_then(|rest| match rest {
@@ -181,7 +181,7 @@ pub fn replace(root: &mut Element, asked: &Asked<'_>) -> Edited {
     let path = match asked.selected(root)? {
         Some(found) => found.into_iter().next(),
         None if given.name == "cib" => match asked.scope {
-            // Of a whole document the section counts.
+            // Take only the selected section from a whole document.
             Some(scope) => {
                 let inside = section(&given, Some(scope)).ok_or(Refused::NoSuch)?;
                 let part = given.at(&inside).ok_or(Refused::NoSuch)?.clone();
@@ -205,12 +205,11 @@ pub fn replace(root: &mut Element, asked: &Asked<'_>) -> Edited {
     Ok(())
 }
 
-/// Removes the first object that fits, or all that an expression selects. Nothing that fits is fine as
-/// well.
+/// Removes the first matching object, or with `all` every XPath match. No match is not an error.
 pub fn delete(root: &mut Element, asked: &Asked<'_>, all: bool) -> Edited {
     if let Some(found) = asked.selected(root)? {
         let count = if all { found.len() } else { 1 };
-        // From the end, so that the positions before stay right.
+        // In reverse, so that earlier paths stay valid.
         found.iter().take(count).rev().for_each(|path| remove(root, path));
         return Ok(());
     }
@@ -222,8 +221,7 @@ pub fn delete(root: &mut Element, asked: &Asked<'_>, all: bool) -> Edited {
     Ok(())
 }
 
-/// What is to be deleted, each object with the section that it is looked for in. Of a section, or a whole
-/// document, what stands inside is meant.
+/// The objects to delete, each with its section. A section or a whole document stands for its content.
 fn objects<'g>(given: &'g Element, scope: Option<&'g str>) -> Vec<(Option<&'g str>, &'g Element)> {
     let name = given.name.as_str();
     let is_elsewhere = || scope.is_some_and(|scope| scope != name && scope != "configuration");
@@ -244,7 +242,7 @@ fn fitting(root: &Element, scope: Option<&str>, given: &Element) -> Option<Vec<u
             && given.attributes.iter().all(|(name, value)| element.get(name) == Some(value))
     };
     let base = section(root, scope)?;
-    // The section itself is no object.
+    // Never match the section itself.
     root.at(&base)?.children.iter().enumerate().find_map(|(at, child)| {
         let inside = child.find(&fits)?;
         Some([base.clone(), vec![at], inside].concat())

@@ -1,4 +1,4 @@
-//! `cibadmin`: the configuration as XML, asked and changed piece by piece.
+//! `cibadmin`: queries and edits the CIB as XML.
 
 mod commit;
 mod edit;
@@ -14,7 +14,7 @@ use crate::host;
 use rota_tree::{Element, element};
 use rota_tree::{XPath, XPathError};
 
-/// Its options.
+/// The tool's options.
 pub const SPECS: &[Spec] = &[
     ("query", "Q", &["query"], Nothing),
     ("create", "C", &["create"], Nothing),
@@ -67,7 +67,7 @@ const COMMANDS: &[&str] = &[
     "empty",
 ];
 
-/// The exit code and the words for what was worked out on an older document.
+/// The exit code for an update that is based on an older CIB.
 const OLD: u8 = 103;
 const OLDER: &str = "Update was older than existing configuration";
 
@@ -168,7 +168,7 @@ fn rewrite(command: &str) -> Outcome {
     source.save(&root.text())
 }
 
-/// How a call failed, in the words of the real tool.
+/// A failure in Pacemaker's wording.
 fn call_failed(source: &mut Source, call: &str, code: u8, why: &str) -> Failure {
     let call = if source.client().is_some() { format!("Call cib_{call}") } else { "Call".into() };
     Failure::new(code, format!("{call} failed: {why}"))
@@ -178,13 +178,13 @@ fn no_such(source: &mut Source, call: &str) -> Failure {
     call_failed(source, call, NO_SUCH, "No such device or address")
 }
 
-/// The document as the real tool writes it.
+/// The CIB in Pacemaker's format.
 ///
 /// # Errors
-/// When it cannot be had.
+/// When it cannot be read.
 pub fn document(source: &mut Source) -> Result<Element, Failure> {
     let mut root = Element::parse(&source.text()?).map_err(|why| Failure::new(DATA, why))?;
-    // Monitors compare this with a digit.
+    // Monitoring tools expect a digit here.
     let digit = match root.get("have-quorum") {
         Some("true") => "1",
         Some("false") => "0",
@@ -194,7 +194,7 @@ pub fn document(source: &mut Source) -> Result<Element, Failure> {
     Ok(root)
 }
 
-/// Where the section of a scope stands; the root for a scope that is none.
+/// The path of a scope's section; the root for an unknown scope.
 fn section(root: &Element, scope: Option<&str>) -> Option<Vec<usize>> {
     match scope.filter(|scope| SECTIONS.contains(scope)) {
         None => Some(Vec::new()),
@@ -217,7 +217,7 @@ fn query(args: &Args) -> Outcome {
         Some(expression) => {
             match XPath::try_parse(expression).and_then(|xpath| xpath.try_select(&root)) {
                 Ok(found) => found,
-                // As the real tool.
+                // Pacemaker treats a syntax error as no match.
                 Err(XPathError::Syntax) => Vec::new(),
                 Err(limit) => return Err(Failure::new(USAGE, format!("cibadmin: {limit}"))),
             }
@@ -333,14 +333,14 @@ fn change(command: &str, args: &Args) -> Outcome {
     commit(&mut source, call, &old, new)
 }
 
-/// A document with nothing in it, whatever XML is given.
+/// `--erase`: empties the configuration. Any XML input is ignored.
 fn erase() -> Outcome {
     let mut source = Source::open()?;
     let old = document(&mut source)?;
     let empty = Element::parse(EMPTY).map_err(|why| Failure::new(DATA, why))?;
     let mut new = Element { attributes: old.attributes.clone(), ..empty };
     if source.client().is_some() {
-        // The members of a living cluster are there, and so is what they run.
+        // A live cluster keeps its nodes and status.
         for name in ["nodes", "status"] {
             let kept = section(&old, Some(name)).and_then(|path| old.at(&path));
             let place = section(&new, Some(name)).and_then(|path| new.at_mut(&path));
@@ -354,7 +354,7 @@ fn erase() -> Outcome {
     commit(&mut source, "erase", &old, new)
 }
 
-/// Why a patch was not applied; clients tell by the code whether to make it anew.
+/// The failure for a refused patch. Clients use the exit code to decide whether to retry.
 fn unpatched(source: &mut Source, why: &patchset::Refused) -> Failure {
     let (code, words) = match why {
         patchset::Refused::Newer => (OLD, OLDER),

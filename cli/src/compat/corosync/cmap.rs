@@ -1,4 +1,4 @@
-//! `corosync-cmapctl`, and a `corosync.conf` that says the same: the cluster's name and nodes.
+//! `corosync-cmapctl` and a matching `corosync.conf`: the cluster's name and nodes.
 
 use rota_node::report::StatusReport;
 

@@ -1,5 +1,4 @@
-//! What is asked of Corosync: votes (`corosync-quorumtool`), links (`corosync-cfgtool`), keys
-//! (`corosync-cmapctl`) and its configuration.
+//! Corosync's tools: `corosync-quorumtool`, `corosync-cfgtool` and `corosync-cmapctl`.
 
 mod cmap;
 
@@ -14,7 +13,7 @@ use super::source::Source;
 use crate::host::clock::ctime;
 use crate::host::clock::now;
 
-/// Its options.
+/// The options of `corosync-quorumtool`.
 pub const QUORUM: &[Spec] = &[
     ("status", "s", &[], Nothing),
     ("devices", "p", &[], Nothing),
@@ -24,7 +23,7 @@ pub const QUORUM: &[Spec] = &[
     ("expected", "e", &[], Value),
 ];
 
-/// Its options.
+/// The options of `corosync-cfgtool`.
 pub const LINKS: &[Spec] = &[
     ("status", "s", &[], Nothing),
     ("brief", "b", &[], Nothing),
@@ -63,7 +62,7 @@ pub fn quorumtool(words: &[String]) -> Outcome {
         let votes = u8::from(node.votes);
         out!("{:>10} {votes:>10}{qdevice} {}{local}", node.id, node.name);
     }
-    // A list is one with or without quorum.
+    // Listing succeeds without quorum too.
     if report.quorum || args.has("list") { Ok(()) } else { Err(Failure::silent(NOT_QUORATE)) }
 }
 
@@ -130,11 +129,11 @@ pub fn cfgtool(words: &[String]) -> Outcome {
             out!("\t\tnodeid: {:>10}:\t{}", node.id, state(&report, node, link));
         }
     }
-    // Checks look at nothing but this.
+    // Monitoring checks use only the exit code.
     if is_faulty { Err(Failure::silent(ERROR)) } else { Ok(()) }
 }
 
-/// A link that is there and reaches nobody.
+/// The state digit of a link that is enabled but disconnected.
 const FAULTY: char = '1';
 
 /// A link's states to all nodes, in one character each.
@@ -147,7 +146,7 @@ fn brief(report: &StatusReport, link: u8) -> String {
     report.nodes.iter().map(digit).collect()
 }
 
-/// What a link to a node is like; where heartbeats do not tell, what the node itself is like.
+/// The state of a link to a node. Without heartbeat data, it follows the node's state.
 fn state(report: &StatusReport, node: &NodeReport, link: u8) -> &'static str {
     let known = report.links.iter().find(|one| one.peer == node.name && one.link == link);
     let is_up = known.map_or_else(
@@ -177,7 +176,7 @@ fn by_node(report: &StatusReport, last: u8) {
 mod tests {
     use super::*;
 
-    /// One of two cables is cut, and the node is there by the other.
+    /// Link 0 is down, and the node is reachable on link 1.
     const REPORT: &str = r#"{"cluster": "c", "via": "n1", "dc": "n1", "quorum": true, "fencing": true,
         "term": 1, "view": 1, "resources": [], "failures": [], "fencing_history": [], "fencing_now": [],
         "pending": [], "warnings": [],
@@ -189,7 +188,7 @@ mod tests {
                    "round_trip_us": 90, "loss_here_permille": 0, "loss_there_permille": 0}]}"#;
 
     #[test]
-    fn a_cable_that_is_cut_is_shown_by_its_own_link() {
+    fn down_link_is_reported_while_the_node_is_online() {
         let report: StatusReport = serde_json::from_str(REPORT).expect("a report");
         assert_eq!([0, 1].map(|link| brief(&report, link)), ["n1", "n3"]);
         assert_eq!(state(&report, &report.nodes[1], 0), "disconnected");

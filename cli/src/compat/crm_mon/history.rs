@@ -1,4 +1,4 @@
-//! What was done and what failed, as `crm_mon` lists it.
+//! Operation history and failures for `crm_mon`.
 
 use rota_cib::failures::parse_name;
 use rota_cib::status::{NodeState, OperationRecord, ResourceHistory};
@@ -11,13 +11,13 @@ pub use rota_cib::status_words::{rc_text, status_text};
 
 use crate::view::View;
 
-/// With this an agent says that nothing runs (OCF 1.1, chapter 3.7).
+/// `OCF_NOT_RUNNING` (OCF 1.1, chapter 3.7).
 const NOT_RUNNING: i32 = 7;
 
 /// A resource's failures on a node, as its node's attributes count them.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Count {
-    /// How many.
+    /// The fail count.
     pub number: Option<Score>,
     /// The time of the last one, in seconds since 1970.
     pub last: Option<i64>,
@@ -41,7 +41,7 @@ pub fn count(state: &NodeState, resource: &str) -> Count {
     count
 }
 
-/// The operations worth showing: a probe that found nothing is none.
+/// The operations to show, without pending ones, notifications and uneventful probes.
 pub fn operations(history: &ResourceHistory) -> Vec<&OperationRecord> {
     let mut shown: Vec<&OperationRecord> = history
         .operations
@@ -58,19 +58,17 @@ fn is_quiet_probe(op: &OperationRecord) -> bool {
     matches!(op.rc, 7 | 5) || op.rc == op.expected_rc()
 }
 
-/// A failed operation that is still remembered.
+/// A recorded failure.
 pub struct Failed<'c> {
     /// The node's name.
     pub node: &'c Text,
     /// The resource.
     pub resource: &'c Text,
-    /// What failed.
+    /// The failed operation.
     pub op: &'c OperationRecord,
 }
 
-/// All failed operations, in the order of the status; of the records of one operation on one node
-/// that of its failure.
-/// What is forgotten by now (`failure-timeout`) is none.
+/// All failures in status order, one per operation and node. Those past their `failure-timeout` are omitted.
 pub fn failed(view: &View) -> Vec<Failed<'_>> {
     let is_over = |resource: &str, op: &OperationRecord| {
         let timeout = view.meta(resource, "failure-timeout");
@@ -91,8 +89,7 @@ pub fn failed(view: &View) -> Vec<Failed<'_>> {
             if ops.is_empty() {
                 continue;
             }
-            // What nobody manages may be stopped by people. An instance that is blocked is no reason to be
-            // silent about the others.
+            // An unmanaged resource may be stopped by hand. A blocked instance must not hide the others' failures.
             let id = leaf(&history.id);
             let is_left = view.instances().any(|one| one.id == id && !one.managed && !one.blocked);
             ops.retain(|op| !is_over(&history.id, op));
@@ -108,7 +105,7 @@ pub fn failed(view: &View) -> Vec<Failed<'_>> {
     found
 }
 
-/// The name of a history's resource: instances that are all alike have no numbers.
+/// The display name for a history id. Anonymous clone instances have no number.
 pub fn known_as<'h>(view: &View, history: &'h str) -> &'h str {
     let id = leaf(history);
     if id == history {
@@ -118,8 +115,8 @@ pub fn known_as<'h>(view: &View, history: &'h str) -> &'h str {
     if is_alike { id } else { history }
 }
 
-/// Nodes that are to be fenced, with the node that sees to it: every member knows them, though
-/// only the one that decides knows how far it is.
+/// The nodes awaiting fencing, each with the requesting node. Every member knows them, but only the DC knows the
+/// progress.
 pub fn pending(view: &View) -> Vec<(String, String)> {
     let Some(report) = &view.report else { return Vec::new() };
     let origin = report.dc.as_ref().unwrap_or(&report.via).to_string();
@@ -131,7 +128,7 @@ pub fn pending(view: &View) -> Vec<(String, String)> {
     names.into_iter().map(|name| (name, origin.clone())).collect()
 }
 
-/// What fencing was to do, as a noun.
+/// The fencing action as a noun.
 pub fn what_was_done(event: &FencingReport) -> &'static str {
     match event.action.as_str() {
         "off" => "turning off",

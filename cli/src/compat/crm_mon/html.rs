@@ -1,4 +1,4 @@
-//! The text as a page: headings, and lists for what is indented.
+//! Converts the text output to HTML headings and lists.
 
 use super::super::args::Args;
 
@@ -17,7 +17,7 @@ fn head(args: &Args) -> String {
 const STYLE: &str = "<style>.good { color: green }\n.bad { color: red; font-weight: bold }\n\
                      .aside { color: blue }</style>\n</head>\n<body>\n";
 
-/// Words that say how a line is meant.
+/// CSS classes, and the keywords that select them.
 const CLASSES: &[(&str, &[&str])] = &[
     ("bad", &["FAILED", "UNCLEAN", "OFFLINE", "WITHOUT quorum", "blocked", "DISABLED", "ORPHANED"]),
     ("aside", &["standby", "maintenance", "unmanaged", "disabled", "Stopped"]),
@@ -28,7 +28,7 @@ fn escaped(text: &str) -> String {
     text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;")
 }
 
-/// The page for a text; it asks for itself again if it is written again.
+/// Renders the page. With `--interval` it reloads itself.
 pub fn write(text: &str, args: &Args) -> String {
     let mut out = head(args);
     let interval = args.value("interval").and_then(rota_cib::value::parse_duration);

@@ -16,7 +16,7 @@ use super::source::Source;
 use crate::view::View;
 use sections::Sections;
 
-/// Its options.
+/// The tool's options.
 pub const SPECS: &[Spec] = &[
     ("one-shot", "1", &["one-shot"], Nothing),
     ("as-xml", "X", &["as-xml"], Nothing),
@@ -40,7 +40,7 @@ pub const SPECS: &[Spec] = &[
     ("attributes", "A", &["show-node-attributes"], Nothing),
     ("hide-headers", "D", &["hide-headers"], Nothing),
     ("detail", "R", &["show-detail"], Nothing),
-    // What is pending is always shown.
+    // Pending actions are always shown.
     ("pending", "j", &["pending"], Nothing),
     ("interval", "i", &["interval"], Value),
     ("daemonize", "d", &["daemonize"], Nothing),
@@ -58,17 +58,17 @@ pub const SPECS: &[Spec] = &[
     ("watch-fencing", "W", &["watch-fencing"], Refused("configure an alert for fencing events")),
 ];
 
-/// What the caller wants to see.
+/// Display options.
 pub struct Wanted {
-    /// The parts.
+    /// The sections to show.
     pub sections: Sections,
-    /// Whether what is not active is shown as well.
+    /// Whether inactive resources are shown.
     pub inactive: bool,
-    /// Whether resources stand under their nodes.
+    /// Whether resources are grouped by node.
     pub by_node: bool,
     /// Whether resources are counted instead of named.
     pub brief: bool,
-    /// Whether there is more to each node and clone.
+    /// Whether node and clone details are shown.
     pub detail: bool,
     /// Whether operations are shown with their times.
     pub timing: bool,
@@ -87,7 +87,7 @@ impl Wanted {
         let first = if is_xml { Sections::all() } else { Sections::usual() };
         Ok(Self {
             sections: first.apply(args)?,
-            // XML tells everything, whoever asks.
+            // XML always includes inactive resources.
             inactive: args.has("inactive") || is_xml,
             by_node: args.has("by-node"),
             brief: args.has("brief"),
@@ -97,7 +97,7 @@ impl Wanted {
     }
 }
 
-/// Of what alone something is to be said; of all, where nothing is named.
+/// The resource and node filters. The default selects everything.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Only<'a> {
     /// A resource, or a tag.
@@ -107,7 +107,7 @@ pub struct Only<'a> {
 }
 
 impl Only<'_> {
-    /// Leaves that in the view.
+    /// Applies the filters to a view.
     pub fn narrow(self, view: &mut View, keeps_stopped: bool) {
         if let Some(name) = self.resource.filter(|name| *name != "*") {
             narrow::to_resource(view, name);
@@ -163,13 +163,13 @@ fn shown(
         Format::Simple => simple::write(&view),
     };
     if !repeat::is_wanted(args, format) {
-        // The program ends now, and that frees tens of thousands of pieces faster.
+        // Exiting frees the many small allocations faster than dropping them.
         std::mem::forget(view);
     }
     Ok(shown)
 }
 
-/// Writes the output where it is wanted.
+/// Writes to the output file, or to standard output.
 fn put(args: &Args, text: &str) -> Outcome {
     let path = args.value("output-to").or_else(|| args.value("as-html"));
     match path.filter(|path| *path != "-") {
@@ -182,7 +182,7 @@ fn put(args: &Args, text: &str) -> Outcome {
     }
 }
 
-/// How the state is written.
+/// The output format.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Format {
     Text,
@@ -209,7 +209,7 @@ impl Format {
     }
 }
 
-/// Monitors look for these words and this code.
+/// The result without a daemon. Monitoring tools match this text and exit code.
 fn not_connected(format: Format, words: &[String]) -> Result<(String, u8), Failure> {
     const WHY: &str = "crm_mon: Connection to cluster failed: Connection refused";
     match format {

@@ -1,4 +1,4 @@
-//! `--resource` and `--node`: only what concerns them. The counts stay those of the whole cluster.
+//! The `--resource` and `--node` filters. Totals still cover the whole cluster.
 
 use rota_cib::Text;
 use rota_cib::constraint::Constraint;
@@ -8,13 +8,13 @@ use rota_policy::picture::{Instance, Shown};
 use super::super::args::Args;
 use crate::view::View;
 
-/// The names that a word means: itself, or what bears the tag of this name.
+/// Expands a tag to its members; any other name stands for itself.
 fn meant(view: &View, word: &str) -> Vec<Text> {
     let tag = view.cib.config.tags.iter().find(|tag| tag.id == word);
     tag.map_or_else(|| vec![word.into()], |tag| tag.references.clone())
 }
 
-/// Leaves bans whose ids begin as `--neg-locations=BEGINNING` or `--include=bans:BEGINNING` says.
+/// Keeps bans whose ids match `--neg-locations=PREFIX` or `--include=bans:PREFIX`.
 pub fn to_bans(view: &mut View, args: &Args) {
     let mut beginning = "";
     for (key, value) in args.each() {
@@ -31,7 +31,7 @@ pub fn to_bans(view: &mut View, args: &Args) {
     view.cib.config.constraints.retain(|one| one.id().starts_with(beginning));
 }
 
-/// Leaves one resource, with what it stands in and what stands in it.
+/// Keeps one resource, with its parents and children.
 pub fn to_resource(view: &mut View, word: &str) {
     let names = meant(view, word);
     let is_meant = |id: &Text| names.contains(id) || names.iter().any(|n| n == leaf(id));
@@ -75,7 +75,7 @@ pub fn to_resource(view: &mut View, word: &str) {
     }
 }
 
-/// Leaves one node, and what is active there.
+/// Keeps one node and the resources active on it.
 pub fn to_node(view: &mut View, word: &str, keeps_stopped: bool) {
     // A tag refers to nodes by id.
     let name_of = |id: Text| {

@@ -1,4 +1,4 @@
-//! `crm_mon` that goes on: on a terminal, and as a daemon that writes a file or runs a program.
+//! Continuous `crm_mon`: on a terminal, or as a daemon that writes a file or runs a program.
 
 use std::collections::BTreeSet;
 use std::io::IsTerminal;
@@ -12,17 +12,17 @@ use super::super::source::Source;
 use super::history::rc_text;
 use super::{Format, put};
 
-/// How long to wait between two looks, unless told otherwise.
+/// The default refresh interval.
 const INTERVAL: Duration = Duration::from_secs(5);
 
-/// Set for the process that goes on in the background.
+/// Set in the background process.
 const DAEMON: &str = "ROTA_CRM_MON_DAEMON";
 
 fn is_daemon() -> bool {
     std::env::var_os(DAEMON).is_some()
 }
 
-/// Whether the state is to be shown again and again.
+/// Whether to refresh continuously.
 pub fn is_wanted(args: &Args, format: Format) -> bool {
     let on_terminal = format == Format::Text
         && !args.has("one-shot")
@@ -31,7 +31,7 @@ pub fn is_wanted(args: &Args, format: Format) -> bool {
     is_daemon() || on_terminal
 }
 
-/// Begins the same command in the background, and writes down its number.
+/// Starts the same command in the background, and writes its pid file.
 pub fn begin_daemon(args: &Args, words: &[String]) -> Outcome {
     if !["output-to", "as-html", "agent"].iter().any(|key| args.has(key)) {
         let words = "crm_mon: --daemonize requires at least one of --output-to and \
@@ -45,14 +45,14 @@ pub fn begin_daemon(args: &Args, words: &[String]) -> Outcome {
         .map_err(|error| failed("could not find the path of the running executable", error))?;
     let mut command = Command::new(program);
     command.args(["compat", "crm_mon"]).args(without_daemonize(words)).env(DAEMON, "1");
-    // A group of its own: what ends the caller's does not end it.
+    // A separate process group, so that signals to the caller's do not reach it.
     command.process_group(0);
     command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
     let mut child =
         command.spawn().map_err(|error| failed("could not start the background process", error))?;
     if let Some(path) = args.value("pid-file") {
         std::fs::write(path, format!("{}\n", child.id())).map_err(|error| {
-            // Whoever cannot find it again could not end it.
+            // Without a pid file, the caller could not stop it.
             let _ = child.kill();
             failed(path, error)
         })?;
@@ -60,7 +60,7 @@ pub fn begin_daemon(args: &Args, words: &[String]) -> Outcome {
     Ok(())
 }
 
-/// The words but for the one that asks for a daemon, also among letters (`-di5`).
+/// The arguments without `--daemonize` or `-d`, even when bundled (`-di5`).
 fn without_daemonize(words: &[String]) -> Vec<String> {
     let each = words.iter().filter(|word| *word != "--daemonize" && *word != "-d");
     each.map(|word| match word.strip_prefix("-d").filter(|rest| !rest.starts_with('-')) {
@@ -70,7 +70,7 @@ fn without_daemonize(words: &[String]) -> Vec<String> {
     .collect()
 }
 
-/// Shows the state until it is ended. What cannot be had at one time may be there at the next.
+/// Refreshes until killed. Errors from `show` are displayed, since they may be temporary.
 pub fn run(args: &Args, show: &dyn Fn() -> Result<(String, u8), Failure>) -> Outcome {
     let interval = args.duration("interval")?.unwrap_or(INTERVAL);
     let mut seen = None;
@@ -90,11 +90,10 @@ pub fn run(args: &Args, show: &dyn Fn() -> Result<(String, u8), Failure>) -> Out
     }
 }
 
-/// One operation as the program is told of it: node, resource, operation, interval, exit code, the
-/// one expected, and the number that makes it another than the last one.
+/// An operation for the external agent: node, resource, action, interval, exit code, expected code and call id.
 type Event = (String, String, String, u32, i32, i32, i64);
 
-/// Runs the program for each operation that ended since the last look.
+/// Runs the external agent for each operation that completed since the last poll.
 fn tell(agent: &str, recipient: &str, seen: &mut Option<BTreeSet<Event>>) {
     let Ok(cib) = Source::open().and_then(|mut source| source.cib()) else { return };
     let mut now = BTreeSet::new();
@@ -115,7 +114,7 @@ fn tell(agent: &str, recipient: &str, seen: &mut Option<BTreeSet<Event>>) {
             }
         }
     }
-    // What was there at the first look is no news.
+    // The first poll only sets the baseline.
     let known = seen.replace(now.clone()).unwrap_or_else(|| now.clone());
     for (node, resource, task, interval, rc, expected, _) in now.difference(&known) {
         let ended = Command::new(agent)

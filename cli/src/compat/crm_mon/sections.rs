@@ -1,9 +1,9 @@
-//! Which parts `crm_mon` shows: `--include`, `--exclude` and the letters that stand for them.
+//! Section selection in `crm_mon`: `--include`, `--exclude` and their shortcuts.
 
 use super::super::args::Args;
 use super::super::fail::{Failure, USAGE};
 
-/// All parts, with whether a text has them unless told otherwise. XML has them all.
+/// All sections, and whether text output shows each by default. XML shows all.
 const PARTS: &[(&str, bool)] = &[
     ("stack", true),
     ("dc", true),
@@ -24,7 +24,7 @@ const PARTS: &[(&str, bool)] = &[
     ("bans", false),
 ];
 
-/// Words for several parts.
+/// Names for groups of sections.
 const GROUPS: &[(&str, &[&str])] = &[
     ("summary", &["stack", "dc", "times", "counts", "maint-mode"]),
     ("fencing", &["fencing-failed", "fencing-pending", "fencing-succeeded"]),
@@ -40,7 +40,7 @@ impl Sections {
         Self(PARTS.iter().map(|(name, _)| *name).collect())
     }
 
-    /// What a text has unless told otherwise.
+    /// The default sections of text output.
     pub fn usual() -> Self {
         Self(PARTS.iter().filter(|(_, is_usual)| *is_usual).map(|(name, _)| *name).collect())
     }

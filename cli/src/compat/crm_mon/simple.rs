@@ -3,7 +3,7 @@
 use crate::view::View;
 
 const WARNING: u8 = 1;
-/// The exit code when nothing is known.
+/// The exit code when the cluster is unreachable.
 pub const CRITICAL: u8 = 2;
 
 /// The line and the code.
@@ -21,7 +21,7 @@ pub fn write(view: &View) -> (String, u8) {
             node if !node.online => "offline",
             _ => continue,
         };
-        // Who was put aside is where people want it.
+        // Standby and maintenance are deliberate.
         if !matches!(state, "standby" | "maintenance") {
             wrong.push(format!("{state} node: {}", node.name));
         }

@@ -1,4 +1,4 @@
-//! An agent run before somebody's eyes: what it says is shown as it comes, and it ends in time.
+//! Runs an agent in the foreground, with streamed output and a timeout.
 
 use std::process::{Command, Stdio};
 use std::time::Duration;
@@ -11,15 +11,14 @@ use tokio::time::{Instant, sleep_until, timeout_at};
 /// How long an agent has to clean up before it is killed.
 const GRACE: Duration = Duration::from_millis(500);
 
-/// How long is read on when an agent has ended. A service that it left behind may hold its output open for
-/// ever.
+/// How long to keep reading after the agent exits. A service that it started may hold the pipes open.
 const REST: Duration = Duration::from_millis(100);
 
 /// How an agent ended.
 pub struct Ended {
     /// Its exit code; none if it did not end by itself.
     pub code: Option<u8>,
-    /// Whether its time was up, or somebody lost patience.
+    /// Whether it timed out or was interrupted.
     pub was_ended: bool,
     /// Its standard output.
     pub stdout: String,
@@ -27,7 +26,7 @@ pub struct Ended {
     pub stderr: String,
 }
 
-/// One of its outputs.
+/// An output pipe of the agent.
 struct Stream<R> {
     pipe: Option<R>,
     text: Vec<u8>,
@@ -40,7 +39,7 @@ impl<R: AsyncRead + Unpin> Stream<R> {
         Self { pipe, text: Vec::new(), shown: 0 }
     }
 
-    /// Takes in the next piece, and shows the lines that are whole; pending for ever once it is closed.
+    /// Reads the next chunk and prints complete lines. Never completes once the pipe is closed.
     async fn flow(&mut self, is_shown: bool) {
         let Some(pipe) = &mut self.pipe else { return std::future::pending().await };
         if !matches!(pipe.read_buf(&mut self.text).await, Ok(length) if length > 0) {
@@ -62,8 +61,7 @@ impl<R: AsyncRead + Unpin> Stream<R> {
     }
 }
 
-/// Runs an agent, for as long as `patience` lasts or until Ctrl-C. With `is_shown` its words go to the
-/// standard output at once.
+/// Runs an agent until it exits, `patience` expires or Ctrl-C is pressed. `is_shown` streams its output.
 ///
 /// # Errors
 /// When it cannot be started.
@@ -74,7 +72,7 @@ pub fn run(command: Command, patience: Duration, is_shown: bool) -> std::io::Res
 
 async fn watch(command: Command, patience: Duration, is_shown: bool) -> std::io::Result<Ended> {
     let mut command = tokio::process::Command::from(command);
-    // A group of its own, to end it with all that it has begun.
+    // A separate process group, so that its children can be killed with it.
     command.process_group(0).stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
     let mut child = command.spawn()?;
     let group = child.id().and_then(|id| i32::try_from(id).ok()).map(Pid::from_raw);

@@ -31,7 +31,7 @@ fn until(args: &Args) -> Result<Option<Text>, Failure> {
     Ok(Some(end.into()))
 }
 
-/// The same constraint as a rule that ends: the node's name and the time.
+/// Converts the constraint to a rule on the node name that expires at `end`.
 fn ending(mut location: Location, names: [String; 3], end: Text) -> Location {
     let [rule, name, lifetime] = names.map(Text::from);
     let here = AttributeTest {
@@ -86,19 +86,19 @@ pub fn place(source: &mut Source, view: &View, id: &str, args: &Args, ban: bool)
         Some(end) => ending(location, names, end),
         None => location,
     };
-    // What banned it from there would win.
+    // A ban on the target node would override the preference.
     let ban = Text::from(format!("cli-ban-{id}-on-{node}"));
     let is_banned = view.cib.config.constraints.iter().any(|one| *one.id() == ban);
     let lift = is_banned.then_some(Edit::Remove { list: List::Constraints, id: ban });
     put(source, location, lift)?;
     match places.as_slice() {
-        // It is to leave, whatever holds it there.
+        // `--force` also bans the current node.
         [from] if is_forced && *from != node => keep_away(source, id, from, role, end, args),
         _ => Ok(()),
     }
 }
 
-/// Where it is active, in the role that is meant.
+/// The nodes where the resource is active in `role`.
 fn places<'v>(view: &'v View, id: &str, role: Role) -> Vec<&'v Text> {
     let counts = |one: &&Instance| role != Role::Promoted || one.role == Role::Promoted;
     let active = meant(view, id).into_iter().filter(counts);
@@ -107,7 +107,7 @@ fn places<'v>(view: &'v View, id: &str, role: Role) -> Vec<&'v Text> {
     nodes
 }
 
-/// The one place that it has, or else that of its one promoted instance.
+/// The resource's only node, or else that of its only promoted instance.
 fn only_place<'v>(view: &'v View, id: &str, role: Role) -> Result<&'v Text, Failure> {
     let (all, promoted) = (places(view, id, role), places(view, id, Role::Promoted));
     match (all.as_slice(), promoted.as_slice()) {
@@ -134,7 +134,7 @@ fn location(name: String, id: &str, node: &str, role: Role, score: Score) -> Loc
     }
 }
 
-/// Keeps a resource, or its promoted role, off a node; for good, if there is no end.
+/// Bans a resource or its promoted role from a node, until `end` if given.
 fn keep_away(
     source: &mut Source,
     id: &str,
@@ -167,14 +167,14 @@ fn keep_away(
     Ok(())
 }
 
-/// Puts a constraint, after an edit that makes way for it.
+/// Commits a constraint, preceded by `first`.
 fn put(source: &mut Source, location: Location, first: Option<Edit>) -> Outcome {
     let item = Box::new(Item::Constraint(Constraint::Location(location)));
     let edits = first.into_iter().chain([Edit::Put { item, place: Place::Same }]).collect();
     source.change(&Change::Configure(Configure { edits, ..Configure::default() }))
 }
 
-/// The node that a constraint of ours is about, also if it is named by a rule.
+/// The node of a move or ban constraint, whether named directly or in a rule.
 fn node_of(location: &Location) -> Option<&Text> {
     let conditions = location.rules.iter().flat_map(|rule| &rule.conditions);
     let mut named = conditions.filter_map(|condition| match condition {
@@ -184,7 +184,7 @@ fn node_of(location: &Location) -> Option<&Text> {
     location.node.as_ref().or_else(|| named.next())
 }
 
-/// Whether its time is over.
+/// Whether the constraint has expired.
 fn is_over(location: &Location) -> bool {
     let zone = rota_settings::system_zone();
     let mut conditions = location.rules.iter().flat_map(|rule| &rule.conditions);
@@ -196,8 +196,7 @@ fn is_over(location: &Location) -> bool {
     })
 }
 
-/// `--clear`: what `--move` and `--ban` left, of one resource or all, for one node or all; of these
-/// perhaps only what is over.
+/// `--clear`: removes the constraints of `--move` and `--ban`, optionally filtered by resource, node or expiry.
 pub fn clear(source: &mut Source, cib: &Cib, args: &Args) -> Outcome {
     let (id, node, only_expired) =
         (args.value("resource"), args.value("node"), args.has("expired"));

@@ -1,4 +1,4 @@
-//! `--digests`: by which hashes a change of parameters is noticed.
+//! `--digests`: the hashes used to detect parameter changes.
 
 use std::collections::BTreeMap;
 
@@ -25,7 +25,7 @@ pub fn run(cib: &Cib, id: &str, args: &Args, words: &[String]) -> Outcome {
     for (name, value) in args.words.iter().filter_map(|word| word.split_once('=')) {
         all.insert(name.into(), value.into());
     }
-    // Which parameters are secrets the agent said when it ran there.
+    // The node's operation history records which parameters are private.
     let state = cib.status.nodes.iter().find(|state| state.uname == node);
     let history = state.and_then(|s| s.history.iter().find(|h| leaf(&h.id) == primitive.id));
     let operations = history.map(|history| history.operations.as_slice()).unwrap_or_default();

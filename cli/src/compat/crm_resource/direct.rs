@@ -1,4 +1,4 @@
-//! `--force-*` and `--validate`: an agent run on this host, past the cluster.
+//! `--force-*` and `--validate`: run an agent on this host, bypassing the cluster.
 
 use std::collections::BTreeMap;
 use std::process::Command;
@@ -20,7 +20,7 @@ use super::{TOOL, find};
 use crate::view::{View, meant};
 use rota_tree::{Element, element};
 
-/// What the options run.
+/// The agent action for each option.
 const ACTIONS: &[(&str, Action)] = &[
     ("force-start", Action::Start),
     ("force-stop", Action::Stop),
@@ -32,7 +32,7 @@ const ACTIONS: &[(&str, Action)] = &[
 
 const UNIMPLEMENTED: u8 = 3;
 
-/// How long an agent may work where nothing else is configured.
+/// The default operation timeout.
 const TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Whether an option runs an agent.
@@ -40,7 +40,7 @@ pub fn is_it(command: &str) -> bool {
     ACTIONS.iter().any(|(known, _)| *known == command)
 }
 
-/// Runs the agent of a resource, or with `--class`, `--provider` and `--agent` any.
+/// Runs a resource's agent, or the one named by `--class`, `--provider` and `--agent`.
 pub fn run(command: &str, args: &Args, words: &[String]) -> Outcome {
     let Some((_, action)) = ACTIONS.iter().find(|(known, _)| *known == command) else {
         return Err(Failure::new(USAGE, format!("{TOOL}: --{command} is not an agent action")));
@@ -97,7 +97,7 @@ fn unimplemented(why: &str) -> Failure {
     Failure::new(UNIMPLEMENTED, words)
 }
 
-/// What the cluster runs elsewhere must not run here as well.
+/// Refuses a resource that is active on another node.
 fn refuse_second(source: &mut Source, view: &View, id: &str) -> Outcome {
     let here = source.node_or_local(None)?;
     let mut places = meant(view, id).into_iter().flat_map(|one| &one.nodes);
@@ -161,14 +161,13 @@ fn execute(
     let mut command = Command::new(path);
     command.arg(action.as_str()).env_clear().envs(environment(&config, &request));
     if args.has("verbose") {
-        // By these the agents' shell library says more, and shows each of its steps.
+        // These enable debug output and tracing in the OCF shell library.
         command.env("HA_debug", "1").env("OCF_TRACE_RA", "1");
     }
     before_eyes::run(command, timeout, is_shown).map_err(|_| unknown())
 }
 
-/// What the daemon of this host gives its agents: with other tools an agent would fail here for another
-/// reason than there.
+/// The environment that the daemon gives agents, so that a manual run fails in the same way.
 fn as_daemon(settings: Option<&Settings>) -> Config {
     let mut config = Config { ocf_root: ocf_root(), ..Config::default() };
     if let Some(settings) = settings {
@@ -210,7 +209,7 @@ fn report(command: &str, subject: &Subject, ended: &Ended, xml: Option<&[String]
     if code == 0 { Ok(()) } else { Err(Failure::new(code, why)) }
 }
 
-/// The same as an element.
+/// The result as an XML element.
 fn described(
     command: &str,
     subject: &Subject,

@@ -36,7 +36,7 @@ pub fn run(source: &mut Source, cib: &Cib, id: &str, args: &Args) -> Outcome {
     };
     let watched =
         history.operations.iter().find(|op| op.operation == "monitor" && op.interval_ms > 0);
-    // What nobody watches fails all the same; the interval is then only a name.
+    // An unmonitored resource can fail too; the interval then only names the record.
     let interval = watched.map_or(10_000, |op| op.interval_ms);
     let mut after = cib.clone();
     let key = format!("{}_monitor_{interval}", history.id);
@@ -47,7 +47,7 @@ pub fn run(source: &mut Source, cib: &Cib, id: &str, args: &Args) -> Outcome {
     let known = after.history.iter().find(|known| known.id == history.id);
     let records = known.into_iter().flat_map(|known| known.operations.iter().cloned());
     for mut record in records.filter(|record| !history.operations.contains(record)) {
-        // The agent was asked and said so.
+        // Record it as a result that the agent returned.
         record.op_status = rota_cib::status::DONE;
         let recorded = Recorded { node: state.id.clone(), resource: history.clone(), record };
         source.change(&Change::RecordOperation(Box::new(recorded)))?;

@@ -1,4 +1,4 @@
-//! `--cleanup` and `--refresh`: failures are forgotten, or all that is known of a resource.
+//! `--cleanup` and `--refresh`: clear a resource's failures or its whole history.
 
 use std::collections::BTreeSet;
 
@@ -19,7 +19,7 @@ use crate::edit::forgetting::Lost;
 use crate::host::clock::now;
 use crate::view::node_id;
 
-/// Forgets failures, or everything.
+/// Clears failures, or with `everything` the whole history.
 pub fn run(source: &mut Source, args: &Args, everything: bool) -> Outcome {
     let cib = source.cib()?;
     let node = match args.value("node") {
@@ -50,13 +50,13 @@ pub fn run(source: &mut Source, args: &Args, everything: bool) -> Outcome {
             }
             eprintln!("{why}");
         }
-        // Without a name only what failed is worth a word.
+        // Without a resource name, a cleanup covers only failed resources.
         let counts = |id: &&Text| has_history(state, id, !everything && named.is_none());
         for resource in meant.iter().filter(counts) {
             count += 1;
             forget(source, state, resource, &filter)?;
         }
-        // What has no history yet may be looked for at this moment, and that look is too old.
+        // A resource without history may have a probe in flight, whose result would be stale.
         if everything && source.client().is_some() {
             for resource in meant.iter().filter(|id| !counts(id)).cloned() {
                 let (node, filter) = (Some(state.id.clone()), filter.clone());
@@ -91,7 +91,7 @@ fn forget(
         return Ok(());
     }
     eprintln!("Cleaned up {resource} on {name}");
-    // Instances that are not alike have counts of their own.
+    // Unique clone instances have their own fail counts.
     let instances = counted_instances(state, resource).into_iter();
     for resource in instances.chain([resource.clone()]) {
         let (node, filter) = (Some(state.id.clone()), filter.clone());
@@ -100,12 +100,12 @@ fn forget(
     Ok(())
 }
 
-/// What nodes remember, configured or not.
+/// The resources that have history, configured or not.
 fn remembered(cib: &Cib) -> impl Iterator<Item = &str> {
     cib.status.nodes.iter().flat_map(|state| &state.history).map(|known| leaf(&known.id))
 }
 
-/// All that is configured, and behind it what was deleted and has left its failures.
+/// All configured primitives, then deleted ones that still have history.
 fn all(cib: &Cib) -> Vec<Text> {
     let mut all: Vec<Text> = cib.config.resources.iter().flat_map(primitive_ids).collect();
     let known: BTreeSet<&str> = all.iter().map(Text::as_str).collect();
@@ -115,11 +115,11 @@ fn all(cib: &Cib) -> Vec<Text> {
     all
 }
 
-/// A member stands for its whole group, unless it is meant `alone`; a clone or group for all inside.
+/// The primitives to clean. A group member selects its whole group unless `alone` is set.
 fn meant_by(cib: &Cib, id: &str, alone: bool) -> Result<Vec<Text>, Failure> {
     let plain = leaf(id);
     let holding = match find(cib, id) {
-        // It may be deleted, and have left its failures.
+        // A deleted resource may still have failures.
         Err(_) if remembered(cib).any(|known| known == plain) => return Ok(vec![plain.into()]),
         found => found?,
     };

@@ -27,7 +27,7 @@ use super::source::Source;
 use crate::view::known_name;
 use crate::view::{View, meant};
 
-/// Its options.
+/// The tool's options.
 pub const SPECS: &[Spec] = &[
     ("list", "L", &["list"], Nothing),
     ("list-raw", "l", &["list-raw"], Nothing),
@@ -147,7 +147,7 @@ pub fn run(words: &[String]) -> Outcome {
             format!("{TOOL}: --{key} needs --validate or a --force-* command"),
         ));
     }
-    // Without its -r `--cleanup vip` would be about everything.
+    // `--cleanup vip`, without -r, would apply to all resources.
     let stray = args.words.first().filter(|_| !direct::is_it(command) && command != "digests");
     if let Some(word) = stray {
         let words = format!("{TOOL}: unexpected argument '{word}'; name a resource with -r");
@@ -164,7 +164,7 @@ pub fn run(words: &[String]) -> Outcome {
     }
 }
 
-/// What may be about all resources.
+/// The commands for which `-r` is optional.
 fn of_cluster(command: &str, parameter: &str, args: &Args, words: &[String]) -> Outcome {
     let mut source = Source::open()?;
     let args = &with_known_node(&mut source, args)?;
@@ -192,7 +192,7 @@ fn of_cluster(command: &str, parameter: &str, args: &Args, words: &[String]) -> 
     }
 }
 
-/// What is about one resource.
+/// The commands that require `-r`.
 fn of_resource(
     source: &mut Source,
     command: &str,
@@ -215,7 +215,7 @@ fn of_resource(
         "remove" => remove(source, id, args),
         "get" => option::get(&cib, id, parameter, args, words),
         "set" => {
-            // An empty one is a variable of a script that has none.
+            // An empty value is probably an unset script variable.
             let value = args.value("value").filter(|value| !value.is_empty()).ok_or_else(|| {
                 Failure::new(
                     USAGE,
@@ -240,13 +240,13 @@ fn of_resource(
     }
 }
 
-/// The command line with the node's name as the cluster has it.
+/// The arguments with the node name in its canonical spelling.
 fn with_known_node(source: &mut Source, args: &Args) -> Result<Args, Failure> {
     let Some(name) = args.value("node") else { return Ok(args.clone()) };
     Ok(args.with("node", &known_name(&source.cib_without_history()?, name)))
 }
 
-/// Refuses a node that is not there: an answer about it would pass for a good one.
+/// Refuses an unknown node, since an empty answer would look valid.
 fn node_exists(view: &View, args: &Args) -> Outcome {
     match args.value("node") {
         Some(name) if view.node(name).is_none() => Err(no_node(name)),
@@ -254,9 +254,9 @@ fn node_exists(view: &View, args: &Args) -> Outcome {
     }
 }
 
-/// The same for resources and nodes.
+/// Refuses an unknown resource or node.
 fn exists(view: &View, args: &Args) -> Outcome {
-    // What was deleted and still runs is none of the configuration.
+    // An orphan is in the status but not in the configuration.
     if let Some(id) = args.value("resource").filter(|id| meant(view, id).is_empty()) {
         find(&view.cib, id)?;
     }
@@ -269,7 +269,7 @@ fn no_node(name: &str) -> Failure {
     Failure::new(NO_SUCH, words)
 }
 
-/// The resource of this id, which may stand inside another one.
+/// The top-level resource that contains `id`.
 ///
 /// # Errors
 /// With code 105, if there is none.
@@ -283,7 +283,7 @@ fn find<'c>(cib: &'c Cib, id: &str) -> Result<&'c Resource, Failure> {
     })
 }
 
-/// The ids of a clone and of what it clones, which is not what stands inside a cloned group.
+/// The ids of a clone and of its direct child.
 fn cloned(holding: &Resource) -> Option<(&Text, &Text)> {
     let Resource::Clone(clone) = holding else { return None };
     let child = match &clone.child {

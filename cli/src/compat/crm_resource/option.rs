@@ -19,7 +19,7 @@ use crate::document::limits;
 use crate::host::clock::now;
 use rota_tree::{Element, element};
 
-/// Which sets of a resource are meant.
+/// The kind of attribute set.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Kind {
     Parameters,
@@ -65,7 +65,7 @@ fn of_cloned_group(resource: &mut Resource, kind: Kind) -> Option<&mut Vec<NvSet
     }
 }
 
-/// The sets of the resource of this id, wherever in `resource` it stands.
+/// The sets of resource `id`, at any depth in `resource`.
 fn sets<'r>(resource: &'r mut Resource, id: &str, kind: Kind) -> Option<&'r mut Vec<NvSet>> {
     if resource.id() != id {
         let is_cloned_group = matches!(resource, Resource::Clone(_))
@@ -87,7 +87,7 @@ fn sets<'r>(resource: &'r mut Resource, id: &str, kind: Kind) -> Option<&'r mut 
     }
 }
 
-/// Whether a pair in a set is one that is meant.
+/// Whether a pair matches `name`, `--set-name` and `--nvpair`.
 fn is_meant(set: &NvSet, pair: &NvPair, name: &str, args: &Args) -> bool {
     let fits = |key: &str, id: &Option<Text>| {
         args.value(key).is_none_or(|wanted| id.as_deref() == Some(wanted))
@@ -99,7 +99,7 @@ fn holds(set: &NvSet, name: &str, args: &Args) -> bool {
     set.pairs.iter().any(|pair| is_meant(set, pair, name, args))
 }
 
-/// The numbers of the set and of the pair in it that are meant.
+/// The indices of the matching set and pair. Several matches are an error.
 fn place(all: &[NvSet], name: &str, args: &Args) -> Result<Option<(usize, usize)>, Failure> {
     let mut found = Vec::new();
     for (at, set) in all.iter().enumerate() {
@@ -131,7 +131,7 @@ fn layers(cib: &Cib, holding: &Resource, id: &str, kind: Kind) -> Vec<Vec<NvSet>
     layers
 }
 
-/// The value that counts now; of a set that is named, its own.
+/// The effective value, or the one in the set that `--set-name` selects.
 fn value(cib: &Cib, holding: &Resource, id: &str, name: &str, args: &Args) -> Option<Text> {
     let layers = layers(cib, holding, id, Kind::of(args));
     if args.has("set-name") {
@@ -152,7 +152,7 @@ fn value(cib: &Cib, holding: &Resource, id: &str, name: &str, args: &Args) -> Op
 pub fn get(cib: &Cib, id: &str, name: &str, args: &Args, words: &[String]) -> Outcome {
     let holding = find(cib, id)?;
     let value = value(cib, holding, leaf(id), name, args);
-    // An agent that asks for what is not there is told so, and goes on.
+    // A missing attribute is reported but is not an error.
     let is_cloned = matches!(holding, Resource::Clone(_)) && holding.id() != id;
     let shown = if is_cloned { format!("{id}:0") } else { id.to_owned() };
     let missing = format!("Attribute '{name}' not found for '{shown}'");
@@ -258,7 +258,7 @@ pub fn change(
     Ok(())
 }
 
-/// Returns the line that reports it.
+/// Sets a value, and returns the line that reports it.
 fn set(
     all: &mut Vec<NvSet>,
     target: &str,

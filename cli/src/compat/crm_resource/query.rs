@@ -1,4 +1,4 @@
-//! Questions that `crm_resource` answers.
+//! The queries of `crm_resource`.
 
 use std::process::Command;
 
@@ -166,7 +166,7 @@ pub fn operations(view: &View, args: &Args) -> Outcome {
     Ok(())
 }
 
-/// `--show-metadata`: what the agent says of itself.
+/// `--show-metadata`.
 pub fn metadata(spec: &str) -> Outcome {
     // Clients tell by the code that there is no such agent.
     let failed = |why: &dyn std::fmt::Display| {
@@ -196,7 +196,7 @@ pub fn metadata(spec: &str) -> Outcome {
     Ok(())
 }
 
-/// What is said for a unit or an init script, which cannot speak for itself.
+/// Generated metadata for a systemd unit or an init script.
 fn of_service(class: &str, agent: &str) -> Option<Element> {
     let spec = AgentSpec { class: class.to_owned(), provider: None, agent: agent.to_owned() };
     let known = HostAgents::default().describe(&spec)?;

@@ -1,5 +1,5 @@
-//! `--restart`: a resource is stopped, and when it has, started again. As `rota resource restart` it keeps the
-//! resource off its nodes for that: what people have said of it stays as it is, whatever becomes of the tool.
+//! `--restart`. Like `rota resource restart` it uses temporary bans, so the resource's own configuration is unchanged
+//! even if the tool is killed.
 
 use std::time::Duration;
 
@@ -37,15 +37,15 @@ pub fn run(source: &mut Source, cib: &Cib, id: &str, args: &Args) -> Outcome {
             format!("{TOOL}: --restart needs a running cluster, not a file"),
         ));
     };
-    // Kept off the one place that it has, anything but a clone would go to another one.
+    // A resource that is not cloned would move if banned from only one node.
     let node = node.filter(|_| matches!(holding, Resource::Clone(_) | Resource::Bundle(_)));
     let patience = args.duration("timeout")?.unwrap_or(PATIENCE);
     let done = restart(client, id, node, patience);
-    // Begun anew it would be restarted twice.
+    // A retry would restart the resource twice.
     done.map_err(|error| Failure { is_stale: false, ..Failure::from(error) })
 }
 
-/// All instances are alike: who names what is cloned means the clone.
+/// Maps a cloned or bundled resource to its clone or bundle.
 fn whole<'c>(holding: &'c Resource, id: &'c str) -> &'c str {
     match (holding, cloned(holding)) {
         (Resource::Bundle(bundle), _) => &bundle.id,

@@ -1,5 +1,4 @@
-//! An agent that is run by hand, with what the cluster would give it on that node: also what its template, its
-//! group and its clone say, and rules that ask for the node.
+//! Resolves the parameters for a manual agent run as the cluster would, including templates, parents and node rules.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -14,13 +13,13 @@ use rota_runner::Action;
 
 use crate::host::clock::now;
 
-/// The agent to be run, and with what.
+/// An agent with its parameters.
 pub struct Subject {
-    /// The resource's id; none for an agent that is only tried.
+    /// The resource id; `None` for an agent without a resource.
     pub id: Option<Text>,
-    /// The node that it is run on, by the cluster's name for it; not known for an agent that is only tried.
+    /// The node name; `None` for an agent without a resource.
     pub node: Option<Text>,
-    /// `ocf`, or what nobody runs by hand.
+    /// The agent class.
     pub class: String,
     /// The provider; empty where the class has none.
     pub provider: String,
@@ -28,19 +27,19 @@ pub struct Subject {
     pub agent: String,
     /// Its parameters.
     pub params: BTreeMap<Text, Text>,
-    /// How long the cluster lets the agent work on this, if that is known.
+    /// The configured operation timeout, if any.
     pub timeout: Option<Duration>,
 }
 
 impl Subject {
-    /// As people write it: `ocf:heartbeat:IPaddr2`.
+    /// The full agent name, such as `ocf:heartbeat:IPaddr2`.
     pub fn spec(&self) -> String {
         let provider = Some(&self.provider).filter(|provider| !provider.is_empty());
         let provider = provider.map(|provider| format!(":{provider}")).unwrap_or_default();
         format!("{}{provider}:{}", self.class, self.agent)
     }
 
-    /// A resource, or a part of one, on a node.
+    /// Resolves a primitive for an action on a node.
     pub fn of(cib: &Cib, primitive: &Primitive, node: Text, action: Action) -> Self {
         let template = template(cib, primitive);
         let (class, provider, agent) = agent(primitive, template);
@@ -56,7 +55,6 @@ impl Subject {
     }
 }
 
-/// What fills in where a resource says nothing itself.
 fn template<'c>(cib: &'c Cib, primitive: &Primitive) -> Option<&'c Primitive> {
     let wanted = primitive.template.as_ref()?;
     cib.config.templates.iter().find(|template| template.id == *wanted)
@@ -95,7 +93,7 @@ pub fn parameters(cib: &Cib, primitive: &Primitive, node: &str) -> BTreeMap<Text
 
 /// The sets that give a resource its parameters, the nearest first.
 fn levels(cib: &Cib, primitive: &Primitive) -> Vec<Vec<NvSet>> {
-    // Of equal scores the last set counts: its own rather than the template's.
+    // With equal scores the last set wins, so the resource's own sets follow the template's.
     let theirs = template(cib, primitive).map(|template| template.parameters.clone());
     let own = [theirs.unwrap_or_default(), primitive.parameters.clone()].concat();
     let holding = cib.config.resource_holding(&primitive.id);
@@ -107,14 +105,14 @@ fn levels(cib: &Cib, primitive: &Primitive) -> Vec<Vec<NvSet>> {
     [Some(own), group, clone].into_iter().flatten().collect()
 }
 
-/// What rules may ask of a node.
+/// The node attributes that rules can test.
 fn attributes(cib: &Cib, node: &str) -> BTreeMap<Text, Text> {
     let (index, zone) = (Index::new(&cib.config), rota_settings::system_zone());
     let context = RuleContext { zone: &zone, ..RuleContext::new(now(), &index) };
     let configured = cib.config.nodes.iter().find(|known| known.uname == node);
     let state = cib.status.nodes.iter().find(|known| known.uname == node);
     let id = configured.map(|node| &node.id).or(state.map(|state| &state.id));
-    // What ends with the boot comes last, and counts.
+    // Transient attributes come last, and override permanent ones.
     let sets = [configured.map(|node| &node.attributes), state.map(|state| &state.attributes)];
     let pairs = sets.into_iter().flatten().flat_map(|sets| resolve(sets, None, &context).pairs);
     let mut all: BTreeMap<Text, Text> =

@@ -66,7 +66,7 @@ pub fn run(view: &View, args: &Args, words: &[String]) -> Outcome {
     let answers: Vec<Answer> = match (args.value("resource"), node) {
         (Some(id), _) => {
             let found = meant(view, id);
-            // An instance is told by its number.
+            // Show a clone instance with its number.
             let shown = found.first().filter(|one| one.id == id && one.full_id != one.id);
             let shown = shown.map_or(id, |one| one.full_id.as_str()).to_owned();
             vec![Answer::new(shown, &found, node)]

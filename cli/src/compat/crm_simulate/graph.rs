@@ -41,7 +41,7 @@ pub fn xml(cib: &Cib, graph: &Graph) -> String {
     root.text()
 }
 
-/// What is done, by its names: the kind of event, the operation and the key.
+/// An action's element name, operation and key.
 fn names(action: &Action) -> (&'static str, String, String) {
     let keyed = |kind, resource: &str, operation: &str, interval: u32| {
         (kind, operation.to_owned(), format!("{resource}_{operation}_{interval}"))
@@ -100,7 +100,7 @@ fn event(cib: &Cib, action: &Action) -> Element {
     event
 }
 
-/// What an action works with: the resource and its agent, and everything that the agent is told.
+/// An action's `primitive` and `attributes` elements.
 fn details(action: &Action) -> Vec<Element> {
     let mut attributes = element("attributes", &[]);
     if let Some(node) = &action.node {
@@ -157,7 +157,7 @@ mod tests {
     use rota_policy::{Options, plan};
 
     #[test]
-    fn the_graph_says_what_would_start_where() {
+    fn graph_lists_start_actions_with_their_nodes() {
         let text = r#"<cib have-quorum="1" validate-with="pacemaker-3.9"><configuration>
             <crm_config><cluster_property_set id="o"><nvpair id="o-s" name="stonith-enabled"
             value="false"/></cluster_property_set></crm_config><nodes><node id="7" uname="n1"/></nodes>

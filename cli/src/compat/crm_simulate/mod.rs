@@ -31,7 +31,7 @@ pub fn run(args: &[String]) -> Outcome {
     Ok(())
 }
 
-/// The document that the options name; the cluster's, if they name none.
+/// The input from a file or pipe; `None` if the cluster's CIB is to be used.
 fn input(args: &super::args::Args) -> Result<Option<Vec<u8>>, Failure> {
     let path = if args.has("pipe") { Some("-") } else { args.value("file") };
     let read = |path| {
@@ -51,7 +51,7 @@ fn write(path: &str, text: impl AsRef<[u8]>) -> Result<(), Failure> {
     write_private(path, text.as_ref()).map_err(|error| wrong(73, &format!("{path}: {error}")))
 }
 
-/// The CIB that the options name, saved as it came where they ask for that.
+/// Reads the input CIB, and handles `--save-input`.
 fn given(args: &super::args::Args) -> Result<Cib, Failure> {
     let save = |text: &[u8]| args.value("save-input").map_or(Ok(()), |path| write(path, text));
     if let Some(text) = input(args)? {
@@ -119,7 +119,7 @@ fn show(request: &Request) -> Result<String, Failure> {
         }
     }
     save(&cib, args)?;
-    // The process ends now, which frees all at once.
+    // Exiting frees the memory faster than dropping it.
     std::mem::forget((cib, plan));
     Ok(out)
 }
@@ -158,11 +158,10 @@ fn modified(cib: &mut Cib, request: &Request, now: WallTime) -> Result<Vec<Strin
     each.collect()
 }
 
-/// The CIB and the time that options of this tool lead to, with the changes that they ask for;
-/// `live` is taken where they name no file.
+/// The modified CIB and the time that these options select. `live` supplies the CIB if they name no file.
 ///
 /// # Errors
-/// In words, when an option or a CIB cannot be read.
+/// When an option or the CIB is invalid.
 pub fn prepared(
     args: &[String],
     live: impl FnOnce() -> Result<Cib, String>,
@@ -216,7 +215,7 @@ fn report(request: &Request, cib: &Cib, plan: &Plan, out: &mut String) {
     }
 }
 
-/// Times planning alone, file by file.
+/// Measures scheduler time for each file.
 fn profile(directory: &str, repeat: u32) {
     let mut files: Vec<_> = match std::fs::read_dir(directory) {
         Ok(entries) => entries.flatten().map(|e| e.path()).collect(),

@@ -1,4 +1,4 @@
-//! What is changed in the state before the cluster plans.
+//! Modifies the cluster state before scheduling.
 
 use rota_cib::node::Node;
 use rota_cib::{Cib, nvset};
@@ -15,22 +15,22 @@ fn is_node(cib: &Cib, name: &str, now: WallTime) -> bool {
     }
 }
 
-/// A slip in a name must not pass for a loss that nothing comes of.
+/// Refuses an unknown node, so that a typo does not look like a harmless node failure.
 fn need(cib: &Cib, name: &str, now: WallTime) -> Result<(), String> {
     is_node(cib, name, now).then_some(()).ok_or_else(|| format!("there is no node '{name}'"))
 }
 
-/// A node that comes may be a new one.
+/// Adds the node if it is new.
 fn add(cib: &mut Cib, name: &str, now: WallTime) {
     if !is_node(cib, name, now) {
         cib.config.nodes.push(Node { id: name.into(), uname: name.into(), ..Node::default() });
     }
 }
 
-/// Makes one change, and says so in a line.
+/// Applies one modification, and returns its description.
 ///
 /// # Errors
-/// In words, when it cannot be read, or is about a node that there is not.
+/// When it is invalid or names an unknown node.
 pub fn modify(cib: &mut Cib, change: &Change, now: WallTime) -> Result<String, String> {
     let node = |cib: &mut Cib, name: &str, values: [&str; 4]| {
         simulate::set_node(cib, name, values);

@@ -1,11 +1,11 @@
-//! What `crm_simulate` is asked for.
+//! The command line of `crm_simulate`.
 
 use rota_policy::simulate::Failures;
 
 use crate::compat::args::{Args, Spec, Takes::Nothing, Takes::Refused, Takes::Value};
 use crate::compat::fail::{DATA, Failure, USAGE};
 
-/// Its options.
+/// The tool's options.
 pub const SPECS: &[Spec] = &[
     ("file", "x", &["xml-file"], Value),
     ("pipe", "p", &["xml-pipe"], Nothing),
@@ -16,7 +16,7 @@ pub const SPECS: &[Spec] = &[
     ("scores", "s", &["show-scores"], Nothing),
     ("utilization", "U", &["show-utilization"], Nothing),
     ("quiet", "Q", &["quiet"], Nothing),
-    // What is pending is always shown.
+    // Pending actions are always shown.
     ("pending", "j", &["pending"], Nothing),
     ("date", "t", &["set-datetime", "set-date"], Value),
     ("node-up", "u", &["node-up"], Value),
@@ -49,7 +49,7 @@ pub const SPECS: &[Spec] = &[
     ),
 ];
 
-/// What was asked for.
+/// The parsed options.
 #[derive(Debug, Default)]
 pub struct Request {
     /// The options as they were given.
@@ -58,32 +58,32 @@ pub struct Request {
     pub at: Option<i64>,
     /// Operations that fail in simulation.
     pub failures: Failures,
-    /// What is changed in the state first.
+    /// The modifications to apply before scheduling.
     pub changes: Vec<Change>,
 }
 
 /// A modification of the state before planning.
 #[derive(Clone, Debug)]
 pub enum Change {
-    /// A node comes.
+    /// A node comes online.
     NodeUp(String),
-    /// A node leaves in good order.
+    /// A node shuts down gracefully.
     NodeDown(String),
     /// A node is lost.
     NodeFail(String),
-    /// Quorum comes or goes.
+    /// Sets `have-quorum`.
     Quorum(String),
     /// Sets `have-watchdog`.
     Watchdog(String),
     /// A ticket is granted.
     TicketGrant(String),
-    /// A ticket is taken away.
+    /// A ticket is revoked.
     TicketRevoke(String),
-    /// A ticket is put aside.
+    /// A ticket is put in standby.
     TicketStandby(String),
-    /// A ticket counts again.
+    /// A ticket is activated.
     TicketActivate(String),
-    /// An operation was done, as [`spec_of`] reads it.
+    /// Injects an operation result, in the syntax of [`spec_of`].
     Inject(String),
 }
 
@@ -141,24 +141,24 @@ impl Request {
         Ok(request)
     }
 
-    /// Whether the plan is carried out in simulation.
+    /// Whether the transition is executed in simulation.
     pub fn simulates(&self) -> bool {
         ["simulate", "in-place", "op-fail"].iter().any(|key| self.args.has(key))
     }
 
-    /// Whether a plan is needed at all.
+    /// Whether the scheduler must run.
     pub fn plans(&self) -> bool {
         let asks = ["run", "scores", "utilization", "dot", "graph"];
         self.simulates() || asks.iter().any(|key| self.args.has(key))
     }
 }
 
-/// A failure in the tool's name.
+/// A failure prefixed with the tool's name.
 pub fn wrong(code: u8, why: &str) -> Failure {
     Failure::new(code, format!("crm_simulate: {why}"))
 }
 
-/// A file or a CIB cannot be had.
+/// The failure for unreadable input.
 pub fn unreadable(why: impl std::fmt::Display) -> Failure {
     wrong(DATA, &why.to_string())
 }

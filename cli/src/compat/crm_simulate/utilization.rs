@@ -1,4 +1,4 @@
-//! What nodes have room for, and what is left of it when everything has its place.
+//! Node capacities before and after placement.
 
 use rota_cib::Cib;
 use rota_cib::nvset::NvSet;
@@ -25,7 +25,7 @@ fn line(word: &str, node: &str, amounts: &Amounts) -> String {
     format!("{word}: {node} capacity:{shown}")
 }
 
-/// A line for each node as it is, and one for each as it will be.
+/// The original and the remaining capacity of each node.
 pub fn lines(cib: &Cib, plan: &Plan) -> Vec<String> {
     let mut nodes: Vec<(&str, Amounts)> =
         cib.config.nodes.iter().map(|n| (n.uname.as_str(), amounts(&n.utilization))).collect();

@@ -1,4 +1,4 @@
-//! Devices and their agents: which there are, what they say, whom they reach.
+//! Fence devices and agents: listing, metadata and targets.
 
 use std::time::Duration;
 
@@ -16,7 +16,7 @@ use super::super::source::Source;
 use crate::view::known_name;
 use rota_tree::{Element, element};
 
-/// How long a device may take to answer a question.
+/// The timeout of device queries.
 const PATIENCE: Duration = Duration::from_secs(20);
 
 fn runtime() -> Result<LocalRuntime, Failure> {
@@ -28,10 +28,10 @@ fn failed(error: impl std::fmt::Display) -> Failure {
     Failure::new(ERROR, format!("stonith_admin: {error}"))
 }
 
-/// What an agent says of itself, also one that is a part of Rota.
+/// The metadata of an external or built-in agent.
 ///
 /// # Errors
-/// When there is no such agent, or it says nothing.
+/// When the agent does not exist or prints no metadata.
 pub fn metadata(agent: &str) -> Result<String, Failure> {
     let said = runtime()?.block_on(Registry::default().metadata(agent));
     said.map(|metadata| metadata.to_xml()).map_err(failed)
@@ -42,7 +42,7 @@ pub fn installed() -> Vec<Text> {
     Registry::default().list_agents()
 }
 
-/// As the fencer reads them.
+/// The configured devices, as the fencer resolves them.
 fn configured(cib: &Cib) -> Vec<Device> {
     rota_node::fences::of(&cib.config, crate::host::clock::now(), &rota_settings::system_zone())
 }
@@ -52,7 +52,7 @@ fn call(device: &Device) -> DeviceCall {
     DeviceCall { agent, params, target: None, plug: Text::default() }
 }
 
-/// Which of these nodes a device knows. It is asked for each.
+/// The nodes that a device recognises, with one query per node.
 fn known(device: &Device, nodes: &[Node]) -> Result<Vec<NodeName>, Failure> {
     let (registry, runtime) = (Registry::default(), runtime()?);
     let knows = |node: &NodeName| {
@@ -63,7 +63,7 @@ fn known(device: &Device, nodes: &[Node]) -> Result<Vec<NodeName>, Failure> {
     Ok(nodes.iter().map(|node| NodeName(node.uname.clone())).filter(knows).collect())
 }
 
-/// The nodes that a device reaches; none, if it reaches all.
+/// The nodes that a device can fence; `None` means all.
 fn targets(device: &Device, cib: &Cib) -> Result<Option<Vec<NodeName>>, Failure> {
     match &device.targets {
         Targets::Any(_) => Ok(None),
@@ -79,12 +79,12 @@ fn targets(device: &Device, cib: &Cib) -> Result<Option<Vec<NodeName>>, Failure>
     }
 }
 
-/// `--list-registered`, and `--list HOST`: the devices that reach it.
+/// `--list-registered`, and `--list HOST`: the devices that can fence that host.
 pub fn registered(host: Option<&str>, args: &Args, words: &[String]) -> Outcome {
     let cib = Source::cluster()?.cib_without_history()?;
     let mut found = Vec::new();
     for device in configured(&cib) {
-        // A device that does not answer reaches nobody now.
+        // An unresponsive device can fence no node.
         let reaches = |host: &str| match targets(&device, &cib) {
             Ok(Some(names)) => {
                 names.iter().any(|name| known_name(&cib, name.as_str()) == known_name(&cib, host))

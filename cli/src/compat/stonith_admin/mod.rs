@@ -1,4 +1,4 @@
-//! `stonith_admin`: fencing by hand, and what fencing did.
+//! `stonith_admin`: manual fencing and fencing history.
 
 pub mod devices;
 
@@ -15,7 +15,7 @@ use super::source::Source;
 use crate::host::clock::now;
 use rota_tree::element;
 
-/// Its options.
+/// The tool's options.
 pub const SPECS: &[Spec] = &[
     ("fence", "F", &["fence"], Value),
     ("unfence", "U", &["unfence"], Value),
@@ -77,7 +77,7 @@ const COMMANDS: &[&str] = &[
 /// How long fencing is waited for, as the real tool does.
 const PATIENCE_S: u64 = 120;
 
-/// The exit code of what is not built.
+/// The exit code for unsupported features.
 const UNIMPLEMENTED: u8 = 3;
 
 /// Runs the tool.
@@ -121,7 +121,7 @@ fn fence(command: &str, node: &str, args: &Args) -> Outcome {
     let mut source = Source::cluster()?;
     let Some(report) = source.report()? else { return Ok(()) };
     let name = name_of(node, &report, args)?;
-    // Who was fenced a moment ago is not fenced once more. That says nothing of being on.
+    // Skip a node that was fenced recently. This does not apply to unfencing.
     let tolerance = args.duration("tolerance")?.filter(|_| matches!(command, "fence" | "reboot"));
 
     let is_done = tolerance
@@ -132,14 +132,14 @@ fn fence(command: &str, node: &str, args: &Args) -> Outcome {
     }
 }
 
-/// Whether a node was fenced no longer ago than this. The time of an event is that of another host's clock,
-/// which may be a little ahead; what it puts far into the future may be of any age.
+/// Whether a node was fenced within `tolerance`. The event's clock may be slightly ahead, but a time far in the future
+/// says nothing about its age.
 fn was_fenced(events: &[FencingReport], name: &str, now: WallTime, tolerance: Duration) -> bool {
     let mut done = events.iter().filter(|event| event.proven && event.target.as_str() == name);
     done.any(|event| now.0.abs_diff(event.at.0) <= tolerance.as_secs())
 }
 
-/// The name of the node that is meant; with `--as-node-id` it was given by its number.
+/// Resolves a node name, or with `--as-node-id` a node id.
 fn name_of(node: &str, report: &StatusReport, args: &Args) -> Result<String, Failure> {
     if !args.has("as-node-id") {
         let names = report.each_node().map(|known| known.name.as_str());
@@ -150,7 +150,7 @@ fn name_of(node: &str, report: &StatusReport, args: &Args) -> Result<String, Fai
     Ok(known.ok_or_else(missing)?.name.to_string())
 }
 
-/// When a node was last fenced, for scripts: attempts that proved nothing do not count. 0 is never.
+/// The time of the last successful fencing, or 0.
 fn last_proven(events: &[&FencingReport]) -> i64 {
     events.iter().filter(|event| event.proven).map(|event| event.at.0).max().unwrap_or(0)
 }
@@ -220,7 +220,7 @@ mod tests {
     }
 
     #[test]
-    fn a_node_is_left_alone_only_if_it_was_fenced_a_moment_ago() {
+    fn tolerance_applies_only_to_recent_successful_fencing() {
         let is_done = |event| was_fenced(&[event], "n1", WallTime(100), Duration::from_secs(5));
         assert!(is_done(event(100, true)) && is_done(event(95, true)));
         assert!(!is_done(event(94, true)) && !is_done(event(99, false)));
@@ -228,7 +228,7 @@ mod tests {
     }
 
     #[test]
-    fn an_attempt_that_failed_is_no_fencing() {
+    fn last_fencing_ignores_failed_attempts() {
         let (first, last) = (event(5, true), event(9, false));
         assert_eq!(last_proven(&[&last, &first]), 5);
         assert_eq!(last_proven(&[&last]), 0);

@@ -1,37 +1,37 @@
-//! Making the changes that a difference lists.
+//! Applies a patch.
 
 use super::VERSION;
 use rota_tree::Element;
 use rota_tree::XPath;
 
-/// Why a difference was not applied. The document may hold a part of it then, and is thrown away.
+/// Why a patch was refused. The document may be partly patched and must be discarded.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Refused {
-    /// The document has been changed since.
+    /// The document is newer than the patch's base.
     #[error(
         "the patch does not apply: the CIB is newer than the version that the patch was made from"
     )]
     Newer,
-    /// The document does not know yet what the patch was made for.
+    /// The document is older than the patch's base.
     #[error(
         "the patch does not apply: the CIB is older than the version that the patch was made from"
     )]
     Older,
-    /// It is none, or is written in the way of old releases.
+    /// The patch is malformed or in an old format.
     #[error("unsupported patch format: expected a <diff format=\"2\">, as crm_diff writes it")]
     Format,
-    /// Something that is to be made is there already.
+    /// An element to create already exists.
     #[error("a <{0}> with this id already exists")]
     Exists(String),
-    /// Something that is to be changed is not there.
+    /// An element to change does not exist.
     #[error("there is no {0}")]
     NoSuch(String),
 }
 
-/// Applies a difference to the document that it was made for; one without versions, to any.
+/// Applies a patch. One with versions applies only to its base version.
 ///
 /// # Errors
-/// When it does not fit.
+/// When the patch does not apply.
 pub fn apply(document: &mut Element, diff: &Element) -> Result<(), Refused> {
     if diff.name != "diff" || diff.get("format") != Some("2") {
         return Err(Refused::Format);
@@ -61,7 +61,7 @@ fn one(document: &mut Element, change: &Element) -> Result<(), Refused> {
     let place = found.first();
     let position = change.get("position").and_then(|at| at.parse::<usize>().ok());
     match change.get("operation") {
-        // What is gone already need not go.
+        // Deleting a missing element succeeds.
         Some("delete") => {
             if let Some((at, parent)) = place.and_then(|place| place.split_last()) {
                 document.at_mut(parent).ok_or_else(missing)?.children.remove(*at);
@@ -108,7 +108,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_the_document_that_it_was_made_for_takes_a_patch() {
+    fn patch_applies_only_to_its_base_version() {
         let patch = "<diff format=\"2\"><version><source admin_epoch=\"0\" epoch=\"5\" \
                      num_updates=\"2\"/></version><change operation=\"delete\" path=\"/cib/a\"/></diff>";
         let patch = Element::parse(patch).unwrap();
@@ -124,7 +124,7 @@ mod tests {
     }
 
     #[test]
-    fn what_does_not_fit_is_refused() {
+    fn inapplicable_patches_are_refused() {
         let mut document = Element::parse("<cib><a id=\"1\"/></cib>").unwrap();
         for change in [
             "<change operation=\"create\" path=\"/cib\"><a id=\"1\"/></change>",

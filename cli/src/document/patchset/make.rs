@@ -1,9 +1,9 @@
-//! What leads from one document to another.
+//! Computes the patch between two documents.
 
 use super::VERSION;
 use rota_tree::{Element, element};
 
-/// Whether a difference says between which versions it leads.
+/// Whether a patch records its source and target versions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Versions {
     /// It does, and is refused by any other version.
@@ -12,7 +12,7 @@ pub enum Versions {
     LeftOut,
 }
 
-/// The difference between two documents of the same root; none, if there is none.
+/// The patch between two documents with the same root; `None` if they are equal.
 pub fn between(old: &Element, new: &Element, versions: Versions) -> Option<Element> {
     let mut changes = Vec::new();
     let root = format!("/{}", new.name);
@@ -53,7 +53,7 @@ fn counterpart<'e>(of: &Element, among: &'e [Element]) -> Option<&'e Element> {
     among.iter().find(|other| is_counterpart(of, other))
 }
 
-/// All that goes, before anything comes: an id may turn up again elsewhere.
+/// Deletions come before creations, because an id may reappear elsewhere.
 fn deletions(old: &Element, new: &Element, path: &str, changes: &mut Vec<Element>) {
     for child in &old.children {
         let path = path_of(path, child);
@@ -72,7 +72,7 @@ fn modifications(
     changes: &mut Vec<Element>,
 ) {
     changes.extend(attributes(old, new, path, versions));
-    // What stands there once the changes so far have been made.
+    // The children after the changes so far.
     let mut now: Vec<&Element> =
         old.children.iter().filter(|child| counterpart(child, &new.children).is_some()).collect();
     for (position, child) in new.children.iter().enumerate() {
@@ -134,7 +134,7 @@ mod tests {
     }
 
     #[test]
-    fn any_order_leads_to_any_other() {
+    fn patch_reproduces_any_reordering() {
         let all = ["", "a", "abcd", "dabc", "bcda", "axc", "aecfd", "dcba", "xaybzc", "cb"];
         for (old, new) in all.iter().flat_map(|old| all.iter().map(move |new| (old, new))) {
             let mut document = list(old);

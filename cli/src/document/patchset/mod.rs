@@ -7,5 +7,5 @@ mod make;
 pub use apply::{Refused, apply};
 pub use make::{Versions, between};
 
-/// The three numbers that make the version of a document, the weightiest first.
+/// The version attributes, most significant first.
 const VERSION: [&str; 3] = ["admin_epoch", "epoch", "num_updates"];

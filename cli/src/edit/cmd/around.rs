@@ -1,4 +1,4 @@
-//! What is around resources, as commands: options, attributes, levels, tags.
+//! Exports properties, node attributes, fencing levels, tags and defaults as commands.
 
 use rota_cib::Config;
 use rota_cib::fencing::Level;
@@ -31,7 +31,7 @@ fn pairs_in(set: &NvSet) -> Vec<String> {
     one(&NvSet { rule: None, ..set.clone() })
 }
 
-/// What nodes were given.
+/// Node attributes and utilization.
 pub(in super::super) fn nodes(config: &Config) -> Vec<String> {
     let mut lines = Vec::new();
     for node in &config.nodes {
@@ -66,7 +66,7 @@ pub(in super::super) fn tags(config: &Config) -> Vec<String> {
     config.tags.iter().map(one).collect()
 }
 
-/// Sets of defaults; `area` is what stands before `defaults`.
+/// Sets of defaults. `area` is the command prefix before `defaults`.
 pub(in super::super) fn defaults(area: &[&str], sets: &[NvSet]) -> Vec<String> {
     let one = |set: &NvSet| {
         let rule = set.rule.as_ref().map(expression);
@@ -90,7 +90,7 @@ pub(in super::super) fn defaults(area: &[&str], sets: &[NvSet]) -> Vec<String> {
     sets.iter().map(one).collect()
 }
 
-/// All that is configured, in an order in which it can be made.
+/// The whole configuration, in dependency order.
 pub(in super::super) fn all(config: &Config, secrets: bool) -> Vec<String> {
     [
         properties(config),

@@ -1,4 +1,4 @@
-//! Alerts and access rules as commands: who is told, and who may.
+//! Exports alerts and ACLs as commands.
 
 use rota_cib::acl::{AclRole, AclSubject, Alert, Recipient};
 use rota_cib::nvset::NvSet;
@@ -6,7 +6,7 @@ use rota_cib::{Config, Text};
 
 use super::{Parameters, after, conditional, line, not_written, option, pairs, quoted};
 
-/// Programs that are told of events.
+/// Alerts and their recipients.
 pub(super) fn alerts(config: &Config, secrets: bool) -> Vec<String> {
     config.alerts.iter().flat_map(|one| alert(one, secrets)).collect()
 }
@@ -54,7 +54,7 @@ fn with_options(
     [vec![text], conditional(id, &[parameters, meta])].concat()
 }
 
-/// Roles, and who has them.
+/// Roles, users and groups.
 pub(super) fn acls(config: &Config) -> Vec<String> {
     let roles = config.acls.roles.iter().flat_map(role);
     roles.chain(config.acls.subjects.iter().map(subject)).collect()
@@ -74,7 +74,7 @@ fn role(one: &AclRole) -> Vec<String> {
             (None, Some(id)) => Some(["id".to_owned(), id]),
             _ => None,
         };
-        // Of an element perhaps only one attribute is meant.
+        // A permission may be limited to one attribute.
         match (get("kind"), scope.filter(|_| get("attribute").is_none())) {
             (Some(kind), Some(scope)) => {
                 words.push(kind);

@@ -52,7 +52,7 @@ pub(super) fn pair(work: &mut Work<'_>, given: &[&str]) -> Result<(), UserError>
     let (second_role, second) = with_role(second)?;
     check_resource(work, first)?;
     check_resource(work, second)?;
-    // A bare score is the old way, and the one that everybody uses.
+    // A bare score is the older syntax, and still common.
     let (bare, options): (Vec<&str>, Vec<&str>) = options.iter().partition(|w| !w.contains('='));
     let mut options = words::pairs(&options)?;
     let text = match (words::take(&mut options, "score"), &bare[..]) {
@@ -76,7 +76,7 @@ pub(super) fn pair(work: &mut Work<'_>, given: &[&str]) -> Result<(), UserError>
     let (first_named, second_named) = (named("rsc-role")?, named("with-rsc-role")?);
     let known = ["score", "id", "influence", "node-attribute", "rsc-role", "with-rsc-role"];
     words::nothing_left(&options, &known)?;
-    // A role of one side says that the other is meant started.
+    // If one side has a role, the other defaults to Started.
     let any_role = first_role.is_some() || second_role.is_some();
     let or_started = |role: Option<Role>| role.or(any_role.then_some(Role::Started));
     let new = Colocation {

@@ -33,7 +33,7 @@ enum Wish {
     Avoids,
 }
 
-/// What a constraint is about: a resource by id, or by a pattern (`regexp%^web`).
+/// Parses the constraint's subject: a resource id or a pattern (`regexp%^web`).
 fn about(work: &mut Work<'_>, resource: &str) -> Result<(Location, String), UserError> {
     if let Some(pattern) = words::pattern(resource)? {
         let location = Location { rsc_pattern: Some(pattern.into()), ..Location::default() };
@@ -82,8 +82,8 @@ fn prefers(
     Ok(())
 }
 
-/// Takes away what was said about the same resource and node before: the new score counts. Where the
-/// resource is looked for is another matter; gives what was said of that.
+/// Removes earlier plain constraints for the same resource and node, which the new score replaces. Returns their
+/// `resource-discovery`, which is kept.
 fn forget(work: &mut Work<'_>, about: &Location, node: &str) -> Option<Text> {
     let mut discovery = None;
     work.config.constraints.retain_mut(|constraint| match constraint {
@@ -120,7 +120,7 @@ pub(super) fn add_with_id(work: &mut Work<'_>, given: &[&str]) -> Result<(), Use
     check_node(work, node)?;
     let ids = work.ids();
     super::super::resource::check_new_id(id, &ids)?;
-    // A bare score is the old way.
+    // A bare score is the older syntax.
     let options: Vec<String> = options
         .iter()
         .map(|word| if word.contains('=') { (*word).to_owned() } else { format!("score={word}") })
@@ -131,7 +131,7 @@ pub(super) fn add_with_id(work: &mut Work<'_>, given: &[&str]) -> Result<(), Use
     let discovery = words::take(&mut options, "resource-discovery").map(discovery).transpose()?;
     let role = words::take(&mut options, "role").map(role).transpose()?;
     words::nothing_left(&options, &["score", "role", "resource-discovery"])?;
-    // What is about one role only leaves the others alone.
+    // A role-specific constraint replaces none.
     let before = if role.is_none() { forget(work, &location, node) } else { None };
     let new = Location {
         role,
@@ -174,7 +174,7 @@ fn with_rule(work: &mut Work<'_>, resource: &str, given: &[&str]) -> Result<(), 
             "give one",
         ));
     }
-    // The rule's id is taken by now: its conditions get theirs behind it.
+    // The conditions' ids are derived from the rule's.
     let mut parsed = rule::parse(expression, &rule_id, Allowed::LOCATION, &mut work.ids())?;
     parsed.id = Some(rule_id);
     parsed.role = rule_role;

@@ -21,7 +21,7 @@ use super::verb::Verb;
 use super::work::Work;
 use crate::error::UserError;
 
-/// What `rota constraint` knows.
+/// The `rota constraint` commands.
 pub(super) const VERBS: &[Verb] = &[
     Verb::question(
         "constraint [config|show|list]",
@@ -152,7 +152,7 @@ fn delete(work: &mut Work<'_>, ids: &[&str]) -> Result<(), UserError> {
             let Constraint::Location(location) = constraint else { return true };
             let had_rules = !location.rules.is_empty();
             location.rules.retain(|rule| rule.id.as_deref() != Some(*id));
-            // A constraint whose last rule goes would have nothing to say.
+            // A constraint is deleted with its last rule.
             !had_rules || !location.rules.is_empty()
         });
         if work.config.constraints == before {
@@ -180,7 +180,7 @@ fn delete_where(
     Ok(())
 }
 
-/// A resource or tag that a constraint may name: what is inside a clone or bundle is not.
+/// Checks that `id` is a tag or a resource. One inside a clone or bundle needs `--force`.
 fn check_resource(work: &mut Work<'_>, id: &str) -> Result<(), UserError> {
     if work.config.tags.iter().any(|tag| tag.id == id) {
         return Ok(());
@@ -196,7 +196,7 @@ fn check_resource(work: &mut Work<'_>, id: &str) -> Result<(), UserError> {
     }
 }
 
-/// Adds a constraint unless there is one that says the same, but for its id.
+/// Adds a constraint. A duplicate needs `--force`.
 fn add(work: &mut Work<'_>, constraint: Constraint) -> Result<(), UserError> {
     let wanted = without_ids(&constraint);
     let same = |other: &&Constraint| without_ids(other) == wanted;
@@ -206,7 +206,7 @@ fn add(work: &mut Work<'_>, constraint: Constraint) -> Result<(), UserError> {
     } else if let Some(other) =
         work.config.constraints.iter().find(|other| is_about_same(other, &constraint))
     {
-        // Both would count, and the stricter one win.
+        // Both would apply, and the stricter one would win.
         let id = other.id();
         let what = format!(
             "the constraint '{id}' already covers the same resources: rota constraint delete {id}"
@@ -217,7 +217,7 @@ fn add(work: &mut Work<'_>, constraint: Constraint) -> Result<(), UserError> {
     Ok(())
 }
 
-/// Whether two plain constraints differ only in how much they want it.
+/// Whether two plain constraints relate the same resources in the same roles or actions.
 fn is_about_same(one: &Constraint, other: &Constraint) -> bool {
     match (one, other) {
         (Constraint::Colocation(a), Constraint::Colocation(b)) => {
@@ -273,7 +273,7 @@ fn clear_ids(rule: &mut Rule) {
     }
 }
 
-/// A score as written, or the reason why it is none.
+/// Parses a score.
 fn score(text: &str) -> Result<rota_cib::Score, UserError> {
     rota_cib::value::parse_score(text).ok_or_else(|| {
         UserError::refused(
@@ -283,7 +283,7 @@ fn score(text: &str) -> Result<rota_cib::Score, UserError> {
     })
 }
 
-/// A role as written, or the reason why it is none.
+/// Parses a role.
 fn role(text: &str) -> Result<rota_cib::constraint::Role, UserError> {
     rota_cib::constraint::Role::parse(text).ok_or_else(|| {
         UserError::refused(
@@ -293,7 +293,7 @@ fn role(text: &str) -> Result<rota_cib::constraint::Role, UserError> {
     })
 }
 
-/// A truth as written, or the reason why it is none.
+/// Parses a boolean.
 fn truth(name: &str, text: &str) -> Result<bool, UserError> {
     rota_cib::value::parse_bool(text).ok_or_else(|| {
         UserError::refused(

@@ -43,7 +43,7 @@ fn take_options<'a>(order: &mut Order, options: &mut words::Pairs<'a>) -> Result
             )
         })?);
     }
-    // The old way to say the kind.
+    // A score is the older syntax for the kind.
     let old = words::take(options, "score").map(super::score).transpose()?;
     order.kind = order.kind.or(old.map(|score| match score > rota_cib::Score::ZERO {
         true => OrderKind::Mandatory,
@@ -90,7 +90,7 @@ pub(super) fn pair(work: &mut Work<'_>, given: &[&str]) -> Result<(), UserError>
     add(work, Constraint::Order(new))
 }
 
-/// Takes resources out of all orders.
+/// Removes resources from all order constraints.
 pub(super) fn remove(work: &mut Work<'_>, resources: &[&str]) -> Result<(), UserError> {
     if resources.is_empty() {
         return Err(UserError::Form);
@@ -102,7 +102,7 @@ pub(super) fn remove(work: &mut Work<'_>, resources: &[&str]) -> Result<(), User
             let is_meant = |id: &Option<Text>| id.as_deref() == Some(*resource);
             !is_meant(&order.first) && !is_meant(&order.then) && without(&mut order.sets, resource)
         };
-        // One order may name two of them: it was there when the command was typed.
+        // Check against the original list, since one constraint may name two of the resources.
         let mut all = before.clone();
         all.retain_mut(goes_on);
         if all == before {
@@ -116,7 +116,7 @@ pub(super) fn remove(work: &mut Work<'_>, resources: &[&str]) -> Result<(), User
     Ok(())
 }
 
-/// Takes a resource out of sets; whether enough is left of them.
+/// Removes a resource from sets. Returns false if that removed the last set.
 fn without(sets: &mut Vec<ResourceSet>, resource: &str) -> bool {
     let before = sets.len();
     for set in sets.iter_mut() {

@@ -29,7 +29,7 @@ impl Kind {
 /// Sets, still without ids, and the options of the constraint.
 type Parsed<'a> = (Vec<ResourceSet>, words::Pairs<'a>);
 
-/// Reads what stands behind the first `set`.
+/// Parses the arguments after the first `set`.
 pub(super) fn parse<'a>(
     work: &mut Work<'_>,
     given: &[&'a str],
@@ -92,11 +92,11 @@ fn set(resources: Vec<&str>, options: &[&str], kind: Kind) -> Result<ResourceSet
     Ok(set)
 }
 
-/// How many resources the id of a constraint tells of.
+/// How many resources contribute to a generated id.
 const NAMED: usize = 3;
 
-/// Gives the sets their ids, and the constraint its own: the one that people gave, or one made of the
-/// first and the last letters of the first resources.
+/// Assigns the sets' ids and returns the constraint's: the given one, or one made of the first and last letters of the
+/// first resources.
 pub(super) fn id(
     work: &Work<'_>,
     options: &mut words::Pairs<'_>,

@@ -97,12 +97,12 @@ fn section(work: &mut Work<'_>, heading: &str, lines: Vec<String>) -> Result<(),
     Ok(())
 }
 
-/// ` (id: …)`, if all is to be shown.
+/// ` (id: …)` with `--full`.
 fn id_of(work: &Work<'_>, id: &str) -> String {
     if work.has("--full") { format!(" (id: {id})") } else { String::new() }
 }
 
-/// Location constraints whose time is over for good: nobody misses them in a list.
+/// The ids of permanently expired location constraints.
 pub(super) fn expired(work: &Work<'_>) -> Vec<Text> {
     let (now, zone) = (work.context.now.0, rota_settings::system_zone());
     let is_past = |end: &Text| rota_cib::date::parse(end, &zone).is_some_and(|end| end <= now);

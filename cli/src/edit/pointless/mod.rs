@@ -1,4 +1,4 @@
-//! What may be written, and does nothing where it stands. It is said when it comes in, and by `cluster verify`.
+//! Finds valid settings that have no effect. They are reported when added, and by `cluster verify`.
 
 mod operations;
 
@@ -17,7 +17,7 @@ use rota_cib::{Config, date, zone};
 
 use super::sets::value;
 
-/// Options that are read of a clone, and not of what is in it.
+/// Meta attributes that apply to a clone and not to its child.
 const OF_CLONES: [&str; 8] = [
     "clone-max",
     "clone-min",
@@ -29,7 +29,7 @@ const OF_CLONES: [&str; 8] = [
     "promoted-node-max",
 ];
 
-/// What the parts of a date can be.
+/// The valid range of each date field.
 const CALENDAR: [(&str, RangeInclusive<i64>); 9] = [
     ("seconds", 0..=59),
     ("minutes", 0..=59),
@@ -42,7 +42,7 @@ const CALENDAR: [(&str, RangeInclusive<i64>); 9] = [
     ("months", 1..=12),
 ];
 
-/// Warnings of what is pointless in a configuration, and was not there before.
+/// Warnings for the ineffective settings that `config` adds.
 pub fn new_in(config: &Config, before: &Config) -> Vec<String> {
     let mut found = all(config);
     if !found.is_empty() {
@@ -73,7 +73,7 @@ fn circles(config: &Config) -> Vec<String> {
         .collect()
 }
 
-/// What [`validate`] does not find, each with what to do.
+/// The problems that [`validate`] does not report, each with advice.
 pub fn all(config: &Config) -> Vec<String> {
     let mut found = Vec::new();
     for primitive in config.all_primitives() {
@@ -179,7 +179,7 @@ fn dates(rule: &Rule, found: &mut Vec<String>) {
     }
 }
 
-/// Why there is no such time, if there is none.
+/// Why a date expression can never be true, if so.
 fn never(test: &DateTest) -> Option<String> {
     if let (Some(start), Some(end)) = (&test.start, &test.end)
         && date::parse(start, &zone::UTC)? > date::parse(end, &zone::UTC)?

@@ -16,7 +16,7 @@ fn role(op: &Operation) -> Option<Role> {
     option(op, "role").and_then(|role| Role::parse(role))
 }
 
-/// What is amiss with one operation of a resource.
+/// The problems of one operation.
 pub(super) fn odd(resource: &str, op: &Operation) -> impl Iterator<Item = String> {
     [interval(resource, op), start_delay(resource, op), on_fail(resource, op)].into_iter().flatten()
 }
@@ -62,7 +62,7 @@ fn on_fail(resource: &str, op: &Operation) -> Option<String> {
     Some(format!("'on-fail={word}' has no effect on the {} of {resource}: {why}", op.name))
 }
 
-/// Roles in which a service is watched by none of its monitors: it would die, and be shown as running.
+/// Warnings for roles without a recurring monitor, in which a failure would go undetected.
 pub(super) fn unwatched(config: &Config, top: &Resource) -> Vec<String> {
     let is_promotable = match top {
         Resource::Clone(clone) => config.is_promotable(clone),
@@ -84,7 +84,7 @@ pub(super) fn unwatched(config: &Config, top: &Resource) -> Vec<String> {
         .collect()
 }
 
-/// Who has no monitor at all wants none, and a template may bring more.
+/// Whether no monitor covers `wanted`. Having no monitor at all is deliberate, and a template may add more.
 fn is_left_out(primitive: &Primitive, wanted: Role) -> bool {
     let ops = primitive.operations.ops.iter().filter(|op| op.name == "monitor" && op.recurs());
     let mut roles = ops.map(role).filter(|role| *role != Some(Role::Stopped)).peekable();

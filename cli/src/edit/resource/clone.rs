@@ -45,12 +45,12 @@ pub(super) fn clone(
     let clone = wrap(work, child, promotable, &options, &mut ids)?;
     let clone_id = clone.id.clone();
     work.config.resources[at] = Resource::Clone(clone);
-    // What was said of the one is meant for all of them now.
+    // The child's constraints now apply to the clone.
     refs::rename(&mut work.config, id, &clone_id);
     Ok(())
 }
 
-/// What is a part of something is not cloned without it.
+/// The error for cloning a resource that has a parent.
 fn inside(work: &Work<'_>, id: &str) -> UserError {
     match work.config.resource_holding(id) {
         Some(Resource::Group(group)) => {
@@ -90,7 +90,7 @@ pub(super) fn unclone(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserErr
         CloneChild::Primitive(primitive) => disabled::keep(work, &primitive.id),
         CloneChild::Group(group) => disabled::keep_group(work, &group.id),
     }
-    // With that word in it.
+    // Read the child again, now with its target role.
     let child = match &work.config.resources[at] {
         Resource::Clone(clone) => clone.child.clone(),
         Resource::Primitive(_) | Resource::Group(_) | Resource::Bundle(_) => child,

@@ -130,7 +130,7 @@ fn stop(resource: &mut Resource, ids: &mut Ids) {
     sets::set_values(resource.meta_mut(), &base, &[("target-role", "Stopped")], ids);
 }
 
-/// The group asked for, with where in it, however it was written.
+/// The group and position, from either `group …` or `--group`.
 fn group_words<'a>(work: &Work<'a>, sections: &Sections<'a>) -> Option<Vec<&'a str>> {
     if let Some(words) = &sections.group {
         return Some(words.clone());
@@ -177,7 +177,7 @@ pub(in super::super) fn build(
     }
     let mut meta = words::pairs(&sections.meta)?;
     check_meta(work, &meta)?;
-    // The planner asks the configuration, not the agent.
+    // The scheduler reads this from the configuration, not from agent metadata.
     if info.as_ref().is_some_and(|info| info.unfences) && !meta.iter().any(|m| m.0 == "provides") {
         meta.push(("provides", "unfencing"));
     }
@@ -201,7 +201,7 @@ pub(in super::super) fn build(
     })
 }
 
-/// What an agent says of itself. One that cannot work here is taken only by force.
+/// An agent's metadata. A missing or unsupported agent needs `--force`.
 fn described(work: &mut Work<'_>, agent: &AgentSpec) -> Result<Option<AgentInfo>, UserError> {
     if let Some(what) = corosync::needed_by(agent.provider.as_deref(), &agent.agent) {
         work.unless_forced(format!("agent '{agent}' needs {what}"))?;
@@ -237,7 +237,7 @@ pub(super) fn validate(
     }
 }
 
-/// Whether an agent is a part of Rota, and its word holds on each host: to ask it costs nothing.
+/// Whether an agent is built in, so that its validation is cheap and holds on every host.
 pub(super) fn is_built_in(agent: &AgentSpec) -> bool {
     let is_own = agent.provider.as_deref() == Some("rota");
     agent.class == "stonith" && BuiltIn::named(&agent.agent).is_some()
@@ -255,7 +255,7 @@ pub(in super::super) fn check_new_id(id: &str, ids: &Ids) -> Result<(), UserErro
     if ids.has(id) { Err(UserError::Taken(id.to_owned())) } else { Ok(()) }
 }
 
-/// A clone around a child; the words are an id of its own, if given, and its options.
+/// Wraps `child` in a clone. `given` is an optional id followed by options.
 pub(super) fn wrap(
     work: &mut Work<'_>,
     child: CloneChild,

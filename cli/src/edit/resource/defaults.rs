@@ -9,7 +9,7 @@ use super::super::{rule, sets, show, words};
 use super::create::check_new_id;
 use crate::error::UserError;
 
-/// Whether the words change defaults, and do not ask for them.
+/// Whether the arguments change defaults rather than show them.
 pub(in super::super) fn changes_defaults(given: &[&str]) -> bool {
     words::has_value(given) || matches!(given, ["set", "create" | "delete" | "remove", ..])
 }
@@ -29,7 +29,7 @@ impl Which {
         }
     }
 
-    /// What stands before `defaults`.
+    /// The command prefix before `defaults`.
     fn area(self) -> &'static [&'static str] {
         match self {
             Self::Resources => &["resource"],
@@ -52,7 +52,7 @@ impl Which {
     }
 }
 
-/// What both take.
+/// The usage of both commands.
 pub(in super::super) const FORMS: &str = "[config] [--all | --no-expire-check] [--full] [--output-format FORMAT]\n\
      update NAME=VALUE…\n\
      set create [id=ID] [score=SCORE] [meta NAME=VALUE…] [rule EXPRESSION]\n\

@@ -1,4 +1,4 @@
-//! What is switched off as a part of something stays so when it is taken out of it.
+//! Keeps a resource disabled when it leaves a disabled group or clone.
 
 use rota_cib::constraint::Role;
 use rota_cib::nvset::NvSet;
@@ -14,7 +14,7 @@ fn says(sets: &[NvSet]) -> Option<Role> {
     sets.iter().find_map(|set| set.get(ROLE)).and_then(|word| Role::parse(word))
 }
 
-/// The same of a group whose clone is about to go.
+/// Copies `target-role=Stopped` to a group from the clone that is being removed.
 pub(super) fn keep_group(work: &mut Work<'_>, id: &str) {
     let Some(Resource::Clone(clone)) = work.config.resource_holding(id) else { return };
     if says(&clone.meta) != Some(Role::Stopped) {
@@ -27,8 +27,7 @@ pub(super) fn keep_group(work: &mut Work<'_>, id: &str) {
     }
 }
 
-/// Gives a service that its group or clone keeps stopped that word itself: it is about to leave. (It was started, for
-/// nobody said any more that it should not be.)
+/// Copies an inherited `target-role=Stopped` to a primitive that is leaving its parent, so that it does not start.
 pub(super) fn keep(work: &mut Work<'_>, id: &str) {
     let Some(holding) = work.config.resource_holding(id) else { return };
     let primitives = holding.primitives();

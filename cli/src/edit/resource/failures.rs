@@ -18,16 +18,16 @@ use super::super::node::check_node;
 use super::super::work::Work;
 use crate::error::UserError;
 
-/// How much is forgotten.
+/// How much history to clear.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(in super::super) enum Depth {
     /// Failures.
     Failures,
-    /// All, so that the cluster looks anew.
+    /// Everything, so that the resource is probed again.
     Everything,
 }
 
-/// Reads what is meant, and refuses names that the cluster does not know.
+/// Parses the filter, and refuses unknown names.
 fn history_words<'a>(work: &Work<'_>, given: &[&'a str]) -> Result<Meant<'a>, UserError> {
     let is_node = |word: &&&str| work.config.nodes.iter().any(|node| node.uname == **word);
     if let Some(node) = given.iter().skip(1).find(is_node) {
@@ -37,7 +37,7 @@ fn history_words<'a>(work: &Work<'_>, given: &[&'a str]) -> Result<Meant<'a>, Us
         ));
     }
     let meant = Meant::read(given)?;
-    // What was deleted may still run somewhere, and have failed there.
+    // A deleted resource may still be running, and may have failed.
     if let Some(resource) = meant.resource.filter(|id| !is_remembered(work, id)) {
         find::check(&work.config, resource)?;
     }
@@ -61,8 +61,8 @@ fn meant_by(work: &Work<'_>, id: &str) -> Vec<Text> {
     }
 }
 
-/// The same for a clean-up: a member stands for its whole group, which stays away from a node where any of
-/// them has failed. With `--strict` it is meant alone.
+/// The primitives to clean. Without `--strict` a member selects its whole group, which any member's failure can keep
+/// off a node.
 fn to_clean(work: &Work<'_>, id: &str) -> Vec<Text> {
     let group = work.config.resource_holding(id).and_then(Resource::group);
     let group = group.filter(|group| group.members.iter().any(|member| member.id == id));
@@ -87,7 +87,7 @@ pub(in super::super) fn cleanup(
     depth: Depth,
 ) -> Result<(), UserError> {
     let meant = history_words(work, given)?;
-    // It narrows a name, and all are all.
+    // `--strict` has no effect without a resource name.
     work.does_anyway(&["--strict"]);
     let filter = match (depth, meant.operation) {
         (Depth::Everything, None) => OperationFilter::All,
@@ -100,7 +100,7 @@ pub(in super::super) fn cleanup(
         }
         (Depth::Failures, _) => meant.filter(),
     };
-    // One that nobody knows must not come to mean all of them, forced or not.
+    // An unknown node must never select all nodes, even with `--force`.
     let known = |name: &str| {
         let nodes = work.config.nodes.iter().map(|node| node.uname.as_str());
         let unknown = || UserError::not_found("node", name, nodes);
@@ -109,7 +109,7 @@ pub(in super::super) fn cleanup(
     let node = meant.node.map(known).transpose()?;
     let mut resources = BTreeSet::from_iter(with_history(work, meant.resource, node.as_deref()));
     if filter == OperationFilter::All && work.context.local_node.is_some() {
-        // What has no history yet may be looked for at this moment, and that look is too old.
+        // A resource without history may have a probe in flight, whose result would be stale.
         let all = || work.config.all_primitives().map(|one| one.id.clone()).collect();
         let named = meant.resource.map_or_else(all, |resource| to_clean(work, resource));
         resources.extend(named);
@@ -123,7 +123,7 @@ pub(in super::super) fn cleanup(
     forget(work, resources, node.as_ref(), &filter)
 }
 
-/// Forgets on the node with this id, or on all but those that are lost.
+/// Clears history on one node, or on all but the lost ones.
 fn forget(
     work: &mut Work<'_>,
     resources: BTreeSet<Text>,
@@ -166,7 +166,7 @@ fn with_history(work: &Work<'_>, resource: Option<&str>, node: Option<&str>) -> 
         let counts = state.attributes.iter().flat_map(|set| &set.pairs);
         let counts = counts.filter_map(|pair| parse_name(pair.name.as_deref()?));
         for name in histories.chain(counts.map(|count| count.resource)) {
-            // Instances of a clone that are not alike are counted under their own names.
+            // Unique clone instances are counted under their own names.
             let is_it = |id: &Text| id == leaf(name);
             if meant.as_ref().is_none_or(|meant| meant.iter().any(is_it)) {
                 found.insert(Text::from(name), ());
@@ -176,12 +176,12 @@ fn with_history(work: &Work<'_>, resource: Option<&str>, node: Option<&str>) -> 
     found.into_keys().collect()
 }
 
-/// What follows `failcount`.
+/// The usage of `failcount`.
 pub(in super::super) const FAILCOUNT_FORMS: &str = "\
 [show] [ID] [node=NODE] [operation=ACTION [interval=TIME]] [--full]
 reset [ID] [node=NODE] [operation=ACTION [interval=TIME]] [--strict]";
 
-/// Whether the words behind `failcount` have failures forgotten.
+/// Whether the arguments select `failcount reset`.
 pub(in super::super) fn is_reset(given: &[&str]) -> bool {
     matches!(given, ["reset", ..])
 }
@@ -205,7 +205,7 @@ fn show(work: &mut Work<'_>, given: &[&str]) -> Result<(), UserError> {
             continue;
         }
         for Count { resource, operation, count } in counts_of(state) {
-            // Instances of a clone that are not alike are counted under their own names.
+            // Unique clone instances are counted under their own names.
             let is_it = |id: &Text| id == leaf(resource);
             let is_meant =
                 members.as_ref().is_none_or(|ids| ids.iter().any(is_it)) && meant.takes(operation);
@@ -237,10 +237,10 @@ fn show(work: &mut Work<'_>, given: &[&str]) -> Result<(), UserError> {
     Ok(())
 }
 
-/// How often something has failed on a node.
+/// A fail count on one node.
 struct Count<'c> {
     resource: &'c str,
-    /// The operation and its interval in milliseconds, where they are told apart.
+    /// The operation and its interval in milliseconds, if the count is per operation.
     operation: Option<(&'c str, u32)>,
     count: Score,
 }

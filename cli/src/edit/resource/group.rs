@@ -55,7 +55,7 @@ pub(super) fn insert(
     Ok(())
 }
 
-/// The primitive of this id if it may change its place: it stands alone, or in a group.
+/// The primitive `id`, provided that it is top-level or in an uncloned group.
 fn movable<'c>(config: &'c Config, id: &str) -> Result<&'c Primitive, UserError> {
     find::check(config, id)?;
     let refused = |what: &str| {
@@ -144,7 +144,7 @@ fn take_out(config: &mut Config, id: &str) {
     }
 }
 
-/// Groups that lost their last member go, with what refers to them.
+/// Deletes empty groups and references to them.
 fn remove_empty_groups(work: &mut Work<'_>) {
     let is_empty = |group: &&Group| group.members.is_empty();
     let empty: Vec<Text> = groups(&work.config).filter(is_empty).map(|g| g.id.clone()).collect();
@@ -187,7 +187,7 @@ pub(super) fn remove(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserErro
         return Ok(());
     }
     match &mut work.config.resources[at] {
-        // A clone of the group becomes one of its only member.
+        // The clone now wraps the group's only member.
         Resource::Clone(Clone_ { child, .. }) => {
             let mut out = out;
             match (out.pop(), out.is_empty()) {

@@ -34,7 +34,7 @@ pub(super) use operations::default_operations;
 pub(super) use state::{disable, enable};
 pub(super) use update::{agent_of, check_meta, update};
 
-/// What `rota resource` knows.
+/// The `rota resource` commands.
 pub(super) const VERBS: &[Verb] = &[
     Verb::question(
         "resource [status]",

@@ -1,4 +1,4 @@
-//! Operations of resources: those that people give, those that agents suggest, `rota resource op`.
+//! Resource operations: explicit ones, agent defaults, and `rota resource op`.
 
 mod update;
 
@@ -52,7 +52,7 @@ pub(super) struct Complete {
     options: Vec<(String, String)>,
 }
 
-/// Actions of agents that are no operations of a resource.
+/// Agent actions that are not configured as operations.
 const NO_OPERATIONS: [&str; 8] =
     ["meta-data", "validate-all", "status", "list", "list-status", "methods", "usage", "describe"];
 
@@ -79,7 +79,7 @@ pub(super) fn complete(
     Ok(all)
 }
 
-/// What is put in for an agent where people give no operations: names, with their attributes.
+/// An agent's default operations, with their attributes.
 pub(in super::super) fn default_operations(
     agent: &AgentSpec,
     info: &AgentInfo,
@@ -89,7 +89,7 @@ pub(in super::super) fn default_operations(
         .collect()
 }
 
-/// What the agent suggests; only a monitor of fence devices and of agents that say nothing.
+/// The operations that the agent suggests. Fence devices and agents without metadata get only a monitor.
 fn defaults_of(agent: &AgentSpec, info: Option<&AgentInfo>) -> Vec<Complete> {
     let monitor =
         Complete { name: "monitor".to_owned(), interval: "60s".to_owned(), options: Vec::new() };
@@ -146,7 +146,7 @@ fn make_unique(mut operation: Complete, others: &[Complete]) -> Complete {
     operation
 }
 
-/// What the cluster may ask of an agent.
+/// The valid operation names.
 const OPERATIONS: [&str; 12] = [
     "monitor",
     "start",
@@ -189,7 +189,7 @@ fn from_given(work: &mut Work<'_>, given: &Given<'_>) -> Result<Complete, UserEr
     Ok(operation)
 }
 
-/// Whether an option of an operation is known, and its value one of its kind.
+/// Validates the name and value of an operation option.
 fn check_option(work: &mut Work<'_>, name: &str, value: &str) -> Result<(), UserError> {
     idle::remark(work, &[(name, value)]);
     match find_option(OPERATION, name) {
@@ -228,7 +228,7 @@ fn check_intervals(all: &[Complete]) -> Result<(), UserError> {
     Ok(())
 }
 
-/// The operation as it stands in a configuration.
+/// The operation as a configuration element.
 pub(super) fn element(resource: &str, operation: &Complete, ids: &mut Ids) -> Operation {
     let given_id = operation.options.iter().find(|(name, _)| name == "id");
     let base = match given_id {
@@ -348,7 +348,7 @@ fn fits(op: &Operation, name: &str, options: &[(&str, &str)]) -> bool {
     op.name == name
         && options.iter().all(|(option, value)| match *option {
             "interval" => parse_duration(&op.interval) == parse_duration(value),
-            // It has older names.
+            // Compare parsed roles, to accept their older names.
             "role" => {
                 let has = op.attributes.iter().find(|(known, _)| known == option);
                 has.is_some_and(|(_, has)| Role::parse(has) == Role::parse(value))

@@ -1,5 +1,4 @@
-//! `rota resource move`, `ban` and `clear`: constraints that people make in a hurry, with ids by
-//! which they are found again.
+//! `rota resource move`, `ban` and `clear`: ad hoc location constraints with predictable ids.
 
 use rota_cib::constraint::{Constraint, Location, Role};
 use rota_cib::resource::Resource;
@@ -15,16 +14,16 @@ use super::super::work::Work;
 use super::super::{PASSING, RESTART, find, words};
 use crate::error::UserError;
 
-/// What becomes of the constraint that a move needs.
+/// The lifetime of a move's constraint.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Leftover {
-    /// It goes as soon as the resource has moved.
+    /// It is removed once the resource has moved.
     UntilSettled,
     /// It stays until it is cleared.
     Stays,
 }
 
-/// A resource, a node, and when it ends.
+/// The arguments of a move or ban.
 pub(super) struct Asked<'a> {
     /// The resource that was named.
     pub(super) resource: &'a str,
@@ -35,7 +34,7 @@ pub(super) struct Asked<'a> {
     role: Role,
 }
 
-/// What the words name.
+/// Parses and validates the arguments.
 pub(super) fn asked<'a>(work: &Work<'_>, given: &[&'a str]) -> Result<Asked<'a>, UserError> {
     let Some((resource, rest)) = given.split_first() else { return Err(UserError::Form) };
     let (node, options) = match rest.split_first() {
@@ -82,7 +81,7 @@ pub(super) fn move_away(
     }
     let id = match asked.node {
         Some(node) => {
-            // What was banned there before would contradict.
+            // A ban on the target node would override the preference.
             let ban = ban_id(asked.resource, node);
             if work.config.constraints.iter().any(|constraint| constraint.id() == &ban) {
                 work.config.constraints.retain(|constraint| constraint.id() != &ban);
@@ -107,7 +106,7 @@ pub(super) fn move_away(
     Ok(())
 }
 
-/// A move that leads nowhere, or back again, is an outage for nothing.
+/// Refuses a move that would fail or be reversed, since it would cause a needless outage.
 fn check_move(work: &Work<'_>, asked: &Asked<'_>, id: &Text) -> Result<(), UserError> {
     let (resource, is_strict) = (asked.resource, work.has("--strict"));
     let places = forecast::places(&work.context, resource, asked.role);
@@ -160,7 +159,7 @@ fn check_move(work: &Work<'_>, asked: &Asked<'_>, id: &Text) -> Result<(), UserE
     }
 }
 
-/// `--strict`: it goes alone, or not at all.
+/// `--strict`: refuses a move that affects other resources.
 fn check_alone(work: &Work<'_>, resource: &str) -> Result<(), UserError> {
     let others = forecast::company(&work.context, &work.config, resource);
     if others.is_empty() {
@@ -173,7 +172,7 @@ fn check_alone(work: &Work<'_>, resource: &str) -> Result<(), UserError> {
     ))
 }
 
-/// Instances of a clone have no single place.
+/// Refuses to move a clone, except for its promoted role.
 fn check_movable(work: &Work<'_>, id: &str) -> Result<(), UserError> {
     match work.config.resource_holding(id) {
         Some(Resource::Clone(clone)) if !work.has("--promoted") => Err(UserError::refused(
@@ -192,7 +191,7 @@ pub(super) fn ban(work: &mut Work<'_>, given: &[&str]) -> Result<(), UserError> 
     Ok(())
 }
 
-/// Constraints made in a hurry are easily forgotten.
+/// Reminds the user to clear a permanent constraint.
 fn remind(work: &mut Work<'_>, asked: &Asked<'_>) {
     if asked.until.is_none() {
         let resource = asked.resource;
@@ -286,7 +285,7 @@ fn until_rule(id: &str, node: &str, score: Score, end: &str) -> Rule {
     }
 }
 
-/// That this time has not come yet.
+/// A condition that holds until `end`.
 pub(super) fn before(id: &str, end: &str) -> Condition {
     Condition::Date(DateTest {
         id: format!("{id}-lifetime").into(),
@@ -298,7 +297,7 @@ pub(super) fn before(id: &str, end: &str) -> Condition {
     })
 }
 
-/// When constraints end that only a waiting command needs.
+/// The expiry time of temporary constraints.
 pub(super) fn end_of_passing(work: &Work<'_>) -> i64 {
     let seconds = i64::try_from(PASSING.as_secs()).unwrap_or(i64::MAX);
     work.context.now.0.saturating_add(seconds)
@@ -338,7 +337,7 @@ pub(super) fn clear(work: &mut Work<'_>, given: &[&str]) -> Result<(), UserError
     Ok(())
 }
 
-/// What may have been meant where there is nothing to clear: the whole of a part, or a part that was moved or banned.
+/// A hint for when there is nothing to clear: the resource's parent, or a member that was moved or banned.
 fn clear_instead(config: &rota_cib::Config, id: &str) -> Option<String> {
     let top = config.resource_holding(id)?;
     if top.id() != id {

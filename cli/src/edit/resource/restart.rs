@@ -1,4 +1,4 @@
-//! `rota resource restart`: kept off its nodes until it has stopped.
+//! `rota resource restart`: bans a resource from its nodes until it has stopped.
 
 use std::collections::BTreeSet;
 
@@ -56,7 +56,7 @@ pub(super) fn restart(work: &mut Work<'_>, given: &[&str]) -> Result<(), UserErr
     Ok(())
 }
 
-/// Whether it is a member of a cloned group: what constraints say of one is about the whole clone.
+/// Whether `id` is a member of a cloned group, where a ban would apply to the whole clone.
 fn is_in_cloned_group(work: &Work<'_>, id: &str) -> bool {
     let Some(Resource::Clone(clone)) = work.config.resource_holding(id) else { return false };
     match &clone.child {
@@ -65,7 +65,7 @@ fn is_in_cloned_group(work: &Work<'_>, id: &str) -> bool {
     }
 }
 
-/// Has a service stop until then, whatever else is said of it.
+/// Stops a resource with a `target-role` that overrides all others and expires at `until`.
 fn tell_to_stop(work: &mut Work<'_>, resource: &str, until: i64) -> Result<(), UserError> {
     let id = format!("{RESTART}{resource}");
     let end = date::iso(until).unwrap_or_default();
@@ -96,7 +96,7 @@ fn tell_to_stop(work: &mut Work<'_>, resource: &str, until: i64) -> Result<(), U
     Ok(())
 }
 
-/// What is active of it.
+/// The resource's active instances.
 fn running(work: &Work<'_>, wanted: &Restart) -> Vec<Running> {
     let zone = rota_settings::system_zone();
     let mut running = rota_policy::running(work.context.cib, work.context.now, &zone);
@@ -104,7 +104,7 @@ fn running(work: &Work<'_>, wanted: &Restart) -> Vec<Running> {
     running
 }
 
-/// It must run, and on the node that was named.
+/// Checks that the resource is running, on the named node if there is one.
 fn check_place(work: &Work<'_>, asked: &Asked<'_>, running: &[Running]) -> Result<(), UserError> {
     let resource = asked.resource;
     let places: BTreeSet<&str> =
@@ -126,7 +126,7 @@ fn check_place(work: &Work<'_>, asked: &Asked<'_>, running: &[Running]) -> Resul
     }
 }
 
-/// Kept off one node, anything but a clone would go to another one.
+/// Only a clone or bundle can restart on one node; any other resource would move.
 fn check_instances(work: &Work<'_>, id: &str) -> Result<(), UserError> {
     match work.config.resource_holding(id) {
         Some(Resource::Clone(_) | Resource::Bundle(_)) => Ok(()),
@@ -137,7 +137,7 @@ fn check_instances(work: &Work<'_>, id: &str) -> Result<(), UserError> {
     }
 }
 
-/// What nobody manages is not stopped, and so not started again.
+/// Refuses unmanaged or blocked instances, which the cluster would not stop.
 fn check_managed(running: &[Running], node: Option<&str>) -> Result<(), UserError> {
     let is_there = |one: &Running| {
         one.nodes.iter().any(|place| node.is_none_or(|node| place.as_str() == node))
@@ -158,7 +158,7 @@ fn check_managed(running: &[Running], node: Option<&str>) -> Result<(), UserErro
     }
 }
 
-/// With how much of it runs, and is to run again. What a lost host had is recovered, and not restarted.
+/// Counts the instances that must run again. Those on a lost node are recovered, not restarted.
 fn counted(work: &Work<'_>, wanted: Restart, running: &[Running]) -> Restart {
     let zone = rota_settings::system_zone();
     let lost = rota_policy::unclean(work.context.cib, work.context.now, &zone);

@@ -10,7 +10,7 @@ use super::super::sets::{remove_value, value};
 use super::super::work::Work;
 use crate::error::UserError;
 
-/// The meta attribute by which people start and stop.
+/// The meta attribute that enables or disables a resource.
 const ROLE: &str = "target-role";
 
 /// The resources that were named; at least one.
@@ -21,7 +21,7 @@ fn named(work: &Work<'_>, words: &[&str]) -> Result<Vec<Text>, UserError> {
     expand_tags(&work.config, words)
 }
 
-/// A resource, the clone or bundle around it, and what it is a clone or bundle of.
+/// A resource, its enclosing clone or bundle, and, if it is one itself, its child.
 fn chain(work: &Work<'_>, id: &str) -> Vec<Text> {
     let mut ids = vec![Text::from(id)];
     for parent in parents(&work.config, id) {
@@ -66,10 +66,10 @@ pub(in super::super) fn enable(work: &mut Work<'_>, words: &[&str]) -> Result<()
     Ok(())
 }
 
-/// A template or the defaults may say that a resource is stopped, and it would stay so.
+/// Sets `target-role=Started` where a template or default would keep the resource stopped.
 fn start_in_spite_of_others(work: &mut Work<'_>, id: &str) -> Result<(), UserError> {
     let mut all = chain(work, id);
-    // What is inside has it from what is around.
+    // The parent comes first, since its children inherit from it.
     let top = work.config.resource_holding(id).map(|top| top.id().clone());
     all.sort_by_key(|id| Some(id) != top.as_ref());
     let enabled = all.len();
@@ -78,7 +78,7 @@ fn start_in_spite_of_others(work: &mut Work<'_>, id: &str) -> Result<(), UserErr
     all.extend(inside);
     for (at, id) in all.iter().enumerate() {
         let Some((role, place)) = counting::meta(work, id, ROLE) else { continue };
-        // What was disabled by itself, or is by what is around it, is not meant.
+        // Keep a member's own setting, and one inherited from a parent.
         let is_meant = match place {
             Place::Own => at < enabled,
             Place::Around => false,
@@ -99,7 +99,7 @@ fn is_stopped(role: &str) -> bool {
 pub(in super::super) fn disable(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserError> {
     for id in named(work, words)? {
         counting::insist(work, &id, ROLE, "Stopped")?;
-        // What is inside may have been enabled by itself, and would run on.
+        // A child's own target role would keep it running.
         for one in primitives_of(&work.config, &id) {
             let runs_on = |work: &Work<'_>| {
                 counting::meta(work, &one, ROLE).is_none_or(|(role, _)| !is_stopped(&role))
@@ -142,7 +142,7 @@ pub(super) fn manage(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserErro
             remove_value(meta, "maintenance");
         }
         let inside = primitives.iter().filter(|one| **one != id);
-        // What is around it first: its members are left alone with it.
+        // Parents come first, since their members inherit from them.
         let around = parents(&work.config, &id);
         for id in around.iter().rev().chain([&id]).chain(inside) {
             manage_in_spite_of_others(work, id)?;
@@ -162,7 +162,7 @@ pub(super) fn manage(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserErro
     Ok(())
 }
 
-/// A template, the defaults or a reference may say that nobody manages a resource, and it would stay so.
+/// Overrides a template, default or reference that would keep the resource unmanaged.
 fn manage_in_spite_of_others(work: &mut Work<'_>, id: &str) -> Result<(), UserError> {
     let default = value(&work.config.properties, "is-managed-default").cloned();
     let managed = counting::meta(work, id, "is-managed").map(|(value, _)| value).or(default);
@@ -176,7 +176,7 @@ fn manage_in_spite_of_others(work: &mut Work<'_>, id: &str) -> Result<(), UserEr
     Ok(())
 }
 
-/// As long as the whole cluster is in maintenance, no resource of it is managed.
+/// Warns if cluster maintenance mode keeps all resources unmanaged.
 fn remark_maintenance(work: &mut Work<'_>) {
     let mode = value(&work.config.properties, "maintenance-mode");
     if mode.is_some_and(|mode| parse_bool(mode) == Some(true)) {

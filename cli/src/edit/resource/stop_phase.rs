@@ -1,8 +1,7 @@
-//! What is deleted stops first: its order, the time that its stop may take and what follows if that fails stand in
-//! the configuration, and go with it.
+//! Stops resources before deleting them, because their ordering, stop timeout and `on-fail` are deleted with them.
 //!
-//! A group of a volume and its filesystem was deleted. Both were stopped at once, the volume was in use and did not
-//! stop, and its host was fenced for that. Another one was, since its database got 20 s to stop and not its 120.
+//! Without those a stop can fail and get the node fenced: a volume may still be in use by its filesystem, or a database
+//! may need more than the default timeout.
 
 use std::collections::BTreeSet;
 
@@ -23,13 +22,13 @@ pub(super) fn stopped(config: &Config, gone: &BTreeSet<Text>) -> Option<Config> 
         let is_whole = gone.contains(resource.id());
         let going = resource.ids().into_iter().filter(|id| gone.contains(*id));
         for id in going {
-            // What is inside may have been enabled by itself, and would run on.
+            // A child's own target role would keep it running.
             let role = if is_whole && id != resource.id().as_str() { "" } else { "Stopped" };
             let found = find::need(&mut stopped, id).ok()?;
             let base = format!("{id}-meta_attributes");
             sets::set_values(found.meta(), &base, &[("target-role", role)], &mut ids);
         }
-        // Behind the last members of a group nobody stops with them.
+        // Move deleted members to the end, so that stopping them stops no other member.
         if let Some(group) = resource.group().and_then(|group| group_mut(&mut stopped, &group.id)) {
             group.members.sort_by_key(|member| gone.contains(&member.id));
         }

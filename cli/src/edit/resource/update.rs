@@ -15,7 +15,7 @@ use super::operations;
 use super::parameters::check_parameters;
 use crate::error::UserError;
 
-/// Meta options that nobody reads on what is cloned.
+/// Meta attributes that apply to a clone and not to its child.
 const OF_CLONES: [&str; 9] = [
     "clone-max",
     "clone-node-max",
@@ -95,8 +95,7 @@ fn without_agent<'w, 'a>(
     Ok(words)
 }
 
-/// Asks the agent whether it could work with the parameters as they have become, where that is wanted or
-/// costs nothing.
+/// Has the agent validate the updated parameters, if it is built in or `--agent-validation` is given.
 fn validate_now(work: &mut Work<'_>, id: &str) -> Result<(), UserError> {
     let Found::Primitive(primitive) = find::need(&mut work.config, id)? else { return Ok(()) };
     let Some(spec) = agent_of(primitive) else { return Ok(()) };
@@ -120,7 +119,7 @@ pub fn agent_of(primitive: &Primitive) -> Option<AgentSpec> {
     })
 }
 
-/// The agent must know the parameters; those that the resource has already are not doubted.
+/// Checks parameters against the agent's metadata. Names that the resource already has are accepted.
 fn check_known(work: &mut Work<'_>, id: &str, given: &[(&str, &str)]) -> Result<(), UserError> {
     let Found::Primitive(primitive) = find::need(&mut work.config, id)? else {
         return check_meta(work, given);
@@ -135,7 +134,7 @@ fn check_known(work: &mut Work<'_>, id: &str, given: &[(&str, &str)]) -> Result<
     let known: Vec<&str> = known.iter().map(String::as_str).collect();
     match work.context.agents.describe(&spec) {
         Some(info) => {
-            // Which outlet is meant the devices of the hosts may know without it.
+            // A fence device may not need its plug parameter.
             let is_device = spec.class == "stonith";
             let needed = |name: &str| info.parameters.iter().any(|p| p.required && p.name == name);
             let is_needed = |name: &str| !is_device && needed(name);
@@ -150,7 +149,7 @@ fn check_known(work: &mut Work<'_>, id: &str, given: &[(&str, &str)]) -> Result<
     }
 }
 
-/// Meta attributes must be known, and their values of their kind.
+/// Validates the names and values of meta attributes.
 pub(in super::super) fn check_meta(
     work: &mut Work<'_>,
     given: &[(&str, &str)],
@@ -163,7 +162,7 @@ pub(in super::super) fn check_meta(
                 "'{value}' is not a valid value for '{name}', give {}",
                 known.kind.expected()
             ))?,
-            // Agents and people keep options of their own there; only slips are refused.
+            // Custom names are allowed; only likely typos are refused.
             None => match suggest(META, name) {
                 Some(near) => work.unless_forced(format!(
                     "unknown meta attribute '{name}' (did you mean '{near}'?)"

@@ -1,4 +1,4 @@
-//! `rota resource why`: for every node what puts a resource here and what keeps it off there.
+//! `rota resource why`: explains a resource's placement on each node.
 
 use rota_ids::{Text, WallTime};
 use rota_policy::explain::{Error, why as explain};

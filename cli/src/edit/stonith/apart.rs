@@ -1,5 +1,5 @@
-//! A fence device that has one host must not be for several: the wrong one would be switched off, and that
-//! would count as the proof for the lost one.
+//! Checks that a single-host fence device has one target. Otherwise it would power off the wrong host, and that would
+//! count as fencing the lost one.
 
 use rota_cib::Text;
 use rota_cib::resource::{AgentClass, Primitive};

@@ -1,4 +1,4 @@
-//! For whom a device is, said when it is made: nobody looks before a node is lost.
+//! Reports a fence device's targets when it is created, since gaps otherwise show only after a node is lost.
 
 use rota_cib::node::NodeKind;
 use rota_fencing::{Device, Targets};
@@ -7,7 +7,7 @@ use rota_ids::NodeName;
 use super::super::node::node_names;
 use super::super::work::Work;
 
-/// Says for whom a device is as it is configured now, and who has none yet.
+/// Reports a device's targets, and the nodes that still have no device.
 pub(in super::super) fn remark_cover(work: &mut Work<'_>, id: &str) {
     let nodes = node_names(work);
     let zone = rota_settings::system_zone();
@@ -25,7 +25,7 @@ pub(in super::super) fn remark_cover(work: &mut Work<'_>, id: &str) {
                 "'{id}' reports its target nodes when it starts; verify them with: rota stonith check {id}"
             ));
         }
-        // They have not joined yet, which has been said.
+        // Its targets have not joined yet, which was already reported.
         (Targets::Static(hosts), []) if !hosts.is_empty() => {}
         (_, []) => work
             .remark(format!("warning: '{id}' fences no node: name its targets in pcmk_host_list")),

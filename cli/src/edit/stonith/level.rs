@@ -96,7 +96,7 @@ pub(super) fn add(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserError> 
     Ok(())
 }
 
-/// For patterns and attributes `rota status` says it, which knows whom they mean.
+/// Warns about a level that its target node cannot use. `rota status` does that for patterns and attributes.
 fn remark_unused(work: &mut Work<'_>, level: &Level) {
     let LevelTarget::Node(node) = canonical(&level.target, &node_names(work)) else { return };
     let zone = rota_settings::system_zone();

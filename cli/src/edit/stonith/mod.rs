@@ -1,5 +1,4 @@
-//! `rota stonith …`: fence devices and their levels. What fences nodes or asks for history is done
-//! by the cluster, not here.
+//! `rota stonith …`: configures fence devices and levels. Fencing and its history are in `commands::stonith`.
 
 mod apart;
 mod cover;
@@ -19,7 +18,7 @@ use super::work::Work;
 use super::{find, running, show};
 use crate::error::UserError;
 
-/// What `rota stonith` knows.
+/// The `rota stonith` commands.
 pub(super) const VERBS: &[Verb] = &[
     Verb::question(
         "stonith [status]",

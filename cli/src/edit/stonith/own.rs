@@ -1,4 +1,4 @@
-//! Parameters of a device that the fencer reads: for which hosts it is, and how patient to be.
+//! Validates the device parameters that the fencer reads, such as targets and timeouts.
 
 use std::collections::BTreeSet;
 
@@ -10,7 +10,7 @@ use super::super::node::node_names;
 use super::super::work::Work;
 use crate::error::UserError;
 
-/// Refuses what the fencer would not understand. Nobody would notice until a node is lost.
+/// Refuses invalid values, which would otherwise go unnoticed until a node is lost.
 pub(in super::super) fn check_own(
     work: &mut Work<'_>,
     parameters: &[(&str, &str)],
@@ -62,7 +62,7 @@ fn check_hosts<'a>(
             Some(near) => work.unless_forced(format!(
                 "{parameter}: '{host}' is not a node of this cluster (did you mean '{near}'?)"
             ))?,
-            // Its device may be made before it joins.
+            // A node's device may be created before the node joins.
             None => work.remark(format!(
                 "warning: {parameter}: '{host}' is not a node of this cluster yet"
             )),
@@ -71,13 +71,12 @@ fn check_hosts<'a>(
     Ok(())
 }
 
-/// How far a new number may be from those that there are.
+/// How far a new host's number may exceed the highest existing one.
 const MORE: u32 = 7;
 
-/// Whether a host is called as one more of those that there are, `n4` beside `n1` to `n3`, and not as one of them
-/// written wrong.
+/// Whether a name continues the numbering of existing nodes (`n4` after `n1` to `n3`) rather than being a typo.
 fn is_one_more(host: &str, nodes: &[String]) -> bool {
-    // What stands before and behind the number at the end of a name without its domain.
+    // Splits a name into its stem and domain, and its trailing number.
     let parts = |name: &str| {
         let (label, domain) = name.split_once('.').unwrap_or((name, ""));
         let stem = label.trim_end_matches(|c: char| c.is_ascii_digit());
@@ -95,7 +94,7 @@ mod tests {
     use super::is_one_more;
 
     #[test]
-    fn the_next_number_is_no_slip_of_the_fingers() {
+    fn next_node_number_is_not_a_typo() {
         let nodes = ["n1", "n2", "n3", "db-9.example.org"].map(str::to_owned);
         for more in ["n4", "n10", "db-10.example.org"] {
             assert!(is_one_more(more, &nodes), "{more}");

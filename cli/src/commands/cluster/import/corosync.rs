@@ -1,4 +1,4 @@
-//! What a corosync.conf(5) says: the hosts with their addresses, and options that mean nothing here.
+//! Reads nodes, addresses and unsupported options from corosync.conf(5).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, Ipv4Addr};
@@ -15,7 +15,7 @@ const TIMING: &str =
 const MAJORITY: &str = "quorum is always a majority of all nodes";
 const ONE_VOTE: &str = "each node has one vote";
 
-/// Options that change how a cluster behaves: where each stands, the value that asks for nothing, what holds here.
+/// Options that are not imported: the path, the value that needs no warning, and advice.
 const NOT_HONOURED: [(&str, &str, &str); 10] = [
     ("totem.token", "", TIMING),
     ("totem.consensus", "", TIMING),
@@ -46,12 +46,12 @@ const NOT_HONOURED: [(&str, &str, &str); 10] = [
     ("nodelist.node.quorum_votes", "1", ONE_VOTE),
 ];
 
-/// A file's content.
+/// A parsed corosync.conf.
 #[derive(Debug, Default)]
 pub struct Conf {
-    /// All values, with the sections around them: `totem.token`.
+    /// All values by path, such as `totem.token`.
     values: Vec<(String, String)>,
-    /// What is said of each host.
+    /// The entries of the node list.
     nodes: Vec<BTreeMap<String, String>>,
     /// Where the file and the CIB disagree.
     pub remarks: Vec<String>,
@@ -211,7 +211,7 @@ mod tests {
         quorum {\n device {\n model: net\n }\n}\n";
 
     #[test]
-    fn hosts_keep_their_names_and_the_order_of_their_links() {
+    fn node_names_and_link_order_are_kept() {
         assert_eq!(
             Conf::parse(CONF).unwrap().founding(),
             [
@@ -222,7 +222,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_asks_for_something_else_is_named() {
+    fn only_options_that_change_behaviour_are_reported() {
         let said: Vec<String> = Conf::parse(CONF).unwrap().not_honoured().collect();
         assert!(
             matches!(&said[..], [a, b] if a.contains("token=5000") && b.contains("--witness")),
@@ -231,7 +231,7 @@ mod tests {
     }
 
     #[test]
-    fn another_kind_of_file_is_refused() {
+    fn invalid_files_are_refused() {
         for (text, why) in
             [("<cib/>", "line 1"), ("a: b\n}", "line 2"), ("totem {", "not closed"), ("", "empty")]
         {

@@ -1,4 +1,4 @@
-//! Where a configuration names a node.
+//! Finds and replaces references to a node in a configuration.
 
 use std::collections::BTreeSet;
 
@@ -14,7 +14,7 @@ use rota_fencing_devices::redfish;
 use rota_ids::NodeName;
 use serde_json::Value;
 
-/// Puts the new name where the old one can only mean the node.
+/// Replaces the unambiguous references to the node.
 pub(super) fn rename(config: &mut Config, old: &str, new: &str) {
     let nodes: Vec<Text> = config.nodes.iter().map(|node| node.uname.clone()).collect();
     let is_old = |name: &str| {
@@ -29,7 +29,7 @@ pub(super) fn rename(config: &mut Config, old: &str, new: &str) {
         let Constraint::Location(location) = constraint else { continue };
         location.node.iter_mut().for_each(put);
         location.rules.iter_mut().for_each(|rule| in_rule(rule, &put));
-        // A ban is found again by its id.
+        // Bans are looked up by id.
         if let Some(ban) = location.id.strip_suffix(&format!("-on-{old}")) {
             location.id = format!("{ban}-on-{new}").into();
         }
@@ -50,8 +50,7 @@ pub(super) fn names(config: &Config, node: &str, other: &str) -> bool {
     without != *config
 }
 
-/// What may mean the node in a configuration that was renamed, and is for people to look at. Its number is another
-/// one, too.
+/// The items that may still refer to the node, for the user to review. Its node id changes too.
 pub(super) fn left(config: &Config, old: &str, new: &str) -> Vec<String> {
     let patterns = config.fencing_topology.iter().filter(|level| {
         matches!(&level.target, LevelTarget::Pattern(one) if is_found(one, old) != is_found(one, new))
@@ -67,7 +66,7 @@ pub(super) fn left(config: &Config, old: &str, new: &str) -> Vec<String> {
     patterns.chain(holders(&rest, old)).chain(holders(config, "#id")).collect()
 }
 
-/// Templates as well.
+/// All primitives and templates.
 pub(super) fn primitives(config: &mut Config) -> impl Iterator<Item = &mut Primitive> {
     let own = config.resources.iter_mut().flat_map(|resource| resource.primitives_mut());
     own.chain(&mut config.templates)
@@ -101,10 +100,10 @@ fn in_device(pair: &mut NvPair, is_old: &dyn Fn(&str) -> bool, new: &str) {
     }
 }
 
-/// The parameter that says on which plug each node hangs.
+/// The parameter that maps nodes to plugs.
 pub(super) const MAP: &str = "pcmk_host_map";
 
-/// Ids of what holds a word in a value. Plugs of fence devices are the devices' names, and are not looked at.
+/// The ids of items with `word` in a value. Host maps are skipped, because plug names belong to the device.
 pub(super) fn holders(config: &Config, word: &str) -> Vec<String> {
     let mut found = BTreeSet::new();
     look(&serde_json::to_value(config).unwrap_or_default(), "", word, &mut found);

@@ -1,8 +1,8 @@
-//! A host hangs on the same plug whatever it is called. Where no map says which, that was its name: the device has
-//! not heard of the new one, or knows another machine by it.
+//! Keeps a renamed node on its fence device plugs. Without a host map the plug is the old name, and the device may not
+//! know the new one, or use it for another machine.
 //!
-//! Sets hide each other, refer to each other and come from templates. So nothing is concluded from what is written:
-//! the devices are read as the daemon reads them, before and after.
+//! Parameters can be overridden, referenced and inherited from templates, so devices are resolved as the daemon
+//! resolves them, before and after the rename.
 
 use std::collections::BTreeMap;
 
@@ -16,7 +16,7 @@ use rota_ids::NodeName;
 use super::mentions::{MAP, primitives};
 use crate::error::Error;
 
-/// Sees to it that in `after` each device has the plug for `new` that it had for `old`, and all others theirs.
+/// Edits `after` so that `new` has the plugs of `old`, and all other nodes keep theirs.
 ///
 /// # Errors
 /// When that cannot be done.
@@ -56,7 +56,7 @@ fn devices(config: &Config, node: &str) -> BTreeMap<Text, Device> {
     all.into_iter().map(|device| (device.id.0.clone(), device)).collect()
 }
 
-/// By which word a device would be told to switch a node.
+/// The plug name that the device would be given for a node.
 fn plug(device: &Device, node: &str) -> Option<Text> {
     let node = NodeName::from(node);
     match device.targets {
@@ -86,7 +86,7 @@ fn add(config: &mut Config, device: &Device, entry: &str) {
         let id = Some(format!("{}-instance_attributes", own.id).into());
         own.parameters.push(NvSet { id, ..NvSet::default() });
     }
-    // With a map alone it would be for no other host any more.
+    // A map alone would restrict the device to the mapped hosts.
     let asks = matches!(device.targets, Targets::Listed(_))
         && own.parameters.iter().all(|set| set.get(CHECK).is_none());
     let Some(set) = own.parameters.first_mut() else { return };
@@ -169,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn everybody_keeps_its_plug() {
+    fn every_node_keeps_its_plug() {
         let cases: [(&[&str], &[&str], &str); 11] = [
             (&[], &["map=N1:4"], "4 - -"),
             (&[], &["list=N1"], "n1 - -"),
@@ -189,7 +189,7 @@ mod tests {
     }
 
     #[test]
-    fn what_would_give_somebody_another_plug_is_refused() {
+    fn rename_that_changes_another_nodes_plug_is_refused() {
         assert_eq!(plugs(&["map=n2:2"], &["list=n1 n2"]), None, "a new map hides the template's");
     }
 }

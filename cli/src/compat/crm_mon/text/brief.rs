@@ -1,4 +1,4 @@
-//! `crm_mon --brief`: how many of each agent are active, and where, instead of each by itself.
+//! `crm_mon --brief`: resource counts per agent and node.
 
 use std::collections::BTreeMap;
 
@@ -7,15 +7,15 @@ use rota_policy::picture::text::{Show, line, resource};
 
 use crate::view::Instance;
 
-/// How many there are of one agent.
+/// The instance counts of one agent.
 #[derive(Default)]
 struct Count<'v> {
     all: usize,
-    /// Of each node where some are active.
+    /// Active instances per node.
     active: BTreeMap<&'v str, usize>,
 }
 
-/// The lines of all resources: services first, then groups with those in them, then the rest.
+/// The resource list: counts of top-level primitives first, then collective resources.
 pub fn list<'v>(shown: impl Iterator<Item = &'v Shown>, show: Show) -> String {
     let (alone, together): (Vec<&Shown>, Vec<&Shown>) =
         shown.partition(|shown| matches!(shown, Shown::Primitive(_)));
@@ -32,7 +32,7 @@ pub fn list<'v>(shown: impl Iterator<Item = &'v Shown>, show: Show) -> String {
     alone + &together.collect::<String>()
 }
 
-/// One line for each agent and node; `with_all` says of how many, also where none is active.
+/// One line per agent and node. `with_all` adds totals, and agents without active instances.
 fn counted<'v>(
     instances: impl Iterator<Item = &'v Instance>,
     depth: usize,
@@ -59,7 +59,7 @@ fn counted<'v>(
     out
 }
 
-/// What is active on one node.
+/// The counts of one node's active resources.
 pub fn on_node(active: &[&Instance], depth: usize) -> String {
     let mut agents: BTreeMap<&str, usize> = BTreeMap::new();
     active.iter().for_each(|one| *agents.entry(one.agent.as_str()).or_default() += 1);

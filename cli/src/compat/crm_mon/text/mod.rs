@@ -1,4 +1,4 @@
-//! The text of `crm_mon`, which checks read line by line.
+//! The text output of `crm_mon`, which monitoring checks parse.
 
 mod brief;
 mod past;
@@ -12,7 +12,7 @@ use crate::host::clock::ctime;
 use crate::view::{Instance, Node, View};
 use past::{failed_fencing, failures, fencing_history, histories, pending_fencing};
 
-/// Everything, in the words that this tool has.
+/// Shows everything, in the wording of `crm_mon`.
 pub const SHOW: Show = Show { in_old_words: true, ..Show::ALL };
 
 /// The whole text.
@@ -82,7 +82,7 @@ fn summary(view: &View, wanted: &Wanted) -> Option<String> {
     (!out.is_empty()).then_some(out)
 }
 
-/// What keeps the cluster from doing its work, said so that nobody overlooks it.
+/// The banner for maintenance mode and `stop-all-resources`.
 fn banner(view: &View) -> &'static str {
     if view.picture.maintenance {
         "\n              *** Resource management is DISABLED ***\n  \
@@ -154,7 +154,7 @@ fn last_change(view: &View) -> String {
     text
 }
 
-/// The nodes: each by itself where there is more to say than who is online.
+/// The node list. With details or grouping by node, each node gets its own entry.
 fn node_list(view: &View, wanted: &Wanted) -> String {
     if !wanted.by_node && !wanted.detail {
         return nodes(&view.picture, 1);
@@ -195,8 +195,7 @@ fn detailed(node: &Node) -> String {
     }
 }
 
-/// What is active on a node, in the order in which the node knows it; the connection to what is in
-/// a container is a part of that.
+/// The instances active on a node, in the node's order. A bundle's connection resource is omitted.
 pub fn here<'v>(view: &'v View, node: &Node) -> Vec<&'v Instance> {
     let each = view.picture.resources.iter().flat_map(|shown| match shown {
         Shown::Bundle(bundle) => {
@@ -267,7 +266,7 @@ fn attributes(view: &View) -> Vec<String> {
     lines
 }
 
-/// The words for a ticket.
+/// A ticket's status line.
 pub fn ticket(ticket: &rota_cib::status::TicketState) -> String {
     let state = if ticket.granted == Some(true) { "granted" } else { "revoked" };
     let standby = if ticket.standby == Some(true) { " [standby]" } else { "          " };

@@ -1,4 +1,4 @@
-//! What was done and what failed, as text.
+//! Operation history and failures as text.
 
 use rota_cib::status::OperationRecord;
 use rota_policy::picture::text::line;
@@ -12,7 +12,7 @@ use super::super::xml::threshold;
 use crate::host::clock::ctime;
 use crate::view::View;
 
-/// What was done, node by node: fail counts, perhaps with all operations.
+/// Fail counts per node, optionally with all operations.
 pub fn histories(view: &View, with_operations: bool, with_times: bool) -> Vec<String> {
     let mut lines = Vec::new();
     for state in &view.cib.status.nodes {
@@ -74,7 +74,7 @@ fn counts(count: &Count) -> String {
     format!("{number}{last}")
 }
 
-/// A length of time as `crm_mon` writes it: a unit counts from more than one of it (`60s`, `1m30s`, `60m`).
+/// Formats a duration like `crm_mon`, which uses a unit only above one of it (`60s`, `1m30s`, `60m`).
 fn interval(ms: u32) -> String {
     let units = [(86_400_000, "d"), (3_600_000, "h"), (60_000, "m")];
     let mut rest = ms;
@@ -112,7 +112,7 @@ fn detailed(found: &Failed<'_>) -> String {
     text
 }
 
-/// The failures that are remembered.
+/// The recorded failures.
 pub fn failures(view: &View, detail: bool) -> Vec<String> {
     if detail {
         return failed(view).iter().map(|found| line(1, &detailed(found))).collect();
@@ -145,7 +145,7 @@ pub fn failures(view: &View, detail: bool) -> Vec<String> {
     each.collect()
 }
 
-/// Fencing that came to nothing.
+/// Failed fencing attempts.
 pub fn failed_fencing(view: &View) -> Vec<String> {
     let report = view.report.iter();
     let events = report.flat_map(|report| report.fencing_history.iter().rev());
@@ -159,7 +159,7 @@ pub fn failed_fencing(view: &View) -> Vec<String> {
     each.collect()
 }
 
-/// Fencing that is owed or under way.
+/// Pending fencing.
 pub fn pending_fencing(view: &View) -> Vec<String> {
     let each = pending(view).into_iter().map(|(node, origin)| {
         line(1, &format!("reboot of {node} pending: client=rota, origin={origin}"))
@@ -167,7 +167,7 @@ pub fn pending_fencing(view: &View) -> Vec<String> {
     each.collect()
 }
 
-/// Fencing that made a node harmless.
+/// Successful fencing.
 pub fn fencing_history(view: &View) -> Vec<String> {
     let Some(report) = &view.report else { return Vec::new() };
     let done = report.fencing_history.iter().rev().filter(|event| event.proven);

@@ -1,4 +1,4 @@
-//! What was done: histories of operations, failures, fencing.
+//! Operation history, failures and fencing history as XML.
 
 use super::super::history::{count, failed, known_as, operations, pending, rc_text, status_text};
 use super::super::iso;
@@ -100,7 +100,7 @@ pub(super) fn failures(view: &View) -> Option<Element> {
         if let Some(at) = op.last_rc_change {
             shown.set("last-rc-change", &iso(at));
             for (name, time) in [("queued", op.queue_time_ms), ("exec", op.exec_time_ms)] {
-                // The schema wants them also where nobody took the time.
+                // The schema requires them even if they were not measured.
                 shown.set(name, &time.unwrap_or_default().to_string());
             }
             shown.set("interval", &op.interval_ms.to_string());
@@ -111,7 +111,7 @@ pub(super) fn failures(view: &View) -> Option<Element> {
     Some(all).filter(|all| !all.children.is_empty())
 }
 
-/// Events of fencing, as attributes that monitors read.
+/// A `fence_event` element.
 pub fn fence_event(event: &rota_node::report::FencingReport, via: &str) -> Element {
     let status = if event.proven { "success" } else { "failed" };
     let mut shown = element("fence_event", &[("status", status)]);
@@ -159,7 +159,7 @@ mod tests {
     use super::fence_event;
 
     #[test]
-    fn an_off_is_not_called_a_reboot() {
+    fn power_off_is_not_reported_as_reboot() {
         let event = FencingReport {
             target: "n3".into(),
             at: WallTime(0),

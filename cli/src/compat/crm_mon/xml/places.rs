@@ -1,4 +1,4 @@
-//! Nodes, and resources with where they are.
+//! Nodes and resources as XML.
 
 use rota_policy::picture::{Bundle, CloneSet, Group, Health, Sort, Whole, text::doing};
 
@@ -152,7 +152,7 @@ fn resource(view: &View, shown: &Shown, wanted: &Wanted) -> Element {
 /// The `resources` element.
 pub fn resources(view: &View, wanted: &Wanted) -> Option<Element> {
     let mut all = element("resources", &[]);
-    // With resources under their nodes only the others remain to be told.
+    // When grouped by node, active resources are already listed there.
     let is_told = |shown: &&Shown| match shown.is_active() {
         true => !wanted.by_node,
         false => wanted.inactive,

@@ -1,4 +1,4 @@
-//! What decides beside the resources themselves: attributes of nodes, tickets, bans.
+//! Node attributes, tickets and bans as XML.
 
 use rota_cib::Text;
 use rota_cib::constraint::Constraint;
@@ -8,7 +8,7 @@ use crate::host::clock::ctime;
 use crate::view::{Node, Shown, View};
 use rota_tree::{Element, element};
 
-/// Attributes of the online nodes that people may want to see, by name.
+/// A node's attributes for display, sorted by name.
 pub fn shown_attributes(view: &View, node: &Node) -> Vec<(Text, Text)> {
     let states = view.cib.status.nodes.iter().filter(|state| state.id == node.id);
     let entries = view.cib.config.nodes.iter().filter(|entry| entry.id == node.id);
@@ -107,7 +107,7 @@ pub fn negative_locations(view: &View) -> Vec<Ban> {
         if score.value() >= 0 || view.node(node).is_none() && !is_configured {
             continue;
         }
-        // What is cloned is kept off as a whole.
+        // A ban on a cloned resource applies to its clone.
         let clones = view.picture.resources.iter().find_map(|shown| match shown {
             Shown::Clone(clone) if clone.child == *resource => Some(&clone.whole.id),
             _ => None,

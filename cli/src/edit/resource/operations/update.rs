@@ -10,7 +10,7 @@ use super::super::super::work::Work;
 use super::{Given, check_free, element, from_given, primitive_only};
 use crate::error::UserError;
 
-/// Changes an operation of a resource, or adds it if there is none that it could mean.
+/// Updates the matching operation of a resource, or adds one if none matches.
 pub(in super::super) fn update(
     work: &mut Work<'_>,
     resource: &str,
@@ -34,7 +34,7 @@ pub(in super::super) fn update(
         [at] if role.is_none() || role == role_of(&ops[at]) => Some(at),
         _ => None,
     };
-    // The monitors of the two roles differ in nothing else that people would name.
+    // The role alone can select between the monitors of a promotable resource.
     let mut of_role =
         same_name.iter().copied().filter(|at| role.is_some() && role == role_of(&ops[*at]));
     let of_role = of_role.next().filter(|_| of_role.next().is_none());
