@@ -156,7 +156,7 @@ fn stopped_resource_shows_its_reason() {
 }
 
 #[test]
-fn of_a_thousand_resources_those_around_the_chosen_one_are_shown() {
+fn large_list_scrolls_to_the_selection_and_can_be_filtered() {
     let mut screen = seen(shop(1000));
     press(&mut screen, &" ".repeat(30));
     let shown = text(&screen, WIDE);
