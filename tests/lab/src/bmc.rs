@@ -1,8 +1,7 @@
-//! The BMCs: a simulator outside the hosts, so that a BMC survives its host.
+//! Simulated BMCs, which run outside the hosts and so survive them.
 //!
-//! OpenIPMI's `ipmi_sim` where it is installed, else (or with ROTA_LAB_BMC=rota) our own `rota-bmc`.
-//! Either calls our tool for each question about power; the tool asks back over a Unix socket, where
-//! a thread of the lab answers.
+//! OpenIPMI's `ipmi_sim` is used if installed, otherwise (or with ROTA_LAB_BMC=rota) `rota-bmc`. Both pass power
+//! requests through `rota-lab-tool` and a Unix socket to a thread of the lab.
 
 use std::io::{BufRead, BufReader, Write};
 use std::os::unix::net::{UnixListener, UnixStream};
@@ -20,7 +19,7 @@ use crate::namespaces::NetNs;
 use crate::process::{Bound, bin_dir, bound_to_us, installed, tool};
 use crate::{BMC_PASSWORD, BMC_USER};
 
-/// What plays the BMC.
+/// A BMC simulator.
 #[derive(Clone, Debug)]
 pub(crate) enum Simulator {
     OpenIpmi,
@@ -119,7 +118,7 @@ impl PowerDesk {
                 if told.load(Ordering::Relaxed) {
                     break;
                 }
-                // A client that went away has its answer in the state of the host.
+                // The request takes effect even if the client has disconnected.
                 let _ = answer(&stream, &hosts);
             }
             // The hosts that this thread switched on are bound to it.
@@ -162,12 +161,12 @@ fn answer(mut stream: &UnixStream, hosts: &[Arc<Host>]) -> Result<()> {
     Ok(())
 }
 
-/// Words of `ipmi_sim`'s chassis control: get, set or check, then parameters.
+/// Executes a chassis control command of `ipmi_sim`: get, set or check, with parameters.
 fn carry_out(host: &Host, words: &[&str]) -> Result<String> {
     Ok(match words {
         ["get", "power", ..] => format!("power:{}", u8::from(host.is_on())),
         ["get", "boot", ..] => "boot:none".into(),
-        // Not a BMC's: for those who enter the host.
+        // Not a BMC command: used to enter the host's namespaces.
         ["get", "pid"] => host.first_pid()?.to_string(),
         ["set", "power", value, ..] => {
             if value.trim_matches('"') == "1" {

@@ -12,7 +12,7 @@ use crate::lab::Lab;
 use crate::process::{bin_dir, tool, wait_until};
 use crate::{BMC_PASSWORD, BMC_USER, SERVICE_PORT, VIP};
 
-/// Kept on each host's disk and run at each boot: the supervisor that an init system would be.
+/// Each host's boot script, which supervises the daemon in place of an init system.
 const BOOT: &str = r#"#!/bin/bash
 [ -e /etc/rota/rotad.toml ] || exit 0
 mkdir -p -m 1755 /run/resource-agents
@@ -29,7 +29,7 @@ while :; do
 done
 "#;
 
-/// How a cluster differs from the usual one.
+/// Options for creating a cluster.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Founding<'a> {
     /// The daemon that all hosts begin with, in place of the one under test.
@@ -116,7 +116,7 @@ impl<'a> Cluster<'a> {
         Ok(cluster)
     }
 
-    /// Fencing by the BMCs, and the floating address with a service beside it, in one change.
+    /// Configures BMC fencing and a virtual IP with a service, in one change.
     ///
     /// # Errors
     /// It is refused.
@@ -128,10 +128,10 @@ impl<'a> Cluster<'a> {
         self.rota(via, &words(&["cib", "replace", "/run/configuration.xml", "--force"])).map(drop)
     }
 
-    /// Runs the command line tool inside a host; an error when it fails.
+    /// Runs `rota` on a host, and returns its output.
     ///
     /// # Errors
-    /// The host is off, or the command fails; with what it said.
+    /// The host is off, or the command fails.
     pub fn rota(&self, host: &Host, args: &[String]) -> Result<String> {
         let mut line = vec![self.bin.join("rota").display().to_string()];
         line.extend_from_slice(args);
@@ -144,7 +144,7 @@ impl<'a> Cluster<'a> {
         Ok(said)
     }
 
-    /// The same for words that blanks keep apart.
+    /// Like [`Cluster::rota`], with whitespace-separated arguments.
     ///
     /// # Errors
     /// As [`Cluster::rota`].
@@ -152,7 +152,7 @@ impl<'a> Cluster<'a> {
         self.rota(host, &words(&line.split_whitespace().collect::<Vec<_>>()))
     }
 
-    /// Puts a daemon on a host's disk; none: the one under test. What runs there goes on.
+    /// Installs a daemon binary, by default the one under test. The running daemon is not affected.
     ///
     /// # Errors
     /// The host is off.
@@ -188,7 +188,7 @@ impl<'a> Cluster<'a> {
         wait_until(&what, Duration::from_secs(30), || {
             Ok(self.status(via).is_ok_and(|status| {
                 let nodes = status["nodes"].as_array().into_iter().flatten();
-                // A witness is in standby for good.
+                // A witness is always in standby.
                 let online =
                     |node: &Value| if node["witness"] == true { "standby" } else { "online" };
                 nodes.filter(|node| node["state"] == online(node)).count() >= count
@@ -222,7 +222,7 @@ impl<'a> Cluster<'a> {
         host.sh("kill -9 $(cat /run/rotad-supervised.pid)").map(drop)
     }
 
-    /// Has the daemon of a host give its place to the program on disk, as an upgrade does.
+    /// Reloads a host's daemon from the program on disk, as an upgrade does.
     ///
     /// # Errors
     /// The host is off, or no daemon runs there.
@@ -270,8 +270,8 @@ impl<'a> Cluster<'a> {
         found.map(AsRef::as_ref).context("all hosts are off")
     }
 
-    /// The names that agents call, beside the programs: `init` and `join` find them there. Several
-    /// labs, also of different processes, would make the same links.
+    /// Installs the compatibility tools beside the programs, where `init` and `join` find them. The lock is needed
+    /// because concurrent labs create the same links.
     fn install_tools(&self) -> Result<()> {
         let lock = std::fs::File::open(&self.bin)?;
         lock.lock()?;

@@ -30,7 +30,7 @@ impl Link {
     }
 }
 
-/// What is broken now.
+/// The active faults.
 #[derive(Debug, Default)]
 pub(crate) struct Faults(Vec<Fault>);
 

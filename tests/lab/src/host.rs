@@ -15,7 +15,7 @@ use crate::NAME_PORT;
 use crate::namespaces::{NetNs, in_net};
 use crate::process::{Bound, bound_to_us, run, run_with_input, tool, wait_until};
 
-/// What is pid 1 of a host.
+/// A host's init process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Init {
     /// A script that starts nothing but what a test put there: quick.
@@ -31,11 +31,11 @@ const IN_GROUP: &str = r#"mkdir -p "$DIR/groups" && mount -t cgroup2 groups "$DI
 mkdir -p "$DIR/groups/$GROUP" && echo $$ > "$DIR/groups/$GROUP/cgroup.procs" &&
 umount "$DIR/groups" && exec unshare --cgroup "$@""#;
 
-/// After a power-cut: whatever it has made there is empty.
+/// Removes the host's empty control groups after a power cut.
 const NO_GROUP: &str = r#"mount -t cgroup2 groups "$DIR/groups" &&
 find "$DIR/groups/$GROUP" -depth -type d -exec rmdir {} + ; umount "$DIR/groups""#;
 
-/// What a host with systemd is at, for whoever wonders.
+/// Diagnostic commands for a host with systemd.
 const WHAT_IT_DOES: &str = "ps -eo pid,stat,args; timeout 5 systemctl list-jobs; \
     journalctl --no-pager --output short-precise --lines 60 | cut -c1-240";
 
@@ -99,10 +99,10 @@ impl Host {
         self.boots.load(Ordering::Relaxed)
     }
 
-    /// Gives it power; returns when its cables are plugged and its own services are started.
+    /// Powers the host on, and returns when its network and services are up.
     ///
     /// # Errors
-    /// It does not come up; what it said is in `console.log`.
+    /// It does not boot; see `console.log`.
     pub fn power_on(&self) -> Result<()> {
         let mut machine = self.machine();
         if machine.is_some() {
@@ -150,17 +150,17 @@ impl Host {
         Ok(())
     }
 
-    /// The power-cut. Off when it returns: every process of the host is gone.
+    /// Cuts the power. All of the host's processes are gone when this returns.
     ///
     /// # Errors
-    /// It does not die.
+    /// They do not exit.
     pub fn power_off(&self) -> Result<()> {
-        // Held to the end: whoever switches it on meanwhile would have its new cables pulled out, and whoever asks
-        // would hear that it is off while it dies.
+        // Hold the lock throughout: a concurrent power-on would lose its new links, and a status query would report
+        // "off" too early.
         let mut place = self.machine();
         let Some(mut machine) = place.take() else { return Ok(()) };
         let callers = callers(machine.init);
-        // A kernel that lives on would close the connections of what is killed. A host without power says nothing.
+        // Unplug first: the shared kernel would close connections, which a host without power does not.
         self.for_each_port(|port| format!("link set {port} nomaster\n"));
         // ESRCH: pid 1 ended by itself, and everything with it.
         let _ = kill(machine.init, Signal::SIGKILL);
@@ -170,10 +170,10 @@ impl Host {
         Ok(())
     }
 
-    /// Has systemd stop everything in order and boot again, as `reboot` on a host does.
+    /// Reboots the host gracefully through systemd.
     ///
     /// # Errors
-    /// It does not end within this time, or does not come back.
+    /// It does not shut down in time, or does not boot.
     pub fn reboot(&self, within: Duration) -> Result<()> {
         let boots = self.boots();
         self.sh("systemctl reboot")?;
@@ -184,7 +184,7 @@ impl Host {
                 None => bail!("it was fenced while it shut down"),
             }
         };
-        // Its files may be gone when somebody reads of this.
+        // Include diagnostics, since the host's files may be deleted before they are read.
         wait_until("the host is down", within, is_down)
             .with_context(|| self.sh(WHAT_IT_DOES).unwrap_or_else(|error| error.to_string()))?;
         let mut place = self.machine();
@@ -194,7 +194,7 @@ impl Host {
         self.power_on()
     }
 
-    /// What is left of a host whose processes are gone.
+    /// Removes the control groups and switch ports of a host whose processes are gone.
     fn has_ended(&self) {
         if self.pid_1 == Init::Systemd {
             let mut command = Command::new("unshare");
@@ -204,7 +204,7 @@ impl Host {
         self.for_each_port(|port| format!("link del {port}\n"));
     }
 
-    /// Has `ip` do something with each of its ports at the switch, as far as they are there.
+    /// Runs an `ip` command for each of the host's switch ports, ignoring missing ones.
     fn for_each_port(&self, line: impl Fn(String) -> String) {
         let batch = ["ring0", "ring1", "bmc"].map(|link| line(self.port(link))).concat();
         let _ = run_with_input(in_net(self.switch, "ip").args(["-force", "-batch", "-"]), &batch);
@@ -221,7 +221,7 @@ impl Host {
         self.init().ok().map(|pid| PathBuf::from(format!("/proc/{pid}")))
     }
 
-    /// Its first process as the machine counts it: `nsenter -t` enters the host by it.
+    /// The pid of the host's init as seen from outside, for `nsenter -t`.
     ///
     /// # Errors
     /// The host is off.
@@ -307,7 +307,7 @@ impl Host {
         Ok(command)
     }
 
-    /// Several times: processes fork while we list them.
+    /// Signals all processes in several passes, because they may fork meanwhile.
     fn signal_all(&self, signal: Signal) -> Result<()> {
         for _ in 0..3 {
             for pid in self.pids()? {
@@ -321,7 +321,7 @@ impl Host {
         let path = format!("/proc/{0}/task/{0}/children", parent.0.id());
         let mut found = None;
         wait_until("pid 1 of a host", Duration::from_secs(10), || {
-            // What prepares a host runs in the machine's network: its cables must not end there.
+            // Skip setup processes, which are still in the machine's network namespace.
             let own = std::fs::read_link("/proc/self/ns/net")?;
             let is_elsewhere = |pid: &i32| {
                 std::fs::read_link(format!("/proc/{pid}/ns/net")).is_ok_and(|net| net != own)
@@ -354,7 +354,7 @@ impl Host {
     }
 }
 
-/// Processes of which this namespace is that of the given process.
+/// The processes whose `namespace` link is the pid namespace of `init`.
 fn members(init: Pid, namespace: &str) -> Result<Vec<i32>> {
     let own = std::fs::read_link(format!("/proc/{init}/ns/pid"))?;
     let all = std::fs::read_dir("/proc")?.flatten();
@@ -365,8 +365,8 @@ fn members(init: Pid, namespace: &str) -> Result<Vec<i32>> {
     Ok(numbers.filter(is_meant).collect())
 }
 
-/// Those who wait, outside, for a command in a host. `nsenter` stops when its command is stopped; it
-/// must go on to reap it, or the host's kernel never comes to its end.
+/// The `nsenter` processes that wait for commands in a host. They stop when their command stops, and must be resumed to
+/// reap it, or the namespace never ends.
 fn callers(init: Pid) -> Vec<i32> {
     members(init, "pid_for_children").unwrap_or_default()
 }

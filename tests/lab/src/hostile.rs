@@ -1,4 +1,4 @@
-//! Somebody on the wire: records heartbeats, and sends what should never have any effect.
+//! A simulated attacker: records heartbeats, and sends datagrams that must have no effect.
 
 use std::net::{SocketAddr, UdpSocket};
 use std::os::fd::{AsRawFd, OwnedFd};
@@ -10,15 +10,14 @@ use nix::sys::socket::{AddressFamily, MsgFlags, SockFlag, SockProtocol, SockType
 use rota_ids::{BootId, Incarnation, LinkId, NodeId, StartId};
 use rota_membership_net::seal::{Key, Keys, Sealer};
 
-/// Ethernet, IPv4 without options, UDP: what stands before the payload.
+/// The length of the Ethernet, IPv4 (without options) and UDP headers.
 const HEADERS: usize = 14 + 20 + 8;
 const UDP: u8 = 17;
 /// Heartbeats that are kept for replays.
 const RECORDED_MAX: usize = 1_000;
 
-/// Sends so many hostile datagrams to each target, evenly spread over the time: in turn random
-/// bytes, a replay, a truncated one, one with a bit turned, one sealed with a wrong key. Gives
-/// the number sent to each.
+/// Sends `count` datagrams to each target, spread over `time`. They rotate through random bytes, replays, truncations,
+/// bit flips and a wrong key. Returns the number sent to each.
 ///
 /// # Errors
 /// No packet socket (it needs root), or nothing to record.
@@ -84,7 +83,7 @@ impl Wire {
         Ok(Self { socket, port })
     }
 
-    /// Keeps what heartbeats have passed by since the last call.
+    /// Records the heartbeats seen since the last call.
     fn record(&self, recorded: &mut Vec<Vec<u8>>, dice: &mut Dice) {
         let mut packet = [0; 2048];
         loop {
@@ -109,7 +108,7 @@ impl Wire {
     }
 }
 
-/// A small generator, so that a failure repeats.
+/// A seeded generator, so that failures are reproducible.
 struct Dice(u64);
 
 impl Dice {

@@ -17,7 +17,7 @@ use crate::process::{Bound, build_dir, installed};
 /// Several hosts on one machine, gone without a trace when dropped.
 #[derive(Debug)]
 pub struct Lab {
-    // In the order in which they go: who answers the BMCs, then BMCs, hosts, wires, files.
+    // In drop order: the power thread, BMCs, hosts, networks, files.
     desk: PowerDesk,
     bmcs: Vec<Mutex<Option<Bound>>>,
     hosts: Vec<Arc<Host>>,
@@ -33,7 +33,7 @@ struct Dir(PathBuf);
 
 impl Drop for Dir {
     fn drop(&mut self) {
-        // A test that failed is read from its hosts' logs.
+        // Keep the hosts' logs of a failed test.
         if !std::thread::panicking() && std::env::var_os("ROTA_LAB_KEEP").is_none() {
             let _ = std::fs::remove_dir_all(&self.0);
         } else {
@@ -55,15 +55,15 @@ impl Lab {
     /// Makes a lab of this many hosts, all switched on.
     ///
     /// # Errors
-    /// What the kernel or a tool says. Nothing is left behind.
+    /// A system call or tool fails. Nothing is left behind.
     pub fn up(count: u8) -> Result<Self> {
         Self::up_with(count, Init::Script)
     }
 
-    /// The same with this for pid 1 of each host.
+    /// Like [`Lab::up`], with this init on each host.
     ///
     /// # Errors
-    /// What the kernel or a tool says. Nothing is left behind.
+    /// As [`Lab::up`].
     pub fn up_with(count: u8, pid_1: Init) -> Result<Self> {
         static NUMBER: AtomicU32 = AtomicU32::new(0);
         let number = NUMBER.fetch_add(1, Ordering::Relaxed);
@@ -128,10 +128,10 @@ impl Lab {
         self.client.path()
     }
 
-    /// Does something in the client's network, on a thread of its own.
+    /// Runs `act` on a thread in the client's network namespace.
     ///
     /// # Errors
-    /// The client's namespace cannot be entered, or what is done panics.
+    /// The namespace cannot be entered, or `act` panics.
     pub fn as_client<T: Send>(&self, act: impl FnOnce() -> T + Send) -> Result<T> {
         let net = std::fs::File::open(self.client.path()).context("the client's namespace")?;
         let enter = || nix::sched::setns(net, nix::sched::CloneFlags::CLONE_NEWNET);
@@ -139,7 +139,7 @@ impl Lab {
         Ok(done.ok().context("the client has panicked")??)
     }
 
-    /// Asks an address all the time, from the client.
+    /// Starts polling an address from the client.
     ///
     /// # Errors
     /// The client's namespace cannot be entered.
@@ -152,7 +152,7 @@ impl Lab {
         Simulator::find().is_some()
     }
 
-    /// The BMC itself comes back. Without a simulator nothing happens.
+    /// Starts a host's BMC. Does nothing without a simulator.
     ///
     /// # Errors
     /// It cannot be started.
@@ -164,7 +164,7 @@ impl Lab {
         Ok(())
     }
 
-    /// The BMC itself dies.
+    /// Kills a host's BMC.
     pub fn bmc_off(&self, host: &Host) {
         self.set_bmc(host, None);
     }
@@ -175,18 +175,18 @@ impl Lab {
         }
     }
 
-    /// One cable of a host silently drops everything.
+    /// Silently drops all traffic on one link of a host.
     ///
     /// # Errors
-    /// The rules are not taken.
+    /// The nftables rules cannot be loaded.
     pub fn cut(&self, host: &Host, link: Link) -> Result<()> {
         self.change(|faults| faults.add(Fault::cut(host, link)))
     }
 
-    /// All cables of a host drop everything; its BMC can be reached by the others.
+    /// Drops all traffic of a host. Its BMC stays reachable.
     ///
     /// # Errors
-    /// The rules are not taken.
+    /// The nftables rules cannot be loaded.
     pub fn isolate(&self, host: &Host) -> Result<()> {
         self.change(|faults| Link::ALL.map(|link| faults.add(Fault::cut(host, link))))
     }
@@ -194,7 +194,7 @@ impl Lab {
     /// Random loss at a port, each way; 0 ends it.
     ///
     /// # Errors
-    /// The rules are not taken.
+    /// The nftables rules cannot be loaded.
     pub fn loss(&self, host: &Host, link: Link, percent: u8) -> Result<()> {
         self.change(|faults| {
             faults.remove(|old| {
@@ -210,7 +210,7 @@ impl Lab {
     /// No ring traffic between these two hosts.
     ///
     /// # Errors
-    /// The rules are not taken.
+    /// The nftables rules cannot be loaded.
     pub fn part(&self, a: &Host, b: &Host) -> Result<()> {
         self.drop_ring_traffic(&[(a, b), (b, a)])
     }
@@ -218,7 +218,7 @@ impl Lab {
     /// Drops the ring traffic from the first host of each pair to the second.
     ///
     /// # Errors
-    /// The rules are not taken.
+    /// The nftables rules cannot be loaded.
     pub fn drop_ring_traffic(&self, directions: &[(&Host, &Host)]) -> Result<()> {
         self.change(|faults| {
             for (from, to) in directions {
@@ -232,7 +232,7 @@ impl Lab {
     /// No ring traffic between the groups.
     ///
     /// # Errors
-    /// The rules are not taken.
+    /// The nftables rules cannot be loaded.
     pub fn partition(&self, groups: &[&[&Host]]) -> Result<()> {
         for (at, group) in groups.iter().enumerate() {
             for other in groups[at + 1..].iter().flat_map(|group| group.iter()) {
@@ -247,7 +247,7 @@ impl Lab {
     /// Ends the fault of one cable ([`Lab::cut`]).
     ///
     /// # Errors
-    /// The rules are not taken.
+    /// The nftables rules cannot be loaded.
     pub fn mend(&self, host: &Host, link: Link) -> Result<()> {
         self.change(|faults| faults.remove(|fault| *fault == Fault::cut(host, link)))
     }
@@ -255,7 +255,7 @@ impl Lab {
     /// Ends all faults of the network.
     ///
     /// # Errors
-    /// The rules are not taken.
+    /// The nftables rules cannot be loaded.
     pub fn heal(&self) -> Result<()> {
         self.change(|faults| faults.remove(|_| true))
     }
@@ -263,7 +263,7 @@ impl Lab {
     /// Ends all faults at one host.
     ///
     /// # Errors
-    /// The rules are not taken.
+    /// The nftables rules cannot be loaded.
     pub fn heal_host(&self, host: &Host) -> Result<()> {
         self.change(|faults| faults.remove(|fault| fault.touches(host)))
     }
@@ -278,7 +278,7 @@ impl Lab {
 impl Drop for Lab {
     fn drop(&mut self) {
         for host in &self.hosts {
-            // What cannot be switched off goes with the desk's thread.
+            // A host that fails to power off dies with the power thread.
             let _ = host.power_off();
         }
         self.switch.ip_forced("link del client\nlink del bmcs\n");

@@ -34,7 +34,7 @@ pub use probe::Probe;
 pub use process::wait_until;
 pub use watch::{Holds, Watch};
 
-/// The floating address that the tests' cluster holds.
+/// The test cluster's virtual IP.
 pub const VIP: &str = "10.10.0.100";
 /// User of every BMC.
 pub const BMC_USER: &str = "admin";
@@ -44,5 +44,5 @@ pub const BMC_PASSWORD: &str = "password";
 pub const NAME_PORT: u16 = 7777;
 /// Port of the daemons' heartbeats.
 pub const HEARTBEAT_PORT: u16 = 7610;
-/// Port of the service that the tests' cluster runs beside the address; it tells the same.
+/// Port of the service grouped with the virtual IP, which also returns its host's name.
 pub const SERVICE_PORT: u16 = 7778;

@@ -1,4 +1,4 @@
-//! Network namespaces, and the switch that everything hangs on.
+//! Network namespaces, and the switch that connects them.
 
 use std::path::PathBuf;
 use std::process::Command;

@@ -1,4 +1,4 @@
-//! A client of the floating address: who answers, and for how long nobody does.
+//! A client of the virtual IP that records the answering host and outages.
 
 use std::io::Read;
 use std::net::{SocketAddr, TcpStream};
@@ -13,12 +13,12 @@ use nix::sched::{CloneFlags, setns};
 
 use crate::process::wait_until;
 
-/// Pause between two questions.
+/// The pause between requests.
 const STEP: Duration = Duration::from_millis(10);
-/// How long one question waits.
+/// The timeout of a request.
 const PATIENCE: Duration = Duration::from_millis(100);
 
-/// Asks an address for its host's name all the time, from the client's namespace.
+/// Polls an address for its host's name from the client's namespace.
 #[derive(Debug)]
 pub struct Probe {
     answers: Arc<Mutex<Vec<(Instant, String)>>>,
@@ -33,7 +33,7 @@ impl Probe {
         let stop = Arc::new(AtomicBool::new(false));
         let (write, told) = (Arc::clone(&answers), Arc::clone(&stop));
         let thread = std::thread::spawn(move || {
-            // Only this thread changes sides. Without it no question is ever answered.
+            // Only this thread enters the namespace. If that fails, no request can succeed.
             if setns(file, CloneFlags::CLONE_NEWNET).is_err() {
                 return;
             }
@@ -48,7 +48,7 @@ impl Probe {
         Ok(Self { answers, stop, thread: Some(thread) })
     }
 
-    /// Waits until the address has answered without a gap for half a second; gives who answers.
+    /// Waits until the address has answered without a gap for half a second. Returns the answering host.
     ///
     /// # Errors
     /// It does not within `limit`.
@@ -62,7 +62,7 @@ impl Probe {
         self.holder().context("nobody answers")
     }
 
-    /// Who answered last.
+    /// The host that answered last.
     pub fn holder(&self) -> Option<String> {
         self.with(|answers| answers.last().map(|(_, name)| name.clone()))
     }
@@ -82,10 +82,10 @@ impl Probe {
         worst
     }
 
-    /// Waits until another host than `old` answers; gives its name and the outage since `from`.
+    /// Waits until a host other than `old` answers. Returns its name and the outage since `from`.
     ///
     /// # Errors
-    /// Nobody else answers within `limit`.
+    /// No other host answers within `limit`.
     pub fn moved(&self, old: &str, from: Instant, limit: Duration) -> Result<(String, Duration)> {
         wait_until("another host answers", limit, || {
             Ok(self.holder().is_some_and(|name| name != old))

@@ -1,4 +1,4 @@
-//! Commands, and processes that end with us.
+//! Runs commands, and child processes that die with their parent thread.
 
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -14,7 +14,7 @@ pub(crate) fn bound_to_us(program: impl AsRef<std::ffi::OsStr>) -> Command {
     command
 }
 
-/// Runs a command to its end; an error when it fails, with what it said.
+/// Runs a command, and returns its output. A failure includes the output.
 pub(crate) fn run(command: &mut Command) -> Result<String> {
     let output = command.stdin(Stdio::null()).output().with_context(|| format!("{command:?}"))?;
     checked(output, command)
@@ -51,7 +51,7 @@ impl Drop for Bound {
     }
 }
 
-/// Looks every few milliseconds until `fact` holds; an error when it does not within `limit`.
+/// Polls until `fact` holds, and returns the time taken. Fails after `limit`.
 pub fn wait_until(
     what: &str,
     limit: Duration,

@@ -1,4 +1,4 @@
-//! Who holds what only one may hold, looked at from outside of all hosts.
+//! Detects, from outside the hosts, an exclusive resource that is active on two of them.
 
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -8,13 +8,13 @@ use std::time::Duration;
 
 use crate::host::Host;
 
-/// Pause between two rounds of looks.
+/// The pause between polling rounds.
 const STEP: Duration = Duration::from_millis(5);
 
-/// Whether a host holds it; the path is that of its first process in `/proc`.
+/// Whether a host has the resource, given its init's directory in `/proc`.
 pub type Holds = fn(&Path) -> bool;
 
-/// Looks at all hosts, one after the other and again and again, for two that hold the same.
+/// Polls all hosts for two that hold the same resource.
 #[derive(Debug)]
 pub struct Watch {
     found: Arc<Mutex<Vec<String>>>,
@@ -22,16 +22,16 @@ pub struct Watch {
     thread: Option<JoinHandle<()>>,
 }
 
-/// What was seen of one thing.
+/// The observations of one resource.
 struct Seen {
     what: &'static str,
     holds: Holds,
-    /// For each host the boot in which its latest look found it.
+    /// For each host that held it at the last poll, its boot count.
     held: Vec<Option<u32>>,
 }
 
 impl Watch {
-    /// Watches over these things, each with its name.
+    /// Starts watching these named resources.
     pub fn over(hosts: &[Arc<Host>], things: &[(&'static str, Holds)]) -> Self {
         let hosts = hosts.to_vec();
         let mut seen: Vec<Seen> = things
@@ -53,15 +53,14 @@ impl Watch {
         Self { found, stop, thread: Some(thread) }
     }
 
-    /// Each time that two held the same.
+    /// The violations found so far.
     pub fn found(&self) -> Vec<String> {
         self.found.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 }
 
 impl Seen {
-    /// Looks at one host. Whoever held it at the look before and holds it now held it in between,
-    /// when the others were looked at.
+    /// Polls one host. If it held the resource at both polls, it also did while the others were polled.
     fn look(&mut self, hosts: &[Arc<Host>], at: usize) -> Option<String> {
         let host = &hosts[at];
         let boot = host.boots();

@@ -1,4 +1,4 @@
-//! The promise: cut the power of the host that holds the address, and another host answers.
+//! Failover of the virtual IP when its host is lost.
 
 use std::time::{Duration, Instant};
 
@@ -23,7 +23,7 @@ fn a_power_cut_moves_the_address() {
 }
 
 #[test]
-fn of_two_hosts_the_one_that_is_left_has_the_address() {
+fn survivor_of_two_nodes_takes_over_the_address() {
     if skipped() {
         return;
     }
@@ -32,7 +32,7 @@ fn of_two_hosts_the_one_that_is_left_has_the_address() {
     let second = moved(&probe, &first, || lab.host(&first).unwrap().power_off().unwrap());
     back(&lab, &cluster, &first);
 
-    // The one that led may shoot first, and cannot.
+    // The leader may try to fence first, but is isolated from the BMCs.
     let third = moved(&probe, &second, || lab.isolate(lab.host(&second).unwrap()).unwrap());
     assert_eq!(third, first);
     lab.heal().unwrap();
@@ -55,7 +55,7 @@ fn an_isolated_host_is_fenced_before_the_address_moves() {
 }
 
 #[test]
-fn without_proof_nothing_moves_until_somebody_vouches() {
+fn recovery_waits_for_manual_confirmation_if_fencing_fails() {
     if skipped() {
         return;
     }
@@ -82,7 +82,7 @@ fn without_proof_nothing_moves_until_somebody_vouches() {
     assert!(confirmed.elapsed() < OUTAGE_MAX);
 }
 
-/// Who has the address after what is done to its holder; soon enough.
+/// Runs `act`, checks the outage, and returns the virtual IP's new host.
 fn moved(probe: &Probe, holder: &str, act: impl FnOnce()) -> String {
     let from = Instant::now();
     act();

@@ -1,5 +1,5 @@
-//! Fencing when things go wrong on the way: each time the service comes back, and the lost host is
-//! switched off once. And that its passwords are nobody's business.
+//! Fencing under further failures: the service recovers, and the lost host is fenced once. Also checks that device
+//! passwords stay private.
 
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
@@ -12,8 +12,7 @@ use crate::common::{ready, skipped};
 
 const SOON: Duration = Duration::from_secs(60);
 
-/// A switched power strip: an agent of the host, like any of the field. While `/run/hangs` is there it
-/// hangs; while `/run/slow` is there it takes its time.
+/// The fence agent of a simulated PDU. It hangs while `/run/hangs` exists, and is slow while `/run/slow` does.
 const STRIP: &str = r#"#!/bin/sh
 if [ "$1" = -o ]; then
     echo '<resource-agent name="fence_lab"><parameters><parameter name="port"/><parameter name="passwd"/></parameters><actions>'
@@ -76,7 +75,7 @@ fn install(lab: &Lab, name: &str, agent: &str) {
     }
 }
 
-/// Plugs all hosts into the strip, too, and says which of both is tried first.
+/// Adds the PDU as fencing level `strip` for all hosts, and the BMCs as the other level.
 fn levels(lab: &Lab, cluster: &Cluster<'_>, strip: u8, options: &str) {
     install(lab, "fence_lab", STRIP);
     rota(
@@ -91,7 +90,7 @@ fn levels(lab: &Lab, cluster: &Cluster<'_>, strip: u8, options: &str) {
     rota(cluster, "wait --timeout 60");
 }
 
-/// The lost host is back after exactly one more boot, and nobody else was touched.
+/// Asserts that the lost host rebooted exactly once, and no other host did.
 fn fenced_once(lab: &Lab, cluster: &Cluster<'_>, lost: &Host, before: &[u32]) {
     wait_until("the fenced host is on again", SOON, || Ok(lost.is_on())).expect("on");
     cluster.wait_online(cluster.first().expect("a host"), 3).expect("all online");
@@ -125,7 +124,7 @@ fn a_dead_bmc_leads_to_the_second_level() {
 }
 
 #[test]
-fn a_device_that_hangs_costs_its_time_and_no_more() {
+fn hanging_device_times_out_and_the_next_level_is_used() {
     if skipped() {
         return;
     }
@@ -180,7 +179,7 @@ fn two_supplies_are_off_together_and_both_on_again() {
 }
 
 #[test]
-fn a_dc_that_dies_in_the_middle_leaves_one_fencing() {
+fn dc_crash_during_fencing_causes_one_fencing() {
     if skipped() {
         return;
     }
@@ -211,7 +210,7 @@ fn a_dc_that_dies_in_the_middle_leaves_one_fencing() {
 }
 
 #[test]
-fn a_host_that_boots_by_itself_meanwhile_is_not_shot_for_its_past() {
+fn rebooted_host_is_not_fenced_for_its_previous_incarnation() {
     if skipped() {
         return;
     }
@@ -226,7 +225,7 @@ fn a_host_that_boots_by_itself_meanwhile_is_not_shot_for_its_past() {
         Ok(cluster.state_of(&holder, via)?.is_some_and(|state| state == "unclean"))
     })
     .unwrap();
-    // Somebody presses its button; the BMC comes back later still.
+    // The host is powered on manually, before its BMC returns.
     lost.power_on().unwrap();
     let (new, outage) =
         probe.moved(&holder, from, SOON).map_or((holder.clone(), from.elapsed()), |x| x);
@@ -234,7 +233,7 @@ fn a_host_that_boots_by_itself_meanwhile_is_not_shot_for_its_past() {
     lab.bmc_on(lost).unwrap();
     cluster.wait_online(via, 3).unwrap();
     cluster.settle(via).unwrap();
-    // Long enough for a fencing that was only put off.
+    // Long enough to catch a delayed fencing.
     std::thread::sleep(Duration::from_secs(10));
     fenced_once(&lab, &cluster, lost, &boots);
 }
@@ -293,7 +292,7 @@ fn a_password_is_seen_by_no_other_user() {
     let seen = std::thread::scope(|scope| {
         let watch = scope.spawn(|| {
             let mut seen = Vec::new();
-            // Also when what is watched fails.
+            // The time limit ends the thread if the test fails.
             let began = Instant::now();
             while !is_over.load(Ordering::Relaxed) && began.elapsed() < 2 * SOON {
                 seen.extend(in_processes());
@@ -314,7 +313,7 @@ fn a_password_is_seen_by_no_other_user() {
         for place in ["etc/rota", "var/log", "var/lib/rota", "run"] {
             assert_eq!(in_files(&root.join(place)), Vec::<String>::new(), "{}", host.name());
         }
-        // Not even for root is it written there, in the log or in the history.
+        // The Raft log and the history do not contain it in clear text either.
         let secret = String::from_utf8_lossy(SECRET);
         assert_eq!(
             host.sh(&format!("grep -rlF '{secret}' /var/lib/rota; true")).unwrap().trim(),
@@ -331,7 +330,7 @@ fn has(bytes: &[u8]) -> bool {
     bytes.windows(SECRET.len()).any(|part| part == SECRET)
 }
 
-/// Processes of the whole machine that have it among their arguments or in their environment.
+/// The processes with the secret in their arguments or environment.
 fn in_processes() -> Vec<String> {
     let all = std::fs::read_dir("/proc").expect("processes").flatten().map(|entry| entry.path());
     let files = all.flat_map(|dir| [dir.join("cmdline"), dir.join("environ")]);
@@ -339,7 +338,7 @@ fn in_processes() -> Vec<String> {
     found.map(|file| file.display().to_string()).collect()
 }
 
-/// Files with it that others than their owner can read.
+/// The files with the secret that other users can read.
 fn in_files(place: &Path) -> Vec<String> {
     let Ok(found) = std::fs::metadata(place) else { return Vec::new() };
     if found.is_dir() && found.mode() & 0o011 != 0 {

@@ -1,4 +1,4 @@
-//! Hostile datagrams at every heartbeat socket while hosts fail: counters move, nothing else.
+//! Invalid datagrams at every heartbeat socket during failovers affect only counters.
 
 use std::net::SocketAddr;
 use std::time::{Duration, Instant};
@@ -23,8 +23,7 @@ fn hostile_datagrams_during_failovers_move_counters_only() {
     let (cluster, probe, first) = ready(&lab);
     let boots = lab.boots();
     let sent: Vec<u32> = std::thread::scope(|scope| {
-        // One attacker in each host: it hears what its host hears, is switched off with it, and
-        // begins again with its next boot.
+        // One attacker per host: it sees the host's traffic, dies with it, and restarts after its boot.
         let attackers: Vec<_> = lab
             .hosts()
             .iter()

@@ -1,4 +1,4 @@
-//! The package on hosts with systemd: what an administrator does with them costs nobody an answer.
+//! The package on hosts with systemd: routine administration causes only minimal outages.
 
 use std::path::Path;
 use std::process::Command;
@@ -8,13 +8,13 @@ use rota_lab::{BMC_PASSWORD, BMC_USER, Host, Init, Lab, NAME_PORT, VIP, wait_unt
 
 use crate::common::skip::skipped;
 
-/// A service that moves in order. Pacemaker's address agent alone needs 0.4 s for it.
+/// The outage limit for a planned move. Pacemaker's virtual IP agent alone needs 0.4 s.
 const MOVES_WITHIN: Duration = Duration::from_millis(600);
 
-/// Nothing has moved: one lost question.
+/// The outage limit when nothing moves: one lost request.
 const UNTOUCHED: Duration = Duration::from_millis(300);
 
-/// A lost host, fenced. On a busy machine.
+/// The outage limit for a failover with fencing, on a busy machine.
 const RECOVERS_WITHIN: Duration = Duration::from_secs(5);
 
 /// The package of the programs under test.
@@ -38,7 +38,7 @@ pub fn package(dir: &Path) -> String {
     packages.next().expect("a package").path().display().to_string()
 }
 
-/// Founds a cluster as the book says.
+/// Creates a cluster as the manual describes.
 pub fn found(lab: &Lab, package: &str) {
     let (first, others) = lab.hosts().split_first().expect("hosts");
     for host in lab.hosts() {
@@ -70,7 +70,7 @@ pub fn is_whole(host: &Host) -> bool {
     status.contains("3 of 3 nodes online") && status.contains("4 of 4 resources active")
 }
 
-/// The log alone told of it, and the daemon went on with what it had until it died.
+/// A reload with invalid settings must fail visibly, and leave the daemon running.
 fn a_slip_is_told_to_who_reloads(host: &Host) {
     let settings = "/etc/rota/rotad.toml";
     host.sh(&format!("cp -p {settings} /root/ && sed -i '1i metrics = nonsense' {settings}"))
@@ -81,7 +81,7 @@ fn a_slip_is_told_to_who_reloads(host: &Host) {
         .expect("it is mended");
 }
 
-/// With a monitor once an hour only a signal can tell, also when bus and systemd were restarted meanwhile.
+/// With an hourly monitor only a systemd signal can reveal the failure, even after D-Bus and systemd restart.
 fn a_unit_that_dies_is_seen_at_once(host: &Host) {
     let unit = "printf '[Service]\\nExecStart=/bin/sleep 1d\\n' >/etc/systemd/system/nap@.service";
     let create = format!(
@@ -151,7 +151,7 @@ fn hosts_are_rebooted_upgraded_stopped_and_lose_their_power() {
     costs("a power-cut", RECOVERS_WITHIN, &|host| host.power_off().expect("it is off"));
 }
 
-/// The same way with `pcs`, whose packages are there already. Gives how many commands that are.
+/// Creates the same cluster with the installed `pcs`. Returns the number of commands.
 fn found_by_pcs(lab: &Lab) -> usize {
     let first = &lab.hosts()[0];
     let mut commands = 0;
@@ -191,7 +191,7 @@ fn found_by_pcs(lab: &Lab) -> usize {
 
 #[test]
 #[ignore = "figures of the peer: wants pcs, pacemaker and fence-agents on this machine"]
-fn beside_pcs() {
+fn setup_and_reboot_times_of_pcs_are_measured() {
     let lab = Lab::up_with(3, Init::Systemd).expect("a lab");
     let began = Instant::now();
     let commands = found_by_pcs(&lab);

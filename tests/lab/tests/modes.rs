@@ -1,4 +1,4 @@
-//! `link_mode`: which cables carry the messages, and what it costs a writer when one is cut.
+//! `link_mode`: which links carry messages, and how a cut link delays a writer.
 
 use std::thread::sleep;
 use std::time::{Duration, Instant};
@@ -57,16 +57,16 @@ fn each_mode_uses_the_links_that_it_names_and_outlives_the_loss_of_either() {
     assert_eq!(lab.boots(), boots, "somebody was fenced");
 }
 
-/// Healthy nodes were fenced: the link had its turn again as soon as the small packets of a greeting had passed.
+/// A link that passes only small handshake packets must not be reused, or healthy nodes get fenced.
 #[test]
-fn a_link_that_swallows_large_packets_loses_its_turn() {
+fn round_robin_avoids_a_link_that_drops_large_packets() {
     if skipped() {
         return;
     }
     let lab = Lab::up(3).unwrap();
     let (cluster, _probe, _) = ready(&lab);
     let host = lab.hosts()[2].as_ref();
-    // Shared machines are slow enough without that.
+    // The longer timeout allows for slow shared machines.
     let line = "cluster config update transport link_mode=rr totem token=2000";
     cluster.rota(host, &words(line)).unwrap();
     sleep(Duration::from_secs(1));

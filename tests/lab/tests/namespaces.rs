@@ -18,7 +18,7 @@ fn skipped() -> bool {
 
 const SOON: Duration = Duration::from_secs(10);
 
-/// After a fault is mended the kernel may take its time to ask for an address again.
+/// Waits for a ping to succeed, since ARP may be slow to recover after a fault.
 #[track_caller]
 fn hears_again(lab: &Lab, from: u8, address: &str) {
     wait_until("an answer", SOON, || Ok(hears(lab, from, address))).expect(address);
@@ -30,7 +30,7 @@ fn hears(lab: &Lab, from: u8, address: &str) -> bool {
 }
 
 #[test]
-fn hosts_have_their_own_everything() {
+fn hosts_have_separate_names_files_and_processes() {
     if skipped() {
         return;
     }
@@ -46,9 +46,9 @@ fn hosts_have_their_own_everything() {
     assert!(hears(&lab, 1, "10.10.0.12") && hears(&lab, 1, "10.10.1.12"));
 }
 
-/// Fencing is quick: in one of eight runs a host booted without addresses.
+/// Fencing powers a host on immediately after the power-off.
 #[test]
-fn who_is_switched_on_at_once_has_its_cables() {
+fn immediate_power_on_keeps_network_links() {
     if skipped() {
         return;
     }
@@ -67,7 +67,7 @@ fn who_is_switched_on_at_once_has_its_cables() {
 }
 
 #[test]
-fn a_power_cut_kills_all_and_keeps_the_disk_alone() {
+fn power_cut_kills_all_processes_and_keeps_only_the_disk() {
     if skipped() {
         return;
     }
@@ -89,7 +89,7 @@ fn a_power_cut_kills_all_and_keeps_the_disk_alone() {
 }
 
 #[test]
-fn what_the_disk_says_is_started_at_boot() {
+fn boot_script_runs_at_boot() {
     if skipped() {
         return;
     }
@@ -151,7 +151,7 @@ fn a_paused_host_is_silent_and_wakes_up() {
     assert_eq!(probe.steady(SOON).unwrap(), "node1");
 }
 
-/// The floating address as the cluster will move it, here moved by hand.
+/// Moves the virtual IP by hand, as the cluster would.
 #[test]
 fn the_probe_sees_a_move_and_how_long_it_took() {
     if skipped() {

@@ -1,4 +1,4 @@
-//! Nine hosts, of which seven vote, beside three: a failover, and what heartbeats and entries cost.
+//! Compares nine hosts (seven voters) with three: failover, and the cost of heartbeats and log entries.
 
 use std::time::{Duration, Instant};
 
@@ -21,7 +21,7 @@ fn spent(host: &Host) -> [f64; 3] {
     [sent("bytes"), sent("packets"), ran].map(|line| number(host, &line) as f64)
 }
 
-/// What something costs a host, and how many seconds it takes.
+/// The change in [`spent`] during `act`, and its duration in seconds.
 fn cost(host: &Host, act: impl FnOnce()) -> ([f64; 3], f64) {
     let (before, from) = (spent(host), Instant::now());
     act();
@@ -57,7 +57,7 @@ fn nine_hosts_fail_over_as_three_do() {
         assert_eq!(voters.count(), usize::from(hosts.min(7)));
         measure(&life);
         let last = life.host(hosts.into());
-        // The first time it is the founder's, the second time that of a host that may have no vote.
+        // First the founding node fails, then one that may be a non-voter.
         for _ in 0..2 {
             let (holder, mut boots, from) = (life.holder(), lab.boots(), Instant::now());
             holder.power_off().unwrap();

@@ -1,4 +1,4 @@
-//! What administrators change while everything runs: keys, links. Nobody may notice.
+//! Key and link changes in a running cluster must cause no outage.
 
 use std::time::{Duration, Instant};
 
@@ -7,7 +7,7 @@ use rota_lab::{Cluster, Host, Lab, Link, wait_until};
 use crate::common::{ready, skipped};
 use crate::writer::{words, write_all_the_time};
 
-/// Below this nothing was touched.
+/// The outage limit when no service is affected.
 const GAP_MAX: Duration = Duration::from_millis(300);
 
 fn is_changing(cluster: &Cluster<'_>, host: &Host) -> bool {
@@ -26,7 +26,7 @@ fn keys_are_changed_under_a_writer_with_a_cut_link_and_with_a_killed_daemon() {
     let (view, boots, from) = (cluster.view(first).unwrap(), lab.boots(), Instant::now());
     let rotate = |host| cluster.rota(host, &words("cluster keys rotate")).unwrap();
     let (count, slowest) = write_all_the_time(&cluster, third, || {
-        // Whoever leads: each asks once.
+        // Request it on every node, to cover the leader and the followers.
         for host in [first, second, third] {
             let said = rotate(host);
             assert!(said.contains("are no longer valid"), "{said}");
@@ -69,7 +69,7 @@ fn third_network(lab: &Lab) -> String {
 }
 
 #[test]
-fn links_are_added_removed_and_readdressed_and_nobody_notices() {
+fn links_are_added_removed_and_readdressed_without_outage() {
     if skipped() {
         return;
     }
@@ -106,7 +106,7 @@ fn links_are_added_removed_and_readdressed_and_nobody_notices() {
         Ok(!table.contains("Link 1") && !table.contains("down") && !table.contains('?'))
     })
     .unwrap();
-    // The network that was given up takes the place of the first one, and that one its place.
+    // Swap the networks of the two links.
     let ring1: String = (1..=3).map(|n| format!(" node{n}=10.10.1.{}", 10 + n)).collect();
     rota(first, &format!("cluster link update 0{ring1}")).unwrap();
     rota(second, "cluster link remove 2").unwrap();

@@ -1,4 +1,4 @@
-//! Two hosts, and two with a witness, in the classical traps: never two holders, and no survivor stops without need.
+//! Two-node clusters, with and without a witness: no split brain, and no needless stop on the survivor.
 
 use std::time::{Duration, Instant};
 
@@ -7,16 +7,16 @@ use rota_lab::{Founding, Host, Lab};
 use crate::common::life::{Life, SOON};
 use crate::common::skip::skipped;
 
-/// Longer than anybody is waited for after a cold start.
+/// Longer than any startup wait.
 const COLD_START: Duration = Duration::from_secs(25);
 
-/// By then two hosts have found each other in the network of their BMCs.
+/// The time for both nodes to complete an ARP check on the BMC network.
 const REHEARSED: Duration = Duration::from_secs(7);
 
 fn begin(lab: &Lab) -> Life<'_> {
     let life =
         Life::begin(lab, Founding { witness: lab.hosts().len() == 3, ..Founding::default() });
-    // The test says who is on.
+    // The test powers hosts on itself.
     life.run(life.host(1), "property set stonith-action=off");
     life
 }
@@ -25,7 +25,7 @@ fn other<'a>(life: &Life<'a>, host: &Host) -> &'a Host {
     life.host(3 - usize::from(host.number()))
 }
 
-/// Does something to the holder of the address; the other one has it then.
+/// Applies a fault to the virtual IP's host, and checks that it is fenced and its peer takes over.
 fn moves<'a>(life: &Life<'a>, what: &str, act: impl FnOnce(&Host)) -> &'a Host {
     let (old, from) = (life.holder(), Instant::now());
     act(old);
@@ -35,13 +35,13 @@ fn moves<'a>(life: &Life<'a>, what: &str, act: impl FnOnce(&Host)) -> &'a Host {
     other(life, old)
 }
 
-/// Does something to another host; the holder goes on with the very same process.
+/// Applies a fault to another host, and checks that the service keeps its process.
 fn stays(life: &Life<'_>, what: &str, victim: &Host, act: impl FnOnce(&Host)) {
     let (holder, from) = (life.holder(), Instant::now());
     let service = || holder.sh("pgrep -f '[r]ota-lab-tool names 7778'").expect("the service");
     let before = service();
     act(victim);
-    // Longer than a minority waits, and than the second of two does.
+    // Longer than the grace period without quorum, and than the two-node fencing delay.
     std::thread::sleep(Duration::from_secs(10));
     assert_eq!(service(), before, "{what}: the service was restarted");
     life.probe.only(holder.name(), from).expect(what);
@@ -78,7 +78,7 @@ fn both_cold(life: &Life<'_>) {
     assert_eq!(life.lab.boots(), boots, "somebody was fenced");
 }
 
-/// One goes on alone and writes; then all is off, and the other one is back first.
+/// The survivor commits a change, all power fails, and the stale node boots first. Returns that node.
 fn alternates<'a>(life: &Life<'a>) -> &'a Host {
     let last = moves(life, "power-cut", |host| host.power_off().expect("it is off"));
     life.write(last, 12);
@@ -96,7 +96,7 @@ fn waits_alone(life: &Life<'_>, host: &Host) {
 }
 
 #[test]
-fn only_who_is_gone_from_the_network_of_the_bmcs_is_not_waited_for() {
+fn arp_check_skips_the_fencing_delay_only_for_an_unreachable_peer() {
     if skipped() {
         return;
     }
@@ -109,7 +109,7 @@ fn only_who_is_gone_from_the_network_of_the_bmcs_is_not_waited_for() {
     };
     lab.hosts().iter().for_each(|host| found(host, "the ARP reachability check is available"));
 
-    // Both reach the BMCs: had both shot at once, both would be off.
+    // Both reach the BMCs, so simultaneous fencing would power off both.
     lab.part(life.host(1), life.host(2)).unwrap();
     let on = || lab.hosts().iter().filter(|host| host.is_on()).collect::<Vec<_>>();
     rota_lab::wait_until("one is off", SOON, || Ok(on().len() < 2)).unwrap();
@@ -134,7 +134,7 @@ fn two_hosts() {
     cuts(&life);
     both_cold(&life);
 
-    // One cold: the other one may have gone on alone meanwhile.
+    // A node that boots alone must wait: its peer may have continued without it.
     life.blackout();
     life.host(1).power_on().unwrap();
     waits_alone(&life, life.host(1));
@@ -227,7 +227,7 @@ fn two_hosts_and_a_witness() {
     life.whole();
     both_cold(&life);
 
-    // One cold: with the witness it is a majority.
+    // A node that boots with the witness has quorum.
     life.blackout();
     let from = Instant::now();
     [life.host(1), witness].iter().for_each(|host| host.power_on().unwrap());

@@ -1,4 +1,4 @@
-//! Networks that break in part: one clear outcome, or none at all.
+//! Partial network failures have either one stable outcome or no effect.
 
 use std::time::{Duration, Instant};
 
@@ -7,7 +7,7 @@ use rota_lab::{Cluster, Host, Lab, Link, Probe, wait_until};
 use crate::common::{ready, skipped};
 
 const SOON: Duration = Duration::from_secs(20);
-/// How long a disturbance lasts that nobody may mind.
+/// The duration of a disturbance that must have no effect.
 const NOISE: Duration = Duration::from_secs(20);
 
 /// Lets `noise` go on for a while, then checks that no membership changed, nobody was fenced, and
@@ -33,7 +33,7 @@ fn wait(time: Duration) {
 }
 
 #[test]
-fn loss_on_one_network_is_nothing() {
+fn packet_loss_on_one_link_is_tolerated() {
     if skipped() {
         return;
     }
@@ -52,7 +52,7 @@ fn loss_on_one_network_is_nothing() {
 }
 
 #[test]
-fn a_flapping_link_is_nothing() {
+fn flapping_link_is_tolerated() {
     if skipped() {
         return;
     }
@@ -103,7 +103,7 @@ fn two_hosts_deaf_to_each_other_end_in_one_clear_way() {
         Ok(fenced() > 0 || cluster.first().and_then(|via| outside(&cluster, &lab, via))? > 0)
     })
     .unwrap();
-    // What comes back is deaf again: it may be kept out, but the shooting must not go on.
+    // The fault persists after the reboot: the node may be kept out, but fencing must not continue.
     wait(Duration::from_secs(10));
     assert!(fenced() <= 1, "{} hosts were fenced", fenced());
     assert!(probe.steady(SOON).is_ok(), "the address does not answer");
@@ -124,7 +124,7 @@ fn a_minority_is_fenced_and_the_majority_goes_on() {
         lab.hosts().iter().map(AsRef::as_ref).filter(|host| host.name() != holder).collect();
     let from = Instant::now();
     lab.partition(&[&[alone], &others]).unwrap();
-    // The client still hears the old holder until it is off: the address must come from one host.
+    // The client reaches the old host until it is fenced, so the address must not move earlier.
     let (new, _) = probe.moved(&holder, from, SOON).unwrap();
     assert!(others.iter().any(|host| host.name() == new), "{new} holds the address");
     wait_until("the minority was switched off and on", SOON, || Ok(alone.boots() > boots)).unwrap();
@@ -133,7 +133,7 @@ fn a_minority_is_fenced_and_the_majority_goes_on() {
     assert_eq!(alone.boots(), boots + 1, "fenced once and not again");
 }
 
-/// How many hosts are not online in the eyes of this one.
+/// The number of hosts that `via` does not report as online.
 fn outside(cluster: &Cluster<'_>, lab: &Lab, via: &Host) -> anyhow::Result<usize> {
     let mut count = 0;
     for host in lab.hosts() {
@@ -149,9 +149,9 @@ fn healed(lab: &Lab, cluster: &Cluster<'_>, probe: &Probe) {
     probe.steady(SOON).expect("the address answers");
 }
 
-/// It had tried to stop what it could not know of, and the service stayed down for that "failure".
+/// A stop without the agent would fail, and keep the service down.
 #[test]
-fn a_host_without_the_agent_of_a_service_holds_nothing_up_after_a_time_without_quorum() {
+fn node_without_an_agent_does_not_block_its_resource_after_quorum_loss() {
     if skipped() {
         return;
     }

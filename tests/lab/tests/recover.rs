@@ -1,4 +1,4 @@
-//! One disk is left, of three or of two: the cluster goes on from it, and those that were given up stay out.
+//! Recovery from the last disk of two or three. The removed nodes must stay out.
 
 use std::time::{Duration, Instant};
 
@@ -7,16 +7,16 @@ use rota_lab::{Founding, Lab, wait_until};
 use crate::common::life::{Life, SOON};
 use crate::common::skip::skipped;
 
-/// Longer than a majority of old disks waits for the third one before it fences it.
+/// Longer than the removed majority would wait before fencing the recovered node.
 const HAUNTS_FOR: Duration = Duration::from_secs(30);
 
 #[test]
-fn one_disk_of_three_goes_on_and_the_two_others_stay_out() {
+fn recovery_from_one_of_three_disks_keeps_the_others_out() {
     goes_on(3);
 }
 
 #[test]
-fn one_disk_of_two_goes_on_and_the_other_one_stays_out() {
+fn recovery_from_one_of_two_disks_keeps_the_other_out() {
     goes_on(2);
 }
 

@@ -281,7 +281,7 @@ fn a_remote_node_has_only_its_own_permissions_and_loses_them_when_removed() {
     site.until("node4 is removed", || site.remote("node4").is_null());
     // The removal leaves no gap in the history of the configuration.
     site.run(&format!("history undo {change} --yes"));
-    // The name is reused, and the old certificate does not speak for it.
+    // The name is reused, and the old certificate is not valid for it.
     site.run("cluster node add-remote node4");
     let refusal = "grep -q 'not a remote node of the cluster' /var/log/rota-remoted.log";
     site.until("node4 is refused", || node4.sh(refusal).is_ok());

@@ -7,7 +7,7 @@ use rota_lab::{Cluster, Host, Lab};
 use crate::common::{ready, skipped};
 
 const ROUNDS: usize = 7;
-/// Below this nothing was touched: one lost question, no restart of a service.
+/// The outage limit when no service restarts: one lost request.
 const GAP_MAX: Duration = Duration::from_millis(300);
 
 #[test]
@@ -20,20 +20,20 @@ fn an_upgrade_touches_no_service() {
     touches_no_service(2, |cluster, host| cluster.replace_daemon(host).unwrap());
 }
 
-/// A typing error in its settings: the new program would die, and the host be fenced for it.
+/// With invalid settings the new daemon would exit, and the node would be fenced.
 #[test]
 fn an_upgrade_that_could_not_start_does_not_begin() {
     touches_no_service(1, |cluster, host| {
         host.sh("echo 'metrics = nonsense' >> /etc/rota/rotad.toml").unwrap();
         cluster.replace_daemon(host).unwrap();
-        // Longer than the others wait for one that is back soon.
+        // Longer than peers wait for a restarting daemon.
         std::thread::sleep(Duration::from_secs(6));
     });
 }
 
-/// Whoever wants more log is looking for trouble, and must not move it elsewhere.
+/// Debugging a problem must not disturb the services.
 #[test]
-fn a_longer_log_touches_no_service() {
+fn log_level_change_touches_no_service() {
     touches_no_service(1, |cluster, host| {
         host.sh("sed -i '1i log = \"debug\"' /etc/rota/rotad.toml").unwrap();
         cluster.replace_daemon(host).unwrap();

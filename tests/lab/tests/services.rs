@@ -1,4 +1,4 @@
-//! Real services whose agents live by notifications, and write attributes in the very action.
+//! Real services whose agents rely on notifications and write attributes during actions.
 
 use std::time::Duration;
 
@@ -11,7 +11,7 @@ const SOON: Duration = Duration::from_secs(60);
 const KEYS: u32 = 2_000;
 const REDIS: &str = "ocf:heartbeat:redis";
 const STATEFUL: &str = "ocf:pacemaker:Stateful";
-/// What a database is run with: others reach it, and an answered write is on the disk.
+/// Makes Redis reachable by other hosts, and its acknowledged writes durable.
 const REDIS_CONF: &str = "bind 0.0.0.0
 protected-mode no
 port 6379
@@ -23,7 +23,7 @@ appendfsync always
 /// The agent points the replicas at the promoted one in their post-promote notification, and
 /// nowhere else: without it the next failover promotes an empty database.
 #[test]
-fn redis_replicas_follow_whoever_is_promoted_and_no_key_is_lost() {
+fn redis_replicas_follow_the_promoted_instance_and_no_key_is_lost() {
     if skipped() || lacks(&["/usr/bin/redis-server", "/usr/lib/ocf/resource.d/heartbeat/redis"]) {
         return;
     }
@@ -53,9 +53,9 @@ fn redis_replicas_follow_whoever_is_promoted_and_no_key_is_lost() {
     }
 }
 
-/// Number and order, as Pacemaker 2.1.5 sends them; and a planned stop is nobody's failure.
+/// The number and order match Pacemaker 2.1.5, and a planned stop records no failure.
 #[test]
-fn each_step_of_a_clone_with_notify_is_told_to_all_its_instances() {
+fn all_clone_instances_are_notified_of_each_action() {
     if skipped() || lacks(&["/usr/lib/ocf/resource.d/pacemaker/Stateful"]) {
         return;
     }
@@ -89,9 +89,9 @@ fn each_step_of_a_clone_with_notify_is_told_to_all_its_instances() {
     }
 }
 
-/// Every call of an agent, with all that it finds in its environment, as Pacemaker 2.1.5 made them for
-/// a promotable clone that is created, demoted and promoted again. What comes several times in a row
-/// counts once: monitors, and a notification that Pacemaker repeats after an interrupted plan.
+/// Compares all calls and their environments with Pacemaker 2.1.5's, for a promotable clone that is created, demoted
+/// and promoted again. Consecutive duplicates count once: monitors, and notifications that Pacemaker repeats after an
+/// aborted transition.
 #[test]
 fn an_agent_is_called_with_what_pacemaker_calls_it_with() {
     if skipped() || lacks(&["/usr/lib/ocf/resource.d/pacemaker/Stateful"]) {
@@ -121,7 +121,7 @@ fn an_agent_is_called_with_what_pacemaker_calls_it_with() {
     assert_eq!(called.len(), expected.len());
 }
 
-/// The calls in the agent's own log, each once, with the names that speak to agents.
+/// The calls in the agent's log with their `OCF_` variables, without consecutive duplicates.
 fn calls(log: &str, host: &str) -> Vec<String> {
     let mut calls: Vec<String> = log
         .split("### ")
@@ -139,7 +139,7 @@ fn calls(log: &str, host: &str) -> Vec<String> {
     calls
 }
 
-/// What an instance sees: all are told before and after, and one does the step between.
+/// The expected calls of an instance: the notifications, and the action itself if `does` is set.
 fn expected(told: &[&str], step: &str, does: bool) -> Vec<String> {
     let before = format!("pre-{step}");
     let mut all = Vec::new();
@@ -152,7 +152,7 @@ fn expected(told: &[&str], step: &str, does: bool) -> Vec<String> {
     all
 }
 
-/// What the agent was called for on a host since the last look, but for monitors.
+/// The agent's actions on a host since the last call, except monitors.
 fn steps(host: &Host) -> Vec<String> {
     let told = "/^### [a-z]+ @/ { action = $2; kind = of = \"\" }
         /_notify_type=/ { split($0, word, \"=\"); kind = word[2] }

@@ -1,4 +1,4 @@
-//! Whoever has no good keys, on the network or on a host, costs the cluster no service, no entry and little memory.
+//! An unauthorised client, remote or local, causes no outage, no log entry and little memory use.
 
 use std::net::{SocketAddr, TcpStream};
 use std::time::{Duration, Instant};
@@ -24,7 +24,7 @@ const CONNECTIONS: usize = 2_000;
 const JOINS: usize = 10_000;
 const BODIES: usize = 120;
 
-/// By so many kB the daemon's memory at its highest, its store, and its own log may grow.
+/// The permitted growth in kB of the daemon's peak memory, its store and its log.
 const GROWTH_MAX: [u64; 3] = [64 << 10, 256, 64];
 
 const SECRET: &str = "S3cr3tXYZ42";
@@ -66,7 +66,7 @@ impl Target {
         assert_eq!(refused, JOINS - JOINS / 100, "they did not reach the door");
     }
 
-    /// Requests that never end, at the door and where members talk. The daemon has to end each.
+    /// Endless requests to the join and peer services. The daemon must end each.
     async fn bodies(self) {
         let mut all = JoinSet::new();
         for number in 0..BODIES {
@@ -94,7 +94,7 @@ impl Target {
         assert_eq!(ended.expect("they go on for ever"), [true; BODIES]);
     }
 
-    /// Whether whoever shows this is told what members are told.
+    /// Whether the peer service accepts this identity.
     async fn answers(&self, identity: Identity) -> bool {
         let Some(line) = self.call(Some(identity)).await else { return false };
         PeerClient::new(line).links(LinksRequest {}).await.is_ok()
@@ -137,7 +137,7 @@ fn as_another_user(life: &Life<'_>, host: &Host) {
 }
 
 #[test]
-fn a_siege_costs_no_service_no_entry_and_little_memory() {
+fn unauthorised_floods_cause_no_outage_no_log_entry_and_little_memory_use() {
     if skipped() {
         return;
     }

@@ -1,4 +1,4 @@
-//! Another detection time, given to a cluster that runs.
+//! Changing the failure detection time of a running cluster.
 
 use std::time::{Duration, Instant};
 
@@ -8,14 +8,14 @@ use crate::common::life::{Life, SOON};
 use crate::common::skip::skipped;
 
 #[test]
-fn hosts_that_stand_still_for_less_than_the_detection_time_are_waited_for() {
+fn pause_shorter_than_the_detection_time_is_tolerated() {
     if skipped() {
         return;
     }
     let lab = Lab::up(3).unwrap();
     let life = Life::begin(&lab, Founding::default());
     life.run(life.host(1), "cluster config update totem token=10000");
-    // A daemon that begins anew has it from its log.
+    // A restarted daemon reads the setting from its Raft log.
     life.cluster.kill_daemon(life.host(2)).unwrap();
     std::thread::sleep(Duration::from_secs(1));
     life.whole();

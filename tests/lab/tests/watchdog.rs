@@ -41,7 +41,7 @@ fn rota(cluster: &Cluster<'_>, via: &Host, line: &str) -> String {
     cluster.rota(via, &words).expect(line)
 }
 
-/// Gives a host a watchdog; the end of its pipe.
+/// Gives a host a watchdog, and returns its pipe.
 fn install(lab: &Lab, cluster: &Cluster<'_>, host: &Host) -> File {
     let (dir, name) = (lab.dir().display(), host.name());
     let made = format!(
@@ -117,7 +117,7 @@ fn without_any_fence_device_a_frozen_host_is_reset_and_then_its_address_moves() 
         wait_until("all are armed", SOON, || Ok(armed() == 3)).unwrap();
         assert!(!rota(&cluster, via, "status").contains("fence device"));
 
-        // Neither a daemon that dies nor one that is upgraded costs its host.
+        // Neither a crash nor a reload of the daemon resets its host.
         cluster.kill_daemon(frozen).unwrap();
         cluster.replace_daemon(via).unwrap();
         std::thread::sleep(WAIT / 2);
@@ -125,7 +125,7 @@ fn without_any_fence_device_a_frozen_host_is_reset_and_then_its_address_moves() 
 
         let from = Instant::now();
         frozen.pause().unwrap();
-        // Not the longest silence: a frozen host of the lab may answer once more while it is being killed.
+        // Do not use the longest gap: a frozen lab host may answer once more while it is being killed.
         let (new, _) = probe.moved(&holder, from, SOON).unwrap();
         let waited = from.elapsed();
         println!("{holder} -> {new} after {waited:?}");

@@ -1,7 +1,9 @@
-//! The lab's helper: `names PORT` tells the host's name to whoever connects; `power SOCKET HOST
-//! WORDS...` passes a BMC's question to the lab; `hostile COUNT SECONDS SEED TARGETS...` attacks
-//! heartbeats; `up COUNT [rota|systemd]` holds a lab, with a cluster or systemd if asked, for programs that are no
-//! tests (`tests/services`), and ends it with its own standard input.
+//! The lab's helper program.
+//!
+//! - `names PORT` sends the host name to each client.
+//! - `power SOCKET HOST WORDS...` forwards a BMC's power request to the lab.
+//! - `hostile COUNT SECONDS SEED TARGETS...` sends invalid heartbeats.
+//! - `up COUNT [rota|systemd]` runs a lab for other programs (`tests/services`) until standard input closes.
 
 use std::io::{Read, Write};
 use std::net::TcpListener;
@@ -34,7 +36,7 @@ fn main() -> Result<()> {
     }
 }
 
-/// Says where the lab is: its files, the socket for questions about power, the client's network.
+/// Prints the lab's directory, power socket and client namespace, then waits for the end of input.
 fn hold(lab: &Lab) -> Result<()> {
     let net = lab.client_net();
     println!("{} {} {}", lab.dir().display(), lab.power_socket().display(), net.display());
@@ -46,7 +48,7 @@ fn names(port: u16) -> Result<()> {
     let name = std::fs::read_to_string("/proc/sys/kernel/hostname")?;
     let listener = TcpListener::bind(("0.0.0.0", port))?;
     for stream in listener.incoming() {
-        // Whoever went away meanwhile will ask again.
+        // A client that disconnected will retry.
         let _ = stream.and_then(|mut stream| stream.write_all(name.as_bytes()));
     }
     Ok(())

@@ -1,4 +1,4 @@
-//! What can break, drawn by lot.
+//! Randomly chosen faults.
 
 use std::fmt;
 use std::sync::Arc;
@@ -30,7 +30,7 @@ impl Dice {
     }
 }
 
-/// Something that breaks at some hosts.
+/// A fault and the hosts that it affects.
 pub struct Fault {
     kind: Kind,
     hosts: Vec<Arc<Host>>,
@@ -72,7 +72,7 @@ const KINDS: [Kind; 14] = [
 ];
 
 impl Fault {
-    /// The next one.
+    /// Picks a random fault.
     pub fn draw(dice: &mut Dice, all: &[Arc<Host>]) -> Self {
         let kind = KINDS[dice.throw(KINDS.len())];
         let first = dice.throw(all.len());
@@ -85,8 +85,7 @@ impl Fault {
         Self { kind, hosts }
     }
 
-    /// What was done to a host must have been accepted, unless the host has been fenced meanwhile for
-    /// what happened to it before.
+    /// Asserts that an injection or repair succeeded, unless its host has been fenced meanwhile.
     pub fn checked(&self, done: Result<()>) {
         if let Err(why) = done {
             println!("   {why}");
@@ -94,7 +93,7 @@ impl Fault {
         }
     }
 
-    /// It breaks.
+    /// Injects the fault.
     pub fn strike(&self, lab: &Lab, cluster: &Cluster<'_>) -> Result<()> {
         let host = &self.hosts[0];
         match self.kind {
@@ -120,11 +119,11 @@ impl Fault {
         }
     }
 
-    /// It is mended, as far as the cluster does not do that itself.
+    /// Repairs what the cluster does not repair itself.
     pub fn mend(&self, lab: &Lab, cluster: &Cluster<'_>) -> Result<()> {
         let host = &self.hosts[0];
         match self.kind {
-            // Nobody is left who could switch anybody on.
+            // No node is left to power the others on.
             Kind::PowerCutOfAll => self.hosts.iter().try_for_each(|host| host.power_on()),
             // It may have been fenced meanwhile.
             Kind::Frozen => host.resume().or(Ok(())),

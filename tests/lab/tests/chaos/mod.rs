@@ -1,5 +1,5 @@
-//! Random faults on real hosts while clients write and agents write, too. Whatever breaks: nothing
-//! runs twice, no change that was answered is lost, and after each healing all is whole again.
+//! Random faults while clients and agents write. No resource may run twice, no acknowledged change may be lost, and the
+//! cluster must recover after each repair.
 //!
 //! A minute in CI; by hand as long as you like: `ROTA_CHAOS_SECONDS=1800 ROTA_CHAOS_SEED=7 cargo
 //! test --test integration chaos:: -- --nocapture`.
@@ -17,12 +17,11 @@ use writers::Writers;
 
 use crate::common::{ready, skipped};
 
-/// What the promise allows, on a machine that is busy with other things.
+/// The recovery time limit, with a margin for a busy machine.
 const WHOLE_WITHIN: Duration = Duration::from_secs(60);
 const PROMOTED: &str = "promoted";
 
-/// Beside the address and its service: agents that write in their actions and want to be told of
-/// the others, a group, a clone.
+/// Additional resources: a promotable clone with notifications and attribute writes, a group, and a clone.
 const RESOURCES: [&str; 5] = [
     "resource create st ocf:pacemaker:Stateful op monitor interval=3s role=Promoted op monitor \
      interval=4s role=Unpromoted promotable notify=true",
@@ -33,7 +32,7 @@ const RESOURCES: [&str; 5] = [
 ];
 
 #[test]
-fn whatever_breaks_nothing_runs_twice_no_change_is_lost_and_all_becomes_whole() {
+fn random_faults_cause_no_double_start_or_lost_change_and_are_recovered() {
     if skipped() {
         return;
     }
@@ -79,7 +78,7 @@ fn is_promoted(process: &Path) -> bool {
     std::fs::read_to_string(file).is_ok_and(|state| state.trim() == PROMOTED)
 }
 
-/// Waits until everybody is there, everything runs and nothing is left to do, as all see it.
+/// Waits until every node reports all nodes online, all resources running and no pending actions.
 fn whole(lab: &Lab, cluster: &Cluster<'_>, when: &str) -> Duration {
     let mut last = Value::Null;
     wait_until(&format!("all is whole, {when}"), WHOLE_WITHIN, || {

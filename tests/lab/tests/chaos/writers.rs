@@ -1,4 +1,4 @@
-//! Clients that write all the time, and remember what they were answered.
+//! Clients that write continuously and record their acknowledged writes.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -11,13 +11,13 @@ use rota_lab::Host;
 /// Between two writes of one client.
 const STEP: Duration = Duration::from_millis(100);
 
-/// One client a host.
+/// One writer per host.
 pub struct Writers {
     stop: Arc<AtomicBool>,
     threads: Vec<JoinHandle<(String, u64, u64)>>,
 }
 
-/// What was answered: for each client's attribute the last number that was, and how many were.
+/// For each writer's attribute, the last acknowledged value and the number of acknowledged writes.
 pub struct Written(BTreeMap<String, (u64, u64)>);
 
 impl Writers {
@@ -43,13 +43,12 @@ impl Writers {
 }
 
 impl Written {
-    /// How many changes were answered with "done".
+    /// The number of acknowledged changes.
     pub fn answered(&self) -> u64 {
         self.0.values().map(|(_, count)| count).sum()
     }
 
-    /// What the configuration does not hold though it was answered. Later numbers are no loss: an
-    /// answer may have died with its host.
+    /// The acknowledged writes that `cib` lacks. A higher value is valid, since its reply may have been lost.
     pub fn lost(&self, cib: &str) -> Vec<String> {
         let there = |name: &str| {
             let pair = format!("name=\"{name}\" value=\"");

@@ -1,14 +1,14 @@
-//! What the tests of a cluster's whole life share.
+//! The fixture for cluster lifecycle tests.
 
 use std::path::Path;
 use std::time::Duration;
 
 use rota_lab::{Cluster, Founding, Host, Lab, NAME_PORT, Probe, VIP, Watch, wait_until};
 
-/// What has not happened by then does not happen.
+/// The timeout for waits.
 pub const SOON: Duration = Duration::from_secs(60);
 
-/// A cluster with fencing and the floating address, a client of it, and who looks for two holders.
+/// A cluster with fencing and a virtual IP, a client, and a watch for a duplicate virtual IP.
 pub struct Life<'a> {
     pub lab: &'a Lab,
     pub cluster: Cluster<'a>,
@@ -40,13 +40,13 @@ impl<'a> Life<'a> {
         &self.lab.hosts()[number - 1]
     }
 
-    /// `rota …` on a host; it has to end well.
+    /// Runs a `rota` command that must succeed.
     #[track_caller]
     pub fn run(&self, host: &Host, line: &str) -> String {
         self.cluster.run(host, line).expect(line)
     }
 
-    /// Who answers at the address.
+    /// The host that answers at the virtual IP.
     #[track_caller]
     pub fn holder(&self) -> &'a Host {
         let name = self.probe.steady(SOON).expect("the address answers");
@@ -55,12 +55,12 @@ impl<'a> Life<'a> {
         host
     }
 
-    /// Whether a host has the address, whoever answers.
+    /// Whether the virtual IP is configured on a host.
     pub fn holds(&self, host: &Host) -> bool {
         host.first_process().is_some_and(|process| has_address(&process))
     }
 
-    /// All hosts are on and members, nothing is left to do, and no two have held the address so far.
+    /// Powers all hosts on, waits for an idle cluster, and asserts that the virtual IP was never duplicated.
     #[track_caller]
     pub fn whole(&self) {
         self.lab.hosts().iter().for_each(|host| host.power_on().expect("power"));
@@ -87,7 +87,7 @@ impl<'a> Life<'a> {
         assert_eq!(self.watch.found(), [""; 0]);
     }
 
-    /// The mains fail: nobody has the time to do anything about the others.
+    /// Cuts the power of all hosts at once, so that none reacts to the others' loss.
     pub fn blackout(&self) {
         let on = || self.lab.hosts().iter().filter(|host| host.is_on());
         std::thread::scope(|scope| {
@@ -96,7 +96,7 @@ impl<'a> Life<'a> {
         on().for_each(|host| host.power_off().expect("it is off"));
     }
 
-    /// Writes something down that [`Life::has`] finds.
+    /// Commits a value that [`Life::has`] checks.
     #[track_caller]
     pub fn write(&self, host: &Host, number: u64) {
         self.run(host, &format!("property set batch-limit={number}"));
@@ -115,7 +115,7 @@ impl<'a> Life<'a> {
     }
 }
 
-/// What a line of the shell prints on a host.
+/// The number that a shell command prints on a host.
 #[track_caller]
 pub fn number(host: &Host, line: &str) -> u64 {
     host.sh(line).expect(line).trim().parse().expect(line)

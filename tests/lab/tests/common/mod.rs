@@ -9,7 +9,7 @@ pub mod skip;
 
 pub use skip::skipped;
 
-/// A cluster with fencing and the floating address, a probe on it, and who holds it.
+/// A cluster with fencing and a virtual IP, a probe of that address, and the name of its host.
 pub fn ready(lab: &Lab) -> (Cluster<'_>, Probe, String) {
     let cluster = Cluster::form(lab).expect("cluster");
     cluster.configure().expect("configuration");

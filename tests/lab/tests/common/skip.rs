@@ -1,4 +1,4 @@
-//! Where the tests of a whole cluster cannot run.
+//! Skips cluster tests on machines that cannot run them.
 
 use rota_lab::{Cluster, Lab, skip_reason};
 
@@ -8,8 +8,7 @@ pub fn skipped() -> bool {
     skip(skip_reason().or_else(no_bmc).or_else(Cluster::skip_reason))
 }
 
-/// True when there is a reason to leave a test out; says it. In CI that is a failure: what is
-/// always left out proves nothing.
+/// Records a skip if there is a reason, and returns whether there is. In CI a skip is a failure.
 pub fn skip(reason: Option<String>) -> bool {
     if let Some(reason) = &reason {
         rota_test_programs::skip::missing(reason);

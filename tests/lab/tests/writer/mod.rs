@@ -1,15 +1,15 @@
-//! Somebody who changes the configuration while things are done to the cluster.
+//! A client that changes the configuration during a test.
 
 use std::time::{Duration, Instant};
 
 use rota_lab::{Cluster, Host};
 
-/// A command as it is typed.
+/// Splits a command line.
 pub fn words(line: &str) -> Vec<String> {
     line.split_whitespace().map(str::to_owned).collect()
 }
 
-/// Writes into the configuration until it is told to stop; what it wrote, and how long the slowest took.
+/// Writes to the configuration while `act` runs. Returns the number of writes and the longest latency.
 pub fn write_all_the_time(
     cluster: &Cluster<'_>,
     host: &Host,
