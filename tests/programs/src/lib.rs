@@ -1,4 +1,4 @@
-//! For tests that write a program and run it, or run the daemon, and read what is said.
+//! Test helpers for writing programs, running the daemon and capturing logs.
 
 pub mod skip;
 
@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::{Arc, Mutex, PoisonError};
 
-/// Keeps what is logged. Clones are the same.
+/// A log buffer that its clones share.
 #[derive(Clone, Default)]
 pub struct Log(Arc<Mutex<Vec<u8>>>);
 
@@ -31,10 +31,10 @@ impl Write for Log {
     }
 }
 
-/// The daemon that was built beside `rota`; none, with the reason said, where there is none.
+/// The daemon that was built beside `rota`. If it is missing, records a skip and returns `None`.
 ///
 /// # Panics
-/// In CI, where it has been built.
+/// If it is missing in CI.
 pub fn rotad_beside(rota: &str) -> Option<PathBuf> {
     let rotad = Path::new(rota).with_file_name("rotad");
     if rotad.exists() {
@@ -44,12 +44,11 @@ pub fn rotad_beside(rota: &str) -> Option<PathBuf> {
     None
 }
 
-/// Ports that the kernel hands to nobody by itself: its own begin at 32768.
+/// Ports below the kernel's ephemeral range, which begins at 32768.
 const PORTS: std::ops::Range<u16> = 20_000..30_000;
 
-/// A port of 127.0.0.1 for a daemon, free for both of its protocols. No other test gets it as long as this
-/// process lives, also while that daemon is down. (One that the kernel chose for UDP may be, or become, the
-/// end of somebody's TCP connection: then the daemon is heard and cannot be called.)
+/// A port of 127.0.0.1 that is free for TCP and UDP, reserved until this process exits. A UDP port chosen by the kernel
+/// could collide with a TCP connection, leaving the daemon with heartbeats but no peer service.
 ///
 /// # Panics
 /// When there is none.
@@ -71,8 +70,8 @@ pub fn own_port() -> u16 {
     port
 }
 
-/// Writes an executable file. Another process does it: a test that spawns at the same moment would hand
-/// our open file to its child, and whoever runs the program meanwhile hears "text file busy".
+/// Writes an executable file through a child process. A descriptor opened here could leak into a concurrent test's
+/// child, and running the program would then fail with "text file busy".
 ///
 /// # Panics
 /// When it cannot be written.
