@@ -3,12 +3,12 @@
 use rota_ids::{Moment, Text, WallTime};
 use serde::{Deserialize, Serialize};
 
-/// The time, as the shell hands it in.
+/// The current time, supplied by the caller.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Now {
-    /// On this host's monotonic clock: for all that waits.
+    /// Monotonic time, for timeouts.
     pub moment: Moment,
-    /// On the wall: for records, rules with dates, and people.
+    /// Wall-clock time, for records, date rules and display.
     pub wall: WallTime,
 }
 
@@ -22,19 +22,19 @@ pub struct RunId(pub u64);
 /// How a run of an agent ended.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AgentOutcome {
-    /// The agent's exit code, or the code that stands for what became of it.
+    /// The agent's exit code, or a substitute if it did not exit normally.
     pub rc: i32,
     /// How the execution itself went.
     pub status: ExecStatus,
-    /// What the agent gave as the reason.
+    /// The agent's exit reason.
     pub reason: Text,
     /// When it began.
     pub started: WallTime,
     /// Milliseconds that it ran.
     pub exec_ms: i64,
-    /// Milliseconds that it waited before.
+    /// Milliseconds that it was queued.
     pub queue_ms: i64,
-    /// What the agent's meta-data on that host says of its parameters, if they could be read.
+    /// The parameter metadata of the agent on that host, if readable.
     pub agent: Option<rota_policy::agents::AgentParams>,
     /// The nodes that a fence device lists, with their names there, if it was asked for them.
     #[serde(default)]
@@ -42,7 +42,7 @@ pub struct AgentOutcome {
 }
 
 impl AgentOutcome {
-    /// The outcome of something that needed no agent.
+    /// The outcome of an operation that needed no agent.
     pub fn at_once(now: Now, rc: i32) -> Self {
         Self {
             rc,
@@ -57,7 +57,7 @@ impl AgentOutcome {
     }
 }
 
-/// Nodes, and how a fence device calls them.
+/// A fence device's plug name for each node.
 pub type Plugs = std::collections::BTreeMap<rota_ids::NodeName, Text>;
 
 /// How the execution of an operation went, with Pacemaker's numbers (`op-status`).
@@ -69,7 +69,7 @@ pub enum ExecStatus {
     Cancelled,
     /// It did not end in time and was killed.
     TimedOut,
-    /// It did not end by itself.
+    /// It ended abnormally.
     Error,
     /// The system could not execute it.
     NotExecuted,
@@ -80,7 +80,7 @@ pub enum ExecStatus {
 }
 
 impl ExecStatus {
-    /// The number in the history.
+    /// The `op-status` number.
     pub const fn number(self) -> i32 {
         match self {
             Self::Done => 0,

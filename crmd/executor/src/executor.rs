@@ -129,7 +129,7 @@ impl Executor {
         self.changed.insert(instance.clone());
     }
 
-    /// Takes all rows of this node in place of the present ones.
+    /// Replaces all rows of this node.
     pub fn follow_all<'r>(&mut self, rows: impl Iterator<Item = (&'r Text, &'r Instance)>) {
         self.slots.values_mut().for_each(|slot| slot.row = Instance::default());
         self.changed.extend(self.slots.keys().cloned());

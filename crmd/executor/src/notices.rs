@@ -6,28 +6,28 @@ use rota_ids::{NodeName, Term};
 use rota_transition::{Digests, Params, ResourceOp, UnitId};
 use serde::{Deserialize, Serialize};
 
-/// How the names begin of what a plan tells all instances of a clone alike.
+/// The prefix of the notification variables that all instances of a clone share.
 const LISTS: &str = "CRM_meta_notify_";
 
-/// Names a unit of work for ever.
+/// Uniquely identifies a unit of work.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UnitName {
     /// The term of the DC that planned it.
     pub term: Term,
-    /// The plan, counted in that term.
+    /// The transition's number in that term.
     pub transition: u64,
-    /// Its number in that plan.
+    /// The unit's number in that transition.
     pub unit: UnitId,
 }
 
 /// Notifications that follow a step of a clone.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Notices {
-    /// What they are about.
+    /// The unit of work that they follow.
     pub unit: UnitName,
-    /// What all of them say.
+    /// The variables that all of them share.
     lists: Params,
-    /// Where, and how, without what all of them say.
+    /// Each notification's node and operation, without the shared variables.
     told: Vec<(NodeName, ResourceOp)>,
 }
 
@@ -42,7 +42,7 @@ impl Notices {
         let lists: Params = lists.cloned().collect();
         let told = told.map(|(node, mut op)| {
             op.meta.retain(|pair| !lists.contains(pair));
-            // Nothing of them is recorded.
+            // Notifications are not recorded, so they need no digests.
             op.digests = Digests::default();
             (node, op)
         });
@@ -50,7 +50,7 @@ impl Notices {
         (!told.is_empty()).then_some(Self { unit, lists, told })
     }
 
-    /// Each notification, as it is to be ordered.
+    /// Each notification, with the shared variables restored.
     pub fn each(&self) -> impl Iterator<Item = (&NodeName, ResourceOp)> {
         self.told.iter().map(|(node, op)| {
             let mut op = op.clone();
@@ -59,7 +59,7 @@ impl Notices {
         })
     }
 
-    /// Some of them are of no use any more. Whether any is left.
+    /// Keeps the notifications that satisfy `is_kept`. Returns whether any remain.
     pub fn keep(&mut self, is_kept: impl Fn(&NodeName, &ResourceOp) -> bool) -> bool {
         self.told.retain(|(node, op)| is_kept(node, op));
         !self.told.is_empty()

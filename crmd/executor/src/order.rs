@@ -8,21 +8,21 @@ use serde::{Deserialize, Serialize};
 use crate::agent::RunId;
 use crate::notices::Notices;
 
-/// The fencing token of an order (architecture, D5): a node refuses what is older than the newest
-/// that it has seen, so that a deposed DC can start nothing.
+/// The fencing token of an action request. A node refuses tokens older than the newest it has seen, so a deposed DC can
+/// start nothing.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
 pub struct Token {
-    /// The term of the DC that gives the order.
+    /// The Raft term of the requesting DC.
     pub term: Term,
-    /// The view in which it planned.
+    /// The membership that the transition was computed for.
     pub view: ViewId,
-    /// Its transitions, counted from 1 in each term.
+    /// The transition's number, from 1 in each term.
     pub transition: u64,
 }
 
-/// Names an order for ever: the term of its DC, and a number within it.
+/// Uniquely identifies an action request: its DC's term, and a number within it.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
@@ -34,12 +34,11 @@ pub struct OrderId {
 }
 
 impl OrderId {
-    /// Set in the numbers of what a node does without an order.
+    /// The bit that marks actions which a node starts without a DC.
     const OWN: u64 = 1 << 63;
 
-    /// A name for what a node begins by itself, so that a DC can know it and wait for its end. Boots
-    /// are random: no other node gives the same name. Later runs have higher numbers: a planner puts them in
-    /// their order by that.
+    /// An id for an action that a node starts by itself, so that a DC can wait for it. Random boot ids keep it unique
+    /// across nodes. Later runs get higher numbers, by which the scheduler orders them.
     pub fn of_own(term: Term, boot: BootId, run: RunId) -> Self {
         Self { term, number: boot.0.wrapping_add(run.0) | Self::OWN }
     }
@@ -50,12 +49,12 @@ impl OrderId {
     }
 }
 
-/// Something that a node is to do.
+/// An action request to a node.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Order {
-    /// Its name, for the answer.
+    /// Its id, which the result refers to.
     pub id: OrderId,
-    /// Who may give it.
+    /// Its fencing token.
     pub token: Token,
     /// What to do.
     pub task: OrderTask,
@@ -85,7 +84,7 @@ impl Order {
         meta.find(|(name, _)| name == "CRM_meta_on_fail").map(|(_, value)| value.as_str())
     }
 
-    /// Whether a service may be active because of it that was not before.
+    /// Whether it may start, promote or receive a service.
     pub fn brings_up(&self) -> bool {
         let OrderTask::Run(op) = &self.task else { return false };
         op.class != "stonith"
@@ -93,10 +92,10 @@ impl Order {
     }
 }
 
-/// What a node can be told to do.
+/// The requested action.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum OrderTask {
-    /// Run an agent, once or from now on.
+    /// Run an operation, once or recurring.
     Run(Box<ResourceOp>),
     /// Stop repeating an operation.
     Cancel {
