@@ -1,5 +1,4 @@
-//! Alerts ("Pacemaker Explained", chapter "Alerts"): which programs are to be called for an event, and
-//! with which words.
+//! Alerts ("Pacemaker Explained", chapter "Alerts"): selects the agents for an event, and their variables.
 
 use std::time::Duration;
 
@@ -15,37 +14,37 @@ use rota_ids::{Text, WallTime};
 use crate::happening::Happening;
 use crate::watcher::AttributeNews;
 
-/// How long an agent may take where nobody says.
+/// The default agent timeout.
 const TIMEOUT: Duration = Duration::from_secs(30);
 
-/// How the time is written where nobody says, in the words of date(1).
+/// The default timestamp format, in date(1) syntax.
 const TIMESTAMP_FORMAT: &str = "%H:%M:%S.%06N";
 
 /// `CRM_alert_rc` of a fencing that failed: negative, as all of Pacemaker's are.
 const NOT_FENCED: &str = "-201";
 
-/// A program that is to be called for some events.
+/// An alert agent with one recipient.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Target {
     /// The alert's id.
     pub alert: Text,
     /// The program.
     pub path: Text,
-    /// To whom it is to tell; empty if nobody is configured.
+    /// The recipient; empty if none is configured.
     pub recipient: Text,
-    /// All whom the alert tells.
+    /// All recipients of the alert.
     pub recipients: Vec<Text>,
     /// How long it may take.
     pub timeout: Duration,
-    /// How it wants the time.
+    /// The timestamp format.
     pub timestamp_format: Text,
-    /// Its own settings.
+    /// Its instance attributes.
     pub settings: Vec<(Text, Text)>,
     select: Option<Select>,
 }
 
 impl Target {
-    /// A program that is to be called for whatever is told by default.
+    /// A target with default settings and the default event selection.
     pub fn new(alert: Text, path: Text) -> Self {
         Self {
             alert,
@@ -60,18 +59,18 @@ impl Target {
     }
 }
 
-/// The alerts of a configuration, read once for as long as they stay what they are.
+/// A cache of the configured alert targets.
 #[derive(Debug, Default)]
 pub struct Targets {
-    /// The configuration that they are of.
+    /// The configuration version that they were read from.
     epoch: Option<(u64, u64)>,
-    /// When a rule may change its mind.
+    /// When a rule's result may next change.
     until: Option<WallTime>,
     all: Vec<Target>,
 }
 
 impl Targets {
-    /// The targets that want to hear of an event.
+    /// The targets that select an event.
     pub fn of<'t>(
         &'t mut self,
         happening: &Happening,
@@ -113,7 +112,7 @@ fn read(config: &Config, now: WallTime, zone: &Zone) -> (Vec<Target>, Option<Wal
     (all, until)
 }
 
-/// The target, unless it is switched off, and when it may become another one.
+/// Resolves a target (`None` if disabled), and the time when its rules may next change.
 fn target<'a>(
     alert: &'a Alert,
     recipient: Option<&'a Recipient>,
@@ -123,7 +122,7 @@ fn target<'a>(
     let none: &[NvSet] = &[];
     let (own_meta, own_settings) =
         recipient.map_or((none, none), |recipient| (&recipient.meta, &recipient.parameters));
-    // What a recipient says goes before what the alert says.
+    // A recipient's values override the alert's.
     let meta: [Resolved<'a>; 2] = [of(own_meta), of(&alert.meta)];
     let settings = [of(own_settings), of(&alert.parameters)];
     let change = meta.iter().chain(&settings).filter_map(|found| found.next_change).min();
@@ -151,7 +150,7 @@ fn target<'a>(
     (Some(target), change)
 }
 
-/// Whether an alert is about an event: all but attributes, where it does not say.
+/// Whether an alert selects an event. The default is everything but attributes.
 fn selects(select: Option<&Select>, happening: &Happening) -> bool {
     match (select, happening) {
         (None, Happening::Attribute(_)) => false,

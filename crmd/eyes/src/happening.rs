@@ -1,7 +1,7 @@
-//! What happened, as alerts and people are told.
+//! The events that trigger alerts.
 //!
-//! Which event is told by which node was seen with Pacemaker 2.1.5: nodes and fencing by every member,
-//! an operation by the node that ran it, an attribute by one node. Here that is the one that wrote it.
+//! As in Pacemaker 2.1.5, every member reports node and fencing events, the executing node reports an operation, and
+//! one node reports an attribute change. Here that is the node that wrote it.
 
 use rota_cib::change::{Change, Lifetime, OperationFilter};
 use rota_fencing::{HistoryEntry, Outcome, Proof, Wish};
@@ -18,24 +18,24 @@ use crate::watcher::{AttributeNews, Me};
 /// An event.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Happening {
-    /// A node became a member, or is none any more.
+    /// A node joined or left the membership.
     Node {
         /// Its name.
         node: NodeName,
         /// Its number.
         id: NodeId,
-        /// Which of the two.
+        /// Whether it is a member now.
         is_member: bool,
     },
-    /// Somebody was fenced, or was not.
+    /// Fencing succeeded or failed.
     Fencing {
         /// The node.
         target: NodeName,
         /// off, reboot or on.
         action: &'static str,
-        /// Who did it, as far as that is known.
+        /// The executor, if known.
         by: Text,
-        /// For whom.
+        /// The requester.
         asked_by: Text,
         /// What went wrong, if anything did.
         failed: Option<Text>,
@@ -46,7 +46,7 @@ pub enum Happening {
     Attribute(AttributeNews),
 }
 
-/// What an entry that this node wrote made happen.
+/// The events of an entry that this node wrote.
 pub(crate) fn own(entry: &Entry, attributes: &[AttributeNews]) -> Vec<Happening> {
     let operation = Operation::of(entry).filter(Operation::is_worth_telling);
     let operation = operation.map(|operation| Happening::Operation(Box::new(operation)));
@@ -70,14 +70,14 @@ pub(crate) fn may_configure(entry: &Entry) -> bool {
     }
 }
 
-/// Whether an entry is about attributes. Those that go with their node are no news.
+/// Whether an entry writes attributes. Their removal with a departing node is not reported.
 pub(crate) fn touches_attributes(entry: &Entry) -> bool {
     match entry {
         Entry::Change(Change::SetAttribute(_))
         | Entry::Private { .. }
         | Entry::Dampened(_)
         | Entry::Released { .. } => true,
-        // Failures are counted in attributes, and forgotten.
+        // Fail counts are attributes.
         Entry::Result(_) | Entry::Report(_) => entry.result().is_some_and(|it| it.is_failure()),
         Entry::Change(Change::ForgetOperations { filter, .. }) => {
             !matches!(filter, OperationFilter::Repeated { .. })
@@ -86,7 +86,7 @@ pub(crate) fn touches_attributes(entry: &Entry) -> bool {
     }
 }
 
-/// What every member tells: who came and went, who was fenced.
+/// The events that every member reports: membership changes and fencing.
 pub(crate) fn common(
     entry: &Entry,
     state: &ClusterState,
@@ -127,7 +127,7 @@ fn of_view(change: &ViewChange, state: &ClusterState, me: &Me) -> Vec<Happening>
         Some(Happening::Node { node: name, id: node, is_member })
     };
     if change.joined.contains(&(me.node, me.life)) {
-        // To a newcomer all are new.
+        // A joining node reports all other members.
         return state.view.members.keys().filter_map(|node| tell(*node, true)).collect();
     }
     let gone = change.lost.iter().chain(&change.left).map(|(node, _)| tell(*node, false));
@@ -147,7 +147,7 @@ fn fencing(note: &HistoryEntry, state: &ClusterState) -> Option<Happening> {
         Outcome::TurnedOn if note.wish == Wish::On => (nobody(), None),
         Outcome::OnFailed { why } if note.wish == Wish::On => (nobody(), Some(why.clone())),
         Outcome::Exhausted { why } => (nobody(), Some(why.clone())),
-        // The second half of a reboot, and what was never done.
+        // These are not reported: the power-on half of a reboot, and fencing that was never executed.
         Outcome::Proven(Proof::NewBoot { .. })
         | Outcome::TurnedOn
         | Outcome::OnFailed { .. }

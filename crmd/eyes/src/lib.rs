@@ -1,8 +1,7 @@
-//! What is seen of the cluster (pure).
+//! Derives events, alerts and history from the Raft log (pure).
 //!
-//! [`Watcher`] is another reader of the log: it folds the same entries as the node, beside its loop,
-//! and says of each [`Step`] what happened ([`happening`]). [`alert`] says which programs are to be
-//! told of it, and with which words; [`history`] what is kept of it.
+//! [`Watcher`] applies the same entries as the node, outside its event loop, and reports each [`Step`] with its events
+//! ([`happening`]). [`alert`] selects the alert agents, and [`history`] produces the records.
 
 pub mod alert;
 pub mod happening;

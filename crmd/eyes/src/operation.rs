@@ -1,4 +1,4 @@
-//! The end of an operation.
+//! Operation results.
 
 use rota_cib::status::{self, DONE, state_of_exit};
 use rota_cib::status_words::{rc_text, status_text};
@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 /// How an operation on a resource ended, with Pacemaker's numbers.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Operation {
-    /// Where.
+    /// The node that ran it.
     pub node: NodeName,
     /// The resource, with the number of its instance, if it has one.
     pub instance: Text,
@@ -25,19 +25,19 @@ pub struct Operation {
     pub status: i32,
     /// Milliseconds that it took.
     pub exec_ms: i64,
-    /// What the agent said of it.
+    /// The agent's exit reason.
     pub reason: Text,
-    /// Whether it only looked.
+    /// Whether it was a probe.
     pub is_probe: bool,
 }
 
 impl Operation {
-    /// The operation of which an entry tells that it has ended.
+    /// The operation result in an entry, if any.
     pub fn of(entry: &Entry) -> Option<Self> {
         match (entry, entry.result()) {
             (_, Some(result)) => {
                 let record = &result.record;
-                // As a start it would end the time in which an instance is promoted.
+                // Treated as a start, a reload would end the instance's promoted state.
                 let is_reload = record.stands_for_reload();
                 Some(Self {
                     node: result.node.clone(),
@@ -73,12 +73,12 @@ impl Operation {
         leaf(&self.instance)
     }
 
-    /// Whether it ended as it should.
+    /// Whether it had the expected result.
     pub fn went_well(&self) -> bool {
         self.status == DONE && state_of_exit(self.rc) == self.expected_rc
     }
 
-    /// A look that finds what was expected is no news.
+    /// Whether to send an alert. A probe with the expected result gets none.
     pub(crate) fn is_worth_telling(&self) -> bool {
         !self.is_probe || !self.went_well()
     }

@@ -1,5 +1,4 @@
-//! The log, folded once more: whoever is not part of a decision looks at this copy, and the node's
-//! loop never waits for it.
+//! A second copy of the cluster state for observers, so that the node's event loop never waits for them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,66 +16,66 @@ use crate::happening::{self, Happening};
 pub struct Me {
     /// Its number.
     pub node: NodeId,
-    /// Its life: what the log held before is history, and was told then.
+    /// Its incarnation. Events from before it joined are not reported again.
     pub life: Incarnation,
 }
 
 /// Transient attributes, by node and name.
 type Attributes = BTreeMap<(NodeId, Text), Text>;
 
-/// Folds the log.
+/// Applies log entries to its own copy of the state.
 pub struct Watcher {
     me: Me,
     state: ClusterState,
     at: LogIndex,
     attributes: Attributes,
-    /// Who was missing when the quorum went, which no entry can say.
+    /// The nodes that were unreachable when quorum was lost, which no entry can record.
     missing: BTreeSet<NodeId>,
 }
 
-/// What the log had next.
+/// An update from the log.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Seen {
     /// An entry.
     Step(Box<Step>),
-    /// Many at once, of which only the outcome is known.
+    /// The state was restored, skipping individual entries.
     CaughtUp {
-        /// The last of them.
+        /// The last entry included.
         at: LogIndex,
         /// The configuration before; none if nothing was known before.
         before: Option<Box<Before>>,
     },
-    /// The DC has made a plan.
+    /// The DC has computed a transition.
     Planned {
         /// The DC.
         dc: NodeName,
-        /// Its plan.
+        /// The transition.
         plan: Box<PlanTold>,
     },
-    /// The quorum went or came back, and with it these nodes.
+    /// Nodes became unreachable or reachable as quorum was lost or regained.
     Missing(Vec<Happening>),
 }
 
-/// One entry, and what came of it.
+/// An applied entry and its effects.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Step {
-    /// Where it stands in the log.
+    /// Its log index.
     pub at: LogIndex,
     /// What was proposed.
     pub proposal: Box<Proposal>,
-    /// Whether it happens now: this life of this node is a member.
+    /// Whether it is current rather than replayed: this incarnation is a member.
     pub is_live: bool,
-    /// Whether it was done, and by nobody before.
+    /// Whether it took effect and was not a duplicate.
     pub is_done: bool,
-    /// Whether it says of a fencing only that it has failed once more.
+    /// Whether it only repeats a fencing failure.
     pub is_repeated: bool,
-    /// What it made new.
+    /// The resulting state changes.
     pub news: Vec<News>,
-    /// Transient attributes that somebody changed.
+    /// The transient attributes that it changed.
     pub attributes: Vec<AttributeNews>,
-    /// The events that this node is to tell of.
+    /// The events that this node must report.
     pub happenings: Vec<Happening>,
-    /// For entries that may change the configuration: what it was.
+    /// The previous configuration, if the entry may change it.
     pub before: Option<Box<Before>>,
 }
 
@@ -85,7 +84,7 @@ pub struct Step {
 pub struct Before {
     /// `admin_epoch` and `epoch`.
     pub epoch: (u64, u64),
-    /// All of it.
+    /// The configuration.
     pub config: Config,
 }
 
@@ -119,7 +118,7 @@ impl Watcher {
         self.at
     }
 
-    /// Takes what the log has next; nothing comes of what was known already.
+    /// Applies the next update. Returns `None` for an entry that was already applied.
     pub fn take(&mut self, logged: Logged) -> Option<Seen> {
         match logged {
             Logged::Restored { at, state } => {
@@ -138,7 +137,7 @@ impl Watcher {
         }
     }
 
-    /// Without a quorum no view says who is lost, and people have to hear of it all the same.
+    /// Reports reachability changes, which no membership entry can record without quorum.
     fn missing_now(&mut self, nodes: BTreeSet<NodeId>) -> Vec<Happening> {
         let before = std::mem::replace(&mut self.missing, nodes);
         if !self.state.is_member(self.me.node, self.me.life) {
@@ -152,7 +151,7 @@ impl Watcher {
         gone.chain(back).collect()
     }
 
-    /// Whether people know already that a node is lost.
+    /// Whether this is a node loss that was already reported.
     fn was_told(&self, happening: &Happening) -> bool {
         matches!(happening, Happening::Node { id, is_member: false, .. } if self.missing.contains(id))
     }
@@ -183,7 +182,7 @@ impl Watcher {
                 known.into_iter().flatten().map(|(node, _)| *node).collect();
             self.missing.retain(|node| !known.contains(node));
         }
-        // What this life of this node wrote itself nobody else tells of.
+        // Only the incarnation that wrote the entry reports these events.
         if is_done && proposal.id.node == self.me.node && proposal.id.life == self.me.life {
             happenings.extend(happening::own(entry, &attributes));
         }
@@ -191,7 +190,7 @@ impl Watcher {
         Step { at, proposal, is_live, is_done, is_repeated, news, attributes, happenings, before }
     }
 
-    /// What changed in attributes. Those that go with their node are no news.
+    /// The attribute changes of an entry, except for removals with a departing node.
     fn attribute_news(&mut self, entry: &Entry, news: &[News]) -> Vec<AttributeNews> {
         let is_passage = |news: &News| {
             matches!(news, News::View(_) | News::Ended { .. } | News::Roster | News::Remotes(_))

@@ -1,4 +1,4 @@
-//! Who is told of what, and in which words: what was seen with a living Pacemaker 2.1.5.
+//! Alert events and variables, as observed with Pacemaker 2.1.5.
 
 use std::time::Duration;
 
@@ -25,11 +25,11 @@ fn words(happenings: &[Happening]) -> Vec<String> {
 }
 
 #[test]
-fn every_member_tells_of_nodes_that_come_and_go() {
+fn every_member_reports_membership_changes() {
     let mut small = Small::new();
     assert_eq!(told(&small.members(&[1, 3])), ["kind=node node=n2 nodeid=2 desc=lost"]);
     assert_eq!(told(&small.members(&[1, 2, 3])), ["kind=node node=n2 nodeid=2 desc=member"]);
-    // To one who has been away all others are new, and what happened meanwhile is history.
+    // A rejoining node reports all members, but not the events that it missed.
     assert_eq!(told(&small.members(&[2])), Vec::<String>::new());
     assert_eq!(told(&small.members(&[2, 3])), Vec::<String>::new());
     assert_eq!(
@@ -39,18 +39,18 @@ fn every_member_tells_of_nodes_that_come_and_go() {
 }
 
 #[test]
-fn an_operation_is_told_of_by_the_node_that_ran_it() {
+fn operation_is_reported_by_the_node_that_ran_it() {
     let mut small = Small::new();
     let start = small.ended(1, ("vip", "start", 0), 0, 0);
     let expected = "kind=resource node=n1 rsc=vip task=start interval=0 rc=0 target_rc=0 status=0 \
                     desc=ok exec_time=12";
     assert_eq!(told(&start), [expected]);
     assert_eq!(told(&small.ended(2, ("vip", "start", 0), 0, 0)), Vec::<String>::new());
-    // Looks are news when they find something else; instances have the name of what they are of.
+    // Only unexpected probe results are reported. Instance numbers are dropped.
     assert_eq!(told(&small.ended(1, ("db", "monitor", 0), 7, 7)), Vec::<String>::new());
     let found = told(&small.ended(1, ("db:1", "monitor", 0), 0, 7));
     assert!(found[0].contains("rsc=db task=monitor interval=0 rc=0 target_rc=7"), "{found:?}");
-    // A failure is counted in attributes, which are news of their own.
+    // The fail count change is a separate event.
     let failed = told(&small.ended(1, ("vip", "monitor", 10_000), 7, 0));
     assert!(failed[0].contains("interval=10000 rc=7 target_rc=0 status=0 desc=not running"));
     let count = "kind=attribute node=n1 nodeid=1 attribute_name=fail-count-vip#monitor_10000 \
@@ -59,13 +59,13 @@ fn an_operation_is_told_of_by_the_node_that_ran_it() {
 }
 
 #[test]
-fn an_attribute_is_told_of_once_and_only_when_it_changes() {
+fn attribute_is_reported_once_and_only_when_it_changes() {
     let mut small = Small::new();
     let red = "kind=attribute node=n2 nodeid=2 attribute_name=colour attribute_value=red";
     assert_eq!(told(&small.attribute(1, 2, "colour", "red")), [red]);
     assert_eq!(told(&small.attribute(1, 2, "colour", "red")), Vec::<String>::new());
     assert_eq!(told(&small.attribute(2, 2, "colour", "blue")), Vec::<String>::new());
-    // What goes with its node is no news.
+    // Attributes removed with their node are not reported.
     assert_eq!(told(&small.members(&[1, 3])), ["kind=node node=n2 nodeid=2 desc=lost"]);
 }
 
@@ -82,7 +82,7 @@ fn fenced(wish: Wish, outcome: Outcome) -> Entry {
 }
 
 #[test]
-fn fencing_is_told_of_when_it_is_proven_or_has_failed() {
+fn fencing_is_reported_on_success_and_failure() {
     let mut small = Small::new();
     let word = Proof::Administrator { who: "user 0".into() };
     let done = told(&small.log(2, fenced(Wish::Reboot, Outcome::Proven(word))));
@@ -94,9 +94,9 @@ fn fencing_is_told_of_when_it_is_proven_or_has_failed() {
     assert_eq!(told(&small.log(2, fenced(Wish::Reboot, Outcome::TurnedOn))), Vec::<String>::new());
 }
 
-/// A card died on Friday night, and each member sent a mail for each round until Monday.
+/// Otherwise a dead BMC would cause an alert from every member for every retry.
 #[test]
-fn a_fencing_that_goes_on_failing_is_told_of_once_and_one_that_was_written_twice_too() {
+fn repeated_fencing_failures_and_duplicate_entries_are_reported_once() {
     let mut small = Small::new();
     let fails = || fenced(Wish::Off, Outcome::Exhausted { why: "no answer".into() });
     assert_eq!(told(&small.log(2, fails())).len(), 1);
@@ -108,14 +108,13 @@ fn a_fencing_that_goes_on_failing_is_told_of_once_and_one_that_was_written_twice
     assert_eq!(told(&small.log(2, fails())).len(), 1, "another story");
 }
 
-/// Two of three lost their power. The third stopped its services, and no mail said so.
 #[test]
-fn who_is_missing_when_the_quorum_goes_is_told_of_at_once_and_not_again() {
+fn nodes_lost_with_quorum_are_reported_immediately_and_once() {
     let mut small = Small::new();
     let lost = |n| format!("kind=node node=n{n} nodeid={n} desc=lost");
     let member = |n| format!("kind=node node=n{n} nodeid={n} desc=member");
     assert_eq!(words(&small.missing(&[2, 3])), [lost(2), lost(3)]);
-    // One of them was merely cut off, and is heard again in its old life.
+    // One was only partitioned, and returns in the same incarnation.
     assert_eq!(words(&small.missing(&[3])), [member(2)]);
     assert_eq!(told(&small.members(&[1, 2])), Vec::<String>::new());
     assert_eq!(told(&small.members(&[1, 2, 3])), [member(3)]);
@@ -159,7 +158,7 @@ fn alerts_are_called_for_what_they_select_once_for_each_recipient() {
     for (step, expected) in &steps {
         assert_eq!(who(step, &cib), *expected);
     }
-    // What a recipient says goes before what its alert says.
+    // A recipient's values override the alert's.
     let lost = steps[3].0.happenings.first().unwrap();
     let all: Vec<Target> = targets.of(lost, &cib, WallTime(1), &UTC).cloned().collect();
     let plain = (Duration::from_secs(30), "%H:%M:%S.%06N");

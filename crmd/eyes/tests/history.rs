@@ -1,4 +1,4 @@
-//! What is kept of the past, as people read it.
+//! History records and their text.
 
 use std::collections::BTreeMap;
 
@@ -25,7 +25,7 @@ impl Past {
         Self::kept_in(life(1))
     }
 
-    /// The records of a life of n1.
+    /// The history of an incarnation of n1.
     fn kept_in(life: Incarnation) -> Self {
         Self { small: Small::new(), keeper: Keeper::new(Me { node: NodeId(1), life }) }
     }
@@ -33,14 +33,14 @@ impl Past {
     fn keep(&mut self, step: Step) -> Vec<Record> {
         let seen = Seen::Step(Box::new(step));
         let records = self.keeper.records(&seen, self.small.watcher.state(), CLOCK);
-        // What is written is read again.
+        // Every record must round-trip.
         for record in &records {
             assert_eq!(Record::decode(&record.encode().unwrap()).as_ref(), Some(record));
         }
         records
     }
 
-    /// The DC tells of a plan of term 1 that stops web on n2.
+    /// Reports a transition of term 1 that stops web on n2.
     fn planned(&mut self, number: u64, by_people: bool) -> Vec<Record> {
         let plan = PlanTold {
             term: rota_ids::Term(1),
@@ -63,7 +63,7 @@ const WEB: &str = "<resources><primitive id='web' class='ocf' provider='heartbea
                    <primitive id='f' class='stonith' type='fence_x'/></resources>";
 
 #[test]
-fn a_change_is_kept_with_the_way_back() {
+fn change_is_recorded_with_its_inverse() {
     let mut past = Past::new();
     let before = past.small.watcher.state().cib.config.clone();
     let step = past.small.configure(WEB);
@@ -80,7 +80,7 @@ fn a_change_is_kept_with_the_way_back() {
     assert_eq!(past.small.watcher.state().cib.config, before);
 }
 
-/// As somebody sees a change who is not root.
+/// A change as a non-root user sees it.
 fn veiled(mut change: Configured) -> Configured {
     for edit in change.edits.iter_mut().chain(change.back.iter_mut()) {
         let Edit::Put { item, .. } = edit else { continue };
@@ -96,10 +96,9 @@ fn veiled(mut change: Configured) -> Configured {
     change
 }
 
-/// Address and password of a fence device were changed, and somebody who sees no passwords took that back: the
-/// old address came with the new password.
+/// Reverting a redacted change would otherwise combine the old address with the new password.
 #[test]
-fn who_sees_no_passwords_is_told_which_devices_had_other_ones() {
+fn redacted_record_lists_devices_whose_passwords_changed() {
     let mut past = Past::new();
     let mut change = |ip: &str, password: &str| {
         let step = past.small.configure(&format!(
@@ -122,12 +121,11 @@ fn who_sees_no_passwords_is_told_which_devices_had_other_ones() {
     assert_eq!(devices(&address, &[]), Vec::<Text>::new());
     assert_eq!(devices(&address, &[&password]), ["f"]);
     assert_eq!(devices(&made, &[&password]), Vec::<Text>::new(), "it would go");
-    // Who wrote it down did not look.
+    // A record from an older release.
     let old = Configured { other_passwords: None, ..address };
     assert_eq!(devices(&old, &[]), ["f"]);
 }
 
-/// `node 3 changed` would be nobody's answer to "who did that?".
 #[test]
 fn a_change_says_which_values_it_set() {
     let mut past = Past::new();
@@ -161,14 +159,14 @@ fn a_change_says_which_values_it_set() {
 }
 
 #[test]
-fn services_come_and_go_with_their_causes() {
+fn availability_changes_are_recorded_with_their_causes() {
     let mut past = Past::new();
     let step = past.small.configure(WEB);
     past.keep(step);
     let step = past.small.ended(2, ("web", "start", 0), 0, 0);
     let started = "start of web on n2 done";
     assert_eq!(past.text(step), [started.to_owned(), format!("web is available ({started})")]);
-    // Fence devices serve nobody.
+    // Fence devices have no availability.
     let step = past.small.ended(2, ("f", "start", 0), 0, 0);
     assert_eq!(past.text(step), ["start of f on n2 done"]);
     let step = past.small.ended(2, ("web", "monitor", 10_000), 7, 0);
@@ -183,7 +181,7 @@ fn services_come_and_go_with_their_causes() {
 }
 
 #[test]
-fn what_people_asked_for_is_told_from_what_failed() {
+fn planned_stop_is_distinguished_from_a_failure() {
     let mut past = Past::new();
     let step = past.small.configure(WEB);
     past.keep(step);
@@ -201,7 +199,7 @@ fn what_people_asked_for_is_told_from_what_failed() {
     assert_eq!(why, "stop of web on n2 done: it is disabled");
 }
 
-/// Whether the first turn of a service among these records is an end that somebody wanted.
+/// Whether the only availability change in these records is a planned stop.
 fn is_wanted_end(records: &[Record]) -> bool {
     let turns = records.iter().filter_map(|record| match &record.what {
         What::Service { up, wanted, .. } => Some(!*up && *wanted),
@@ -210,9 +208,9 @@ fn is_wanted_end(records: &[Record]) -> bool {
     turns.collect::<Vec<_>>() == [true]
 }
 
-/// Plans come while a service takes minutes to stop.
+/// New transitions are computed during a slow stop.
 #[test]
-fn a_stop_has_the_reason_of_its_own_plan_and_not_of_the_latest() {
+fn stop_has_the_reason_from_its_own_transition() {
     let mut past = Past::new();
     let step = past.small.configure(WEB);
     past.keep(step);
@@ -224,9 +222,9 @@ fn a_stop_has_the_reason_of_its_own_plan_and_not_of_the_latest() {
     assert!(is_wanted_end(&past.keep(step)));
 }
 
-/// A primary that people stopped had an outage, for it serves no more from its demotion on.
+/// A promotable resource becomes unavailable with its demotion, before its stop.
 #[test]
-fn a_demotion_that_people_asked_for_is_no_outage() {
+fn requested_demotion_is_planned_downtime() {
     let web = "<primitive id='web' class='ocf' provider='heartbeat' type='Stateful'/>";
     let roles =
         "<meta_attributes id='m'><nvpair id='p' name='promotable' value='true'/></meta_attributes>";
@@ -247,9 +245,9 @@ fn a_demotion_that_people_asked_for_is_no_outage() {
     }
 }
 
-/// `rota cluster stop` is no change of the configuration, and people's wish all the same.
+/// `rota cluster stop` is a user request, although it changes no configuration.
 #[test]
-fn what_stops_since_its_node_is_to_leave_is_no_outage() {
+fn stop_for_node_shutdown_is_planned_downtime() {
     let mut past = Past::new();
     let step = past.small.configure(WEB);
     past.keep(step);
@@ -262,9 +260,9 @@ fn what_stops_since_its_node_is_to_leave_is_no_outage() {
     assert!(is_wanted_end(&past.keep(step)));
 }
 
-/// `resource update web port=bad`: it was stopped on request, and then did not start for hours.
+/// For example, the restart after `resource update web port=bad`.
 #[test]
-fn what_was_stopped_on_request_and_does_not_start_again_is_missed_from_then_on() {
+fn failed_start_after_a_planned_stop_begins_an_outage() {
     let mut past = Past::new();
     let step = past.small.configure(WEB);
     past.keep(step);
@@ -280,16 +278,15 @@ fn what_was_stopped_on_request_and_does_not_start_again_is_missed_from_then_on()
     };
     let text = records[1].what.to_string();
     assert!(text.starts_with("web is unavailable (start of web on n2 "), "{text}");
-    // It is said once.
+    // It is recorded once.
     let step = past.small.ended(3, ("web", "start", 0), 1, 0);
     assert_eq!(past.keep(step).len(), 1);
     let step = past.small.ended(1, ("web", "start", 0), 0, 0);
     assert!(past.text(step).contains(&"web is available (start of web on n1 done)".to_owned()));
 }
 
-/// A cut of some seconds, and all nodes counted what ran on for down until it was started anew.
 #[test]
-fn what_ran_on_behind_a_cut_serves_again_when_its_node_is_back() {
+fn resource_is_available_again_when_its_partitioned_node_returns() {
     let mut past = Past::new();
     let step = past.small.configure(WEB);
     past.keep(step);
@@ -303,9 +300,8 @@ fn what_ran_on_behind_a_cut_serves_again_when_its_node_is_back() {
     assert_eq!(past.keep(step).len(), 2, "it is known to have served");
 }
 
-/// A host that had been cut off for some seconds said of its services that they had been down for weeks.
 #[test]
-fn who_was_only_cut_off_is_missed_from_then_on() {
+fn loss_of_a_partitioned_node_is_not_backdated() {
     let mut past = Past::new();
     let step = past.small.configure(WEB);
     past.keep(step);
@@ -319,7 +315,7 @@ fn who_was_only_cut_off_is_missed_from_then_on() {
 }
 
 #[test]
-fn a_host_that_was_away_alone_reads_in_the_log_when_it_was_lost() {
+fn rebooted_node_takes_the_time_of_its_loss_from_the_log() {
     let mut past = Past::kept_in(Incarnation { boot: BootId(101), start: StartId(1) });
     let step = past.small.members(&[2, 3]);
     let then = step.proposal.at.0 * 1_000;
@@ -327,14 +323,14 @@ fn a_host_that_was_away_alone_reads_in_the_log_when_it_was_lost() {
 }
 
 #[test]
-fn when_all_were_away_services_ended_when_this_host_was_last_awake() {
+fn full_outage_is_dated_when_this_host_last_ran() {
     let again = |node: u32| Incarnation { boot: BootId(100 + u64::from(node)), start: StartId(1) };
     let mut past = Past::kept_in(again(1));
     let step = past.small.configure(WEB);
     past.keep(step);
     let step = past.small.ended(2, ("web", "start", 0), 0, 0);
     past.keep(step);
-    // All come back with new boots, and nobody had missed anybody.
+    // All nodes have rebooted, and none recorded a loss.
     let members = [1, 2, 3].map(|node| (NodeId(node), again(node))).into();
     let view = past.small.watcher.state().view.next(members, &BTreeMap::new());
     let step = past.small.log(1, Entry::View(view));
@@ -349,7 +345,7 @@ fn when_all_were_away_services_ended_when_this_host_was_last_awake() {
 }
 
 #[test]
-fn what_was_lost_with_the_quorum_is_missed_from_then_on() {
+fn outage_with_quorum_loss_is_dated_from_that_loss() {
     let mut past = Past::new();
     let step = past.small.configure(WEB);
     past.keep(step);

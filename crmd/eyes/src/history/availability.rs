@@ -1,22 +1,22 @@
-//! How much of the time something served: the arithmetic of the nines.
+//! Computes availability from history records.
 
 use rota_ids::Text;
 
 use super::record::{Passage, Record, What};
 
-/// Stands for the cause of the time before something was first wanted.
+/// The cause recorded for the time before a resource was first enabled.
 const BEFORE: &str = "before";
 
-/// A time in which something did not serve.
+/// A period of unavailability.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Outage {
     /// When it began, in milliseconds since 1970.
     pub from_ms: i64,
-    /// When it ended; none if it goes on.
+    /// When it ended; `None` if it is ongoing.
     pub to_ms: Option<i64>,
-    /// What began it.
+    /// Its cause.
     pub why: Text,
-    /// Whether somebody wanted it so.
+    /// Whether it was planned.
     pub wanted: bool,
 }
 
@@ -35,7 +35,7 @@ impl Outage {
     }
 }
 
-/// What a resource, or several that serve together, did in some time.
+/// The outages of a resource, or of several together, in a period.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Account {
     /// The beginning, in milliseconds since 1970.
@@ -47,8 +47,7 @@ pub struct Account {
 }
 
 impl Account {
-    /// The account of a resource. `serves_now` says how it is at the end, for resources of which the
-    /// records do not speak.
+    /// The account of a resource. `serves_now` is its current availability, used where records are missing.
     pub fn of<'r>(
         resource: &str,
         records: impl Iterator<Item = &'r Record>,
@@ -57,7 +56,7 @@ impl Account {
     ) -> Self {
         let mut outages: Vec<Outage> = Vec::new();
         let mut known = false;
-        // Since when nobody could say what became of it.
+        // Since when its state has been unknown for lack of quorum.
         let mut blind_ms = None;
         for record in records {
             match record.what {
@@ -76,7 +75,7 @@ impl Account {
                 continue;
             }
             let at_ms = record.at_ms;
-            // It did not serve before the records begin.
+            // The resource was unavailable before its first record.
             let before = || Outage {
                 from_ms: since_ms.min(at_ms),
                 to_ms: Some(at_ms),
@@ -89,14 +88,14 @@ impl Account {
             match (up, open) {
                 (true, Some(open)) => open.to_ms = Some(at_ms.max(open.from_ms)),
                 (true, None) if !known => outages.push(before()),
-                // People had stopped it, and want it back: from here on it is missed.
+                // A planned stop becomes an unplanned outage when the next start fails.
                 (false, Some(open)) if open.wanted && !*wanted => {
                     open.to_ms = Some(at_ms.max(open.from_ms));
                     outages.push(begun());
                 }
                 (false, None) if *still && !known => outages.extend([before(), begun()]),
                 (false, None) => outages.push(begun()),
-                // Its node was given up by hand, and no view has ever lost it.
+                // Its node was removed manually, so no membership change recorded the loss.
                 (true, None) => outages.extend(blind_ms.map(|ms| Outage::unseen(ms, Some(at_ms)))),
                 (false, Some(_)) => {}
             }
@@ -112,7 +111,7 @@ impl Account {
         Self { since_ms, until_ms, outages }.within()
     }
 
-    /// Leaves out what is not between the beginning and the end.
+    /// Clips the outages to the period.
     fn within(mut self) -> Self {
         let (since, until) = (self.since_ms, self.until_ms);
         self.outages.retain(|one| one.from_ms < until && one.to_ms.is_none_or(|to| to > since));
@@ -123,7 +122,7 @@ impl Account {
         self
     }
 
-    /// The account of what serves only together with another.
+    /// Combines two accounts: the result is available only when both are.
     #[must_use]
     pub fn together(mut self, other: Self) -> Self {
         self.outages.extend(other.outages);
@@ -131,7 +130,7 @@ impl Account {
         let (stops, failures): (Vec<Outage>, Vec<Outage>) =
             self.outages.into_iter().partition(|outage| outage.wanted);
         let (stops, failures) = (merged(stops), merged(failures));
-        // That people stopped one of them is no excuse for what fails beside it.
+        // A failure counts even during a planned stop of the other resource.
         let mut outages: Vec<Outage> =
             stops.iter().flat_map(|stop| outside(stop, &failures)).collect();
         outages.extend(failures);
@@ -139,7 +138,7 @@ impl Account {
         Self { outages, ..self }
     }
 
-    /// Leaves out the time before it was first wanted: nobody has stopped what was not there yet.
+    /// Excludes the time before the resource was first enabled.
     #[must_use]
     pub fn since_first_wanted(mut self) -> Self {
         let first = self.outages.first().filter(|one| one.wanted && one.why == BEFORE);
@@ -154,43 +153,42 @@ impl Account {
         (self.until_ms - self.since_ms).max(0)
     }
 
-    /// The time in which it did not serve, in milliseconds: what was wanted, or what was not.
+    /// The planned (`wanted`) or unplanned downtime, in milliseconds.
     pub fn down_ms(&self, wanted: bool) -> i64 {
         let outages = self.outages.iter().filter(|outage| outage.wanted == wanted);
         outages.map(|outage| outage.to_ms.unwrap_or(self.until_ms) - outage.from_ms).sum()
     }
 
-    /// Outages that nobody wanted.
+    /// The number of unplanned outages.
     pub fn failures(&self) -> usize {
         self.outages.iter().filter(|outage| !outage.wanted).count()
     }
 
-    /// The part of the time in which it was wanted and served, between 0 and 1.
+    /// The availability between 0 and 1, excluding planned downtime.
     pub fn availability(&self) -> f64 {
         let wanted = (self.total_ms() - self.down_ms(true)) as f64;
         if wanted <= 0.0 { 1.0 } else { 1.0 - self.down_ms(false) as f64 / wanted }
     }
 
-    /// The mean time in which it served until it failed, in milliseconds; none if it never failed.
+    /// The mean time to failure in milliseconds; `None` if it never failed.
     pub fn mean_to_failure_ms(&self) -> Option<i64> {
         let up = self.total_ms() - self.down_ms(true) - self.down_ms(false);
         up.checked_div(i64::try_from(self.failures()).ok()?)
     }
 
-    /// The mean time until it served again, in milliseconds; none if it never failed.
+    /// The mean time to recovery in milliseconds; `None` if it never failed.
     pub fn mean_to_recovery_ms(&self) -> Option<i64> {
         self.down_ms(false).checked_div(i64::try_from(self.failures()).ok()?)
     }
 
-    /// How long it may still fail in a time of this length without missing a target, in milliseconds;
-    /// negative if the target is missed. The target is between 0 and 1.
+    /// The remaining downtime budget in milliseconds for a target between 0 and 1; negative if exceeded.
     pub fn left_ms(&self, target: f64) -> i64 {
         let wanted = self.total_ms() - self.down_ms(true);
         ((1.0 - target) * wanted as f64) as i64 - self.down_ms(false)
     }
 }
 
-/// Outages in the order of their beginnings, those that overlap as one; what began it counts.
+/// Merges overlapping outages, which must be sorted by start. The first cause is kept.
 fn merged(outages: Vec<Outage>) -> Vec<Outage> {
     let mut merged: Vec<Outage> = Vec::new();
     for outage in outages {
@@ -204,7 +202,7 @@ fn merged(outages: Vec<Outage>) -> Vec<Outage> {
     merged
 }
 
-/// The parts of an outage in which none of the others goes on; those are in order, and apart.
+/// The parts of an outage not covered by `others`, which must be sorted and disjoint.
 fn outside(outage: &Outage, others: &[Outage]) -> Vec<Outage> {
     let mut parts = Vec::new();
     let mut from_ms = outage.from_ms;
@@ -232,7 +230,6 @@ mod tests {
         Record { at_ms, via: None, what }
     }
 
-    /// It was to start, and did not.
     fn failed_start(at_ms: i64, resource: &str) -> Record {
         let (resource, why) = (resource.into(), "a wrong port".into());
         let what = What::Service { resource, up: false, why, wanted: false, still: true };
@@ -246,7 +243,7 @@ mod tests {
     }
 
     #[test]
-    fn a_time_without_a_quorum_counts_for_what_did_not_serve_at_its_end() {
+    fn time_without_quorum_counts_if_the_resource_was_down_afterwards() {
         let what = What::Node { node: "n2".into(), how: Passage::Unheard };
         let mut records =
             vec![turn(0, "web", true, false), Record { at_ms: 1_000, via: None, what }];
@@ -259,7 +256,7 @@ mod tests {
     }
 
     #[test]
-    fn the_nines_are_counted_over_the_time_in_which_it_was_wanted() {
+    fn availability_excludes_planned_downtime() {
         let records = [
             turn(1_000_000, "web", false, false),
             turn(1_000_500, "db", false, true),
@@ -280,20 +277,19 @@ mod tests {
     }
 
     #[test]
-    fn what_the_records_do_not_tell_is_as_it_is_now() {
+    fn current_state_applies_without_records() {
         assert!((account("quiet", &[]).availability() - 1.0).abs() < f64::EPSILON);
         let never = Account::of("off", [].iter(), (0, DAY), false);
         assert_eq!((never.down_ms(true), never.failures()), (DAY, 0));
-        // Begun an hour ago: before that nobody wanted it.
+        // First started an hour ago.
         let new = account("new", &[turn(DAY - 3_600_000, "new", true, false)]);
         assert_eq!((new.down_ms(true), new.failures()), (DAY - 3_600_000, 0));
         let new = new.since_first_wanted();
         assert_eq!((new.down_ms(true), new.total_ms()), (0, 3_600_000));
     }
 
-    /// `port=bad` stopped it on request, and for the hours in which it did not start again it had 100 %.
     #[test]
-    fn what_people_stopped_is_missed_when_it_does_not_start_again() {
+    fn failed_start_after_a_planned_stop_is_an_outage() {
         let records = [
             turn(1_000, "web", false, true),
             failed_start(5_000, "web"),
@@ -303,14 +299,14 @@ mod tests {
         let web = account("web", &records);
         assert_eq!((web.failures(), web.down_ms(false), web.down_ms(true)), (1, 4_000, 4_000));
         assert_eq!(web.outages[1].why, "a wrong port");
-        // Nobody had it before.
+        // A resource that has never run.
         let never = Account::of("new", [failed_start(DAY / 2, "new")].iter(), (0, DAY), false);
         assert_eq!((never.down_ms(true), never.down_ms(false)), (DAY / 2, DAY / 2));
         assert!(never.availability() < f64::EPSILON);
     }
 
     #[test]
-    fn only_the_part_within_the_time_counts() {
+    fn outages_are_clipped_to_the_period() {
         let records = [turn(-5_000, "a", false, false), turn(5_000, "a", true, false)];
         assert_eq!(account("a", &records).down_ms(false), 5_000);
         let records = [turn(-5_000, "a", false, false), turn(-1_000, "a", true, false)];
@@ -333,7 +329,7 @@ mod tests {
     }
 
     #[test]
-    fn of_several_that_people_stopped_only_the_time_counts_in_which_one_did_not_start() {
+    fn combined_planned_stop_counts_only_the_failed_start() {
         let records = [
             turn(1_000, "vip", false, true),
             turn(1_000, "web", false, true),

@@ -1,4 +1,4 @@
-//! Makes records of what the log tells.
+//! Turns log entries into history records.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -21,29 +21,29 @@ use crate::happening::{Happening, passage};
 use crate::operation::Operation;
 use crate::watcher::{Before, Me, Seen, Step, epoch};
 
-/// Plans that are remembered: while a service takes minutes to stop the DC makes others.
+/// How many transitions are kept, since the DC computes new ones during a slow stop.
 const PLANS_MAX: usize = 16;
 
-/// Makes records, and remembers what they need.
+/// Produces history records.
 #[derive(Debug)]
 pub struct Keeper {
-    /// The node that keeps them.
+    /// The local node.
     me: Me,
     services: Services,
-    /// The latest plans, newest last: why things are being done.
+    /// The latest transitions, newest last, which supply the reasons for actions.
     plans: VecDeque<(PlanId, Box<PlanTold>)>,
-    /// Resources that do not serve although people want them to, which the records say already.
+    /// The resources whose unplanned outage is already recorded.
     missed: BTreeSet<Text>,
-    /// Since when nodes are not heard of which no view could say so, in milliseconds since 1970.
+    /// When each node became unreachable while there was no quorum, in milliseconds since 1970.
     unheard: BTreeMap<NodeId, i64>,
 }
 
-/// The time of what is seen.
+/// The times used for new records.
 #[derive(Clone, Copy, Debug)]
 pub struct Clock {
     /// Now, in milliseconds since 1970.
     pub now_ms: i64,
-    /// When an earlier life of this host was last awake.
+    /// When this host's previous incarnation was last running.
     pub awake_ms: Option<i64>,
 }
 
@@ -54,7 +54,7 @@ impl Keeper {
         Self { me, services, plans, missed, unheard }
     }
 
-    /// What is to be kept of what was seen; `state` is the one after it.
+    /// The records for an event. `state` already includes it.
     pub fn records(&mut self, seen: &Seen, state: &ClusterState, clock: Clock) -> Vec<Record> {
         match seen {
             Seen::Step(step) => self.step(step, state, clock),
@@ -77,7 +77,7 @@ impl Keeper {
         }
     }
 
-    /// What that means for services only a view can say: it may be this node that is cut off.
+    /// Records a change of reachability. Services are not marked down, since this node may be the isolated one.
     fn missing(&mut self, happening: &Happening, clock: Clock) -> Option<Record> {
         let Happening::Node { node, id, is_member } = happening else { return None };
         match is_member {
@@ -126,9 +126,8 @@ impl Keeper {
         }
         for news in &step.news {
             if let News::View(change) = news {
-                // We are back, and our life before was a member until now: nobody was there to miss
-                // us, and what served then ended when this host was last awake. (This very life was only
-                // cut off, and is missed from now on.)
+                // If all nodes were down, no node recorded the loss, so services ended when this host last ran. The
+                // loss of the current incarnation is only a partition, and is dated normally.
                 let is_before = |(node, life): &(NodeId, Incarnation)| {
                     *node == self.me.node && *life != self.me.life
                 };
@@ -137,7 +136,7 @@ impl Keeper {
                 if let Some(awake) = clock.awake_ms.filter(|_| were_all_away) {
                     lost_ms = awake;
                 }
-                // Without a quorum that view had to wait. (An hour without a majority was no outage.)
+                // Without quorum the membership change was delayed, so backdate the loss.
                 let since = change.lost.iter().filter_map(|(node, _)| self.unheard.remove(node));
                 lost_ms = since.min().filter(|_| step.is_live).unwrap_or(lost_ms);
                 all.extend(self.view(change, state));
@@ -154,7 +153,7 @@ impl Keeper {
             all.extend(self.operation(operation, entry, &state.cib));
         }
         all.extend(word_of(step, state));
-        // Failures are told of by themselves, not by what counts them.
+        // Failures have their own records, so skip their counters.
         let counts =
             |name: &str| name.starts_with("fail-count-") || name.starts_with("last-failure-");
         let attributes = step.attributes.iter().filter(|news| !counts(&news.name));
@@ -223,16 +222,16 @@ impl Keeper {
         operation.into_iter().chain(served).collect()
     }
 
-    /// What the end of an operation means for its resource, if that is news.
+    /// The change of availability that an operation causes, if any.
     fn served(&mut self, operation: &Operation, plan: Option<PlanId>, cib: &Cib) -> Option<What> {
         let Some(turn) = self.services.operation(operation, &cib.config) else {
             return self.stays_away(operation, &cib.config);
         };
-        // What can be promoted serves no more from its demotion on.
+        // A promotable resource becomes unavailable with its demotion.
         let is_stop = matches!(operation.task.as_str(), "stop" | "demote") && operation.went_well();
         let planned = self.plans.iter().find(|(id, _)| Some(*id) == plan);
         let Operation { instance, task, interval_ms, node, .. } = operation;
-        // As plans name their actions.
+        // The action's name in the transition.
         let key = format!("{instance}_{task}_{interval_ms} on {node}");
         let reason = planned.and_then(|(_, told)| {
             let action = told.actions.iter().find(|(action, _)| *action == key);
@@ -249,7 +248,7 @@ impl Keeper {
         Some(self.turned(turn, why.into(), is_stop && by_people))
     }
 
-    /// A resource is to begin, and does not: however it came that it does not serve, it is missed now.
+    /// Records an unplanned outage when the start or promotion of an unavailable resource fails.
     fn stays_away(&mut self, operation: &Operation, config: &Config) -> Option<What> {
         let resource = Text::from(operation.resource());
         let has_failed = matches!(operation.task.as_str(), "start" | "promote")
@@ -274,15 +273,14 @@ impl Keeper {
     }
 }
 
-/// When a node has done something without a quorum, which the log hears of only afterwards.
+/// The time of an operation that ran without quorum, and was logged later.
 fn done_alone_ms(entry: &Entry) -> Option<i64> {
     let result = entry.result()?;
     let is_own = result.order.is_some_and(|order| order.is_own());
     result.record.last_rc_change.filter(|_| is_own).map(|at| at.saturating_mul(1_000))
 }
 
-/// Whether somebody has a node leave: 'rota cluster stop' writes that into its state, and not into the
-/// configuration.
+/// Whether a node's shutdown was requested, which is recorded in its status and not in the configuration.
 fn is_asked_to_leave(cib: &Cib, node: &NodeName) -> bool {
     let own = cib.status.nodes.iter().filter(|state| state.uname == node.0);
     let mut asked = own.flat_map(|state| &state.attributes).filter_map(|set| set.get("shutdown"));
@@ -310,8 +308,7 @@ fn author(entry: &Entry) -> Author {
     }
 }
 
-/// The plan that an operation was part of, by its key `action:transition:expected-rc:uuid`, in which
-/// the uuid ends with the DC's term.
+/// An operation's transition, from its key `action:transition:expected-rc:uuid`. The UUID ends with the DC's term.
 fn plan_of(entry: &Entry) -> Option<PlanId> {
     let result = entry.result()?;
     result.order?;
@@ -322,7 +319,7 @@ fn plan_of(entry: &Entry) -> Option<PlanId> {
     Some(PlanId { term, number })
 }
 
-/// What people and fence devices have said.
+/// The record for a fencing event or an administrative request.
 fn word_of(step: &Step, state: &ClusterState) -> Option<What> {
     Some(match &step.proposal.entry {
         _ if !step.is_done => return None,
@@ -330,7 +327,7 @@ fn word_of(step: &Step, state: &ClusterState) -> Option<What> {
         Entry::FenceAsked { target, by, .. } => {
             What::FenceAsked { target: target.clone(), by: by.clone() }
         }
-        // No device has a note of it, and what followed looked like a recovery without a proof.
+        // A manual confirmation has no fencing note, and the recovery would look unfenced without this.
         Entry::Verdict(Verdict { target, proof: proof @ Proof::Administrator { who }, .. }) => {
             What::Fencing {
                 target: target.clone(),
@@ -357,7 +354,7 @@ fn word_of(step: &Step, state: &ClusterState) -> Option<What> {
     })
 }
 
-/// All nodes try it first, and one that cannot calls it off.
+/// Describes a link change as a request, because any node that fails to apply it cancels it.
 fn link_wish(wish: &LinkWish) -> String {
     let all = |addresses: &BTreeMap<NodeName, std::net::SocketAddr>| {
         addresses.iter().map(|(node, address)| format!(" {node}={address}")).collect::<String>()

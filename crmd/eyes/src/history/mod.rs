@@ -1,4 +1,4 @@
-//! The past: who changed what, why the cluster acted, what agents said, and what served when.
+//! The history: configuration changes, transitions, operation results and availability.
 
 pub mod availability;
 mod keeper;

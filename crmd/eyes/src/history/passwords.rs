@@ -1,5 +1,4 @@
-//! Passwords of fence devices in changes. All but root see a veil in their place, and cannot tell by it
-//! whether it hides the same as before: the record says so.
+//! Tracks changes of fence device passwords, which non-root users cannot detect in redacted records.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,12 +9,12 @@ use rota_ids::Text;
 
 use super::record::Configured;
 
-/// Where a password stands: the device, the set, the parameter.
+/// A password's location: device, set and parameter.
 type Spot = (Text, Option<Text>, Text);
 
 impl Configured {
-    /// Fence devices that whoever sees their passwords as veils cannot make what they were before this
-    /// change: it gave them other passwords, or one of the later ones did.
+    /// The devices for which a redacted record cannot revert this change, because it or a later one changed their
+    /// password.
     pub fn beyond_the_veil<'c>(&self, later: impl Iterator<Item = &'c Self>) -> BTreeSet<Text> {
         let veiled = self.veiled();
         let changed: BTreeSet<Text> =
@@ -23,20 +22,19 @@ impl Configured {
         veiled.intersection(&changed).cloned().collect()
     }
 
-    /// Fence devices with other passwords since. Older versions did not write them down: then it is all that
-    /// have any.
+    /// The devices whose passwords changed. Older releases did not record them, so all redacted ones are assumed.
     fn given_others(&self) -> BTreeSet<Text> {
         self.other_passwords.clone().unwrap_or_else(|| self.veiled())
     }
 
-    /// Fence devices that the way back knows with a veil.
+    /// The devices with a redacted password in the inverse edits.
     fn veiled(&self) -> BTreeSet<Text> {
         let all = passwords(&self.back).into_iter();
         all.filter(|(_, value)| value == VEIL).map(|((device, ..), _)| device).collect()
     }
 }
 
-/// Fence devices that had other passwords before a change than they have after it.
+/// The devices whose passwords a change replaces or removes.
 pub(super) fn changed(edits: &[Edit], back: &[Edit]) -> BTreeSet<Text> {
     let after = passwords(edits);
     let before = passwords(back).into_iter();
@@ -60,7 +58,7 @@ fn passwords(edits: &[Edit]) -> BTreeMap<Spot, Text> {
     all
 }
 
-/// Without a class of its own it may be one by its template.
+/// The possible fence devices in an edit. A primitive without a class may be one through its template.
 fn devices(edit: &Edit) -> Vec<&Primitive> {
     let mut all: Vec<&Primitive> = match edit {
         Edit::Put { item, .. } => match &**item {

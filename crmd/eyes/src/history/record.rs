@@ -1,4 +1,4 @@
-//! What is kept of the past.
+//! History records.
 //!
 //! Records are MessagePack with field names, as entries of the log are: fields and variants are only
 //! ever added.
@@ -13,13 +13,13 @@ use serde::{Deserialize, Serialize};
 
 use crate::operation::Operation;
 
-/// Where a record stands: behind which entry of the log. The first of an entry is the same on every
-/// node, so that people can name a change by it.
+/// A record's position, by Raft log entry. An entry's first record has the same position on every node, so users can
+/// refer to a change by it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Place {
     /// The entry.
     pub entry: u64,
-    /// Counts what is known of it, from 0.
+    /// The record's number within the entry, from 0.
     pub part: u32,
 }
 
@@ -41,12 +41,12 @@ impl FromStr for Place {
     }
 }
 
-/// A plan: in which term, and its number.
+/// Identifies a transition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PlanId {
     /// The DC's term.
     pub term: u64,
-    /// Counts its plans.
+    /// Its number in that term.
     pub number: u64,
 }
 
@@ -56,15 +56,14 @@ impl fmt::Display for PlanId {
     }
 }
 
-/// Something that happened.
+/// An event in the history.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Record {
-    /// When, in milliseconds since 1970: by this host's clock, or for what it missed by the log's, to the
-    /// second.
+    /// Milliseconds since 1970: from this host's clock, or for missed events from the log, to the second.
     pub at_ms: i64,
-    /// The node that brought it into the log.
+    /// The node that proposed the entry.
     pub via: Option<NodeName>,
-    /// What.
+    /// The event.
     pub what: What,
 }
 
@@ -75,112 +74,112 @@ pub enum What {
     Configured(Box<Configured>),
     /// An operation ended.
     Operation {
-        /// How.
+        /// Its result.
         operation: Box<Operation>,
-        /// The plan that it was part of, if any.
+        /// Its transition, if any.
         plan: Option<PlanId>,
     },
-    /// The DC made a plan in which there is something to do.
+    /// The DC computed a non-empty transition.
     Planned {
-        /// Which.
+        /// Its id.
         plan: PlanId,
         /// The DC.
         dc: NodeName,
-        /// Why it was made.
+        /// Its trigger.
         why: Text,
         /// Its actions, each with its reason.
         actions: Vec<(Text, Option<Text>)>,
     },
-    /// A node came or went.
+    /// A node's membership or reachability changed.
     Node {
-        /// Which.
+        /// The node.
         node: NodeName,
-        /// How.
+        /// The kind of change.
         how: Passage,
     },
-    /// A node was fenced, or was not.
+    /// A fencing attempt ended.
     Fencing {
-        /// Which.
+        /// The target node.
         target: NodeName,
         /// off, reboot or on.
         action: Text,
-        /// For whom.
+        /// The requester.
         asked_by: Text,
-        /// Why.
+        /// The reason.
         why: Text,
-        /// What came of it, in words.
+        /// The result, as text.
         outcome: Text,
         /// From the request to this, in milliseconds.
         took_ms: u64,
     },
-    /// Somebody asked for a node to be fenced.
+    /// Fencing was requested manually.
     FenceAsked {
-        /// Which.
+        /// The target node.
         target: NodeName,
-        /// Who.
+        /// The requester.
         by: Text,
     },
-    /// Somebody has set the detection time.
+    /// The failure detection time was set.
     Timing {
-        /// Milliseconds; none: as each host's settings say.
+        /// Milliseconds; `None` selects each host's own setting.
         lost_after_ms: Option<u64>,
     },
-    /// Somebody has said something else that all daemons go by.
+    /// Another cluster-wide daemon setting changed.
     Agreed {
-        /// What.
+        /// The setting.
         common: rota_node::common::Common,
     },
-    /// Somebody has asked for other links or keys.
+    /// Links, keys or the feature level were changed.
     Altered {
-        /// What, in words.
+        /// The description.
         words: Text,
     },
     /// A transient attribute changed.
     Attribute {
-        /// Whose.
+        /// The node.
         node: NodeName,
         /// Its name.
         name: Text,
         /// Its value; none if there is none any more.
         value: Option<Text>,
     },
-    /// A resource began to serve, or ceased to.
+    /// A resource's availability changed.
     Service {
-        /// Which.
+        /// The resource.
         resource: Text,
-        /// Whether it serves.
+        /// Whether it is available.
         up: bool,
-        /// What made it so.
+        /// The cause.
         why: Text,
-        /// Whether somebody wanted it so: it was stopped, and neither it nor its node had failed.
+        /// Whether this was a planned stop.
         wanted: bool,
-        /// Whether it did not serve before either: what people had stopped, or only just made, does not start.
+        /// Whether it was already unavailable: a stopped or new resource failed to start.
         #[serde(default)]
         still: bool,
     },
 }
 
-/// How a node came or went.
+/// A change of a node's membership or reachability.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Passage {
     /// It became a member.
     Came,
     /// Its daemon was started again within the same boot.
     Restarted,
-    /// It said goodbye.
+    /// It shut down gracefully.
     Left,
     /// It was lost.
     Lost,
-    /// It is not heard, and there is no quorum that could say more.
+    /// It is unreachable, and there is no quorum to record a loss.
     Unheard,
-    /// It is heard again.
+    /// It is reachable again.
     Heard,
 }
 
-/// A change of the configuration, and the way back.
+/// A configuration change with its inverse.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Configured {
-    /// Who asked.
+    /// The author.
     pub by: Author,
     /// `admin_epoch` and `epoch` before.
     pub from: (u64, u64),
@@ -188,11 +187,11 @@ pub struct Configured {
     pub to: (u64, u64),
     /// What was edited.
     pub edits: Vec<Edit>,
-    /// What would undo it.
+    /// The edits that revert it.
     pub back: Vec<Edit>,
     /// Whether these are several changes, of which this node has seen the outcome only.
     pub several: bool,
-    /// Fence devices that had other passwords before; none from an older version.
+    /// The fence devices whose passwords changed; `None` from an older release.
     #[serde(default)]
     pub other_passwords: Option<BTreeSet<Text>>,
 }

@@ -1,4 +1,4 @@
-//! What serves: worked out from the ends of operations as they come, one at a time.
+//! Tracks resource availability from operation results.
 
 use std::collections::BTreeMap;
 
@@ -19,17 +19,17 @@ enum Role {
     Promoted,
 }
 
-/// A resource that began to serve, or ceased to.
+/// A change of a resource's availability.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Turn {
-    /// Which.
+    /// The resource.
     pub resource: Text,
-    /// Whether it serves now.
+    /// Whether it is available now.
     pub up: bool,
 }
 
 impl Services {
-    /// What serves by the histories of a Cib, on these nodes.
+    /// Builds the state from the operation history of the member nodes.
     pub fn of(cib: &Cib, is_member: impl Fn(&str) -> bool) -> Self {
         let mut services = Self::default();
         for node in cib.status.nodes.iter().filter(|node| is_member(&node.uname)) {
@@ -50,7 +50,7 @@ impl Services {
         }
     }
 
-    /// Takes in how an operation ended; whether the resource serves otherwise than before.
+    /// Applies an operation's result. Returns the change of availability, if any.
     pub fn operation(&mut self, operation: &Operation, config: &Config) -> Option<Turn> {
         let resource: Text = operation.resource().into();
         let needs_master = is_promotable(config, &resource);
@@ -72,7 +72,7 @@ impl Services {
             "monitor" if status == DONE && rc == 8 => Some(Role::Promoted),
             "start" | "migrate_from" | "demote" if went_well => Some(Role::Active),
             "promote" if went_well => Some(Role::Promoted),
-            // Whatever a failure leaves, nobody can rely on it. A stop takes it away in any case.
+            // After any failure, or any stop, the instance counts as unavailable.
             "monitor" | "start" | "migrate_from" | "demote" | "promote" | "stop" => None,
             _ => return,
         };
@@ -84,7 +84,7 @@ impl Services {
         }
     }
 
-    /// Takes in that a node is gone; which resources serve no more.
+    /// Removes a node's instances. Returns the resources that became unavailable.
     pub fn node_gone(&mut self, node: &NodeName, config: &Config) -> Vec<Turn> {
         let names: Vec<Text> = self.0.keys().cloned().collect();
         let mut turns = Vec::new();
@@ -101,14 +101,14 @@ impl Services {
         turns
     }
 
-    /// Takes in that a node is back with what it still runs; which resources serve again.
+    /// Restores the instances of a returning node. Returns the resources that became available.
     pub fn node_back(&mut self, node: &NodeState, config: &Config) -> Vec<Turn> {
         let before = self.clone();
         self.read(node);
         self.turns_since(&before, config)
     }
 
-    /// How these differ from what was known before.
+    /// The changes of availability since `before`.
     pub fn turns_since(&self, before: &Self, config: &Config) -> Vec<Turn> {
         let mut names: Vec<&Text> = self.0.keys().chain(before.0.keys()).collect();
         names.sort_unstable();
@@ -122,12 +122,12 @@ impl Services {
         names.into_iter().filter_map(turn).collect()
     }
 
-    /// Whether a resource serves.
+    /// Whether a resource is available.
     pub fn has(&self, resource: &Text, config: &Config) -> bool {
         self.serves(resource, is_promotable(config, resource))
     }
 
-    /// Whether somebody serves: of what can be promoted, whoever is.
+    /// Whether any instance is active, or with `needs_master` promoted.
     fn serves(&self, resource: &Text, needs_master: bool) -> bool {
         let roles = self.0.get(resource).into_iter().flat_map(BTreeMap::values);
         roles.into_iter().any(|role| !needs_master || *role == Role::Promoted)

@@ -1,4 +1,4 @@
-//! The past in words: a line for each record, and for changes of the configuration what was changed.
+//! Formats history records as text.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -96,7 +96,7 @@ fn list(f: &mut fmt::Formatter<'_>, all: &[&str]) -> fmt::Result {
     }
 }
 
-/// One edit; what there was before is in the edits that lead back.
+/// Describes one edit. `back` supplies the previous values.
 fn in_words(edit: &Edit, back: &[Edit]) -> String {
     match edit {
         Edit::Put { item, .. } => {
@@ -124,7 +124,7 @@ fn in_words(edit: &Edit, back: &[Edit]) -> String {
     }
 }
 
-/// Nodes are known by their names, and in the configuration by their numbers.
+/// An item's display name: a node's name, or otherwise the id.
 fn called<'a>(item: &'a Item, id: &'a Text) -> &'a Text {
     if let Item::Node(node) = item { &node.uname } else { id }
 }
@@ -166,7 +166,7 @@ fn without_values(item: &Item) -> Item {
     item
 }
 
-/// All names with their values; what is inside of a group or a clone stands before its names.
+/// All values of an item, keyed by member prefix and name.
 fn values(item: &Item) -> BTreeMap<(String, Text), Text> {
     let mut all = BTreeMap::new();
     let mut take = |of: &str, sets: &[NvSet]| {

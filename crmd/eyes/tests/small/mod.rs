@@ -1,4 +1,4 @@
-//! A small cluster as its log tells of it, watched from node 1.
+//! The log of a small cluster, observed from node 1.
 
 use std::collections::BTreeMap;
 
@@ -15,12 +15,12 @@ use rota_node::entry::{Entry, Member, OperationResult, Proposal, ProposalId};
 use rota_node::order::OrderId;
 use rota_replica::LogIndex;
 
-/// The life of a node that boots once.
+/// A node's first incarnation.
 pub fn life(node: u32) -> Incarnation {
     Incarnation { boot: BootId(u64::from(node)), start: StartId(1) }
 }
 
-/// Members n1, n2, n3, and who watches.
+/// The members n1, n2 and n3, and the watcher.
 pub struct Small {
     pub watcher: Watcher,
     index: u64,
@@ -47,7 +47,7 @@ impl Small {
         small
     }
 
-    /// An entry that this node wrote; what came of it.
+    /// Applies an entry that `node` proposed.
     pub fn log(&mut self, node: u32, entry: Entry) -> Step {
         let number = self.numbers.entry(node).or_default();
         *number += 1;
@@ -63,7 +63,7 @@ impl Small {
         }
     }
 
-    /// The last entry, which stands in the log once more.
+    /// Applies a duplicate of the last entry.
     pub fn again(&mut self) -> Step {
         let proposal = self.last.clone().expect("an entry");
         self.index += 1;
@@ -73,7 +73,7 @@ impl Small {
         }
     }
 
-    /// The quorum went or came back: these members are not heard.
+    /// Reports these members as unreachable without quorum.
     pub fn missing(&mut self, nodes: &[u32]) -> Vec<Happening> {
         match self.watcher.take(Logged::Missing(nodes.iter().copied().map(NodeId).collect())) {
             Some(Seen::Missing(happenings)) => happenings,
@@ -81,14 +81,14 @@ impl Small {
         }
     }
 
-    /// These are the members now.
+    /// Logs a membership of these nodes.
     pub fn members(&mut self, nodes: &[u32]) -> Step {
         let members = nodes.iter().map(|node| (NodeId(*node), life(*node))).collect();
         let view: View = self.watcher.state().view.next(members, &BTreeMap::new());
         self.log(1, Entry::View(view))
     }
 
-    /// A node tells how an operation ended.
+    /// Logs an operation result.
     pub fn ended(&mut self, node: u32, key: (&str, &str, u32), rc: i32, expected_rc: i32) -> Step {
         let result = self.result(node, key, rc, expected_rc);
         self.log(node, Entry::Result(Box::new(result)))
@@ -129,7 +129,7 @@ impl Small {
         }
     }
 
-    /// The same as part of a plan.
+    /// Logs a successful result that belongs to a transition.
     pub fn ordered(&mut self, node: u32, key: (&str, &str, u32), term: u64, plan: u64) -> Step {
         let mut result = self.result(node, key, 0, 0);
         result.order = Some(OrderId { term: Term(term), number: 1 });
@@ -151,7 +151,7 @@ impl Small {
         self.log(writer, Entry::Change(Change::SetAttribute(change)))
     }
 
-    /// Somebody puts another configuration in place of all that is there but the nodes.
+    /// Replaces the configuration, except for the nodes.
     pub fn configure(&mut self, sections: &str) -> Step {
         let text = format!("<cib><configuration>{sections}</configuration><status/></cib>");
         let Cib { config, .. } = xml::read(text.as_bytes()).unwrap();
