@@ -1,4 +1,4 @@
-//! Alert agents: each recipient of an alert has a lane of its own, so that one that hangs delays nobody else.
+//! Runs alert agents. Each recipient has its own queue, so a hanging agent delays no other.
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
@@ -25,17 +25,16 @@ use crate::limits::{CALLS_AT_ONCE, CALLS_WAITING_MAX, LAST_WORDS, WORDS_BYTES_MA
 use crate::metrics::Counters;
 use crate::timestamp;
 
-/// Whom alert agents run as when the daemon is root: "Pacemaker Explained" promises the first, which
-/// a host without Pacemaker may not have.
+/// The users for alert agents if the daemon is root. "Pacemaker Explained" specifies the first, which may not exist.
 const USERS: [&str; 2] = ["hacluster", "nobody"];
 
 /// Calls alert agents.
 pub struct Caller {
     health: Arc<Health>,
     runtime: Handle,
-    /// What all of them find in their environment.
+    /// The base environment of all agents.
     environment: BTreeMap<String, String>,
-    /// The version that agents are told.
+    /// The version passed to agents.
     version: &'static str,
     user: Option<User>,
     /// Counts the calls ("node_sequence").
@@ -47,7 +46,7 @@ pub struct Caller {
 /// The calls for one recipient of an alert.
 #[derive(Clone)]
 struct Lane {
-    /// Those that wait or run.
+    /// Limits the calls that are queued or running.
     places: Arc<Semaphore>,
     running: Arc<Semaphore>,
     dropped: Arc<AtomicU64>,
@@ -78,7 +77,7 @@ impl Caller {
         Self { health, runtime, environment, version, user, sequence: 0, lanes, counters }
     }
 
-    /// Has an agent called, when it is its turn. It is not waited for.
+    /// Queues a call of an agent, without waiting for it.
     pub fn call(&mut self, target: &Target, happening: &Happening, at: &Zoned) {
         self.sequence += 1;
         let whose = (target.alert.clone(), target.recipient.clone());
@@ -146,10 +145,10 @@ impl Caller {
     }
 }
 
-/// An agent that has failed.
+/// The failure of an agent.
 struct Failed {
     how: String,
-    /// For the log alone: it may name a recipient that is a secret, as the address of a webhook is.
+    /// Its error output. Only for the daemon log, because it may contain a secret such as a webhook URL.
     said: String,
 }
 
@@ -194,8 +193,7 @@ async fn end(child: &mut Child, group: Option<Pid>) {
     let _ = child.wait().await;
 }
 
-/// Keeps the first words that an agent says. The rest is read and forgotten, so that a flood of them
-/// blocks nobody.
+/// Keeps the start of an agent's error output, and drains the rest so that the agent does not block.
 async fn listen(stderr: &mut Option<ChildStderr>, words: &mut Vec<u8>) {
     let Some(stderr) = stderr else { return };
     let mut piece = [0; 1_024];

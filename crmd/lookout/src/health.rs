@@ -1,4 +1,4 @@
-//! Which alerts reach nobody. An alert cannot tell of its own failure: somebody else has to.
+//! Tracks failing alerts, which cannot report their own failure.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
@@ -6,20 +6,20 @@ use std::sync::{Mutex, PoisonError};
 use rota_eyes::alert::Target;
 use rota_ids::Text;
 
-/// Is told of an alert when that changes: how its agent fails, behind the agent's path; or that it does not.
+/// Called when an alert's health changes, with the agent's path and error, or `None` if it works.
 pub type Tell = Box<dyn Fn(&Text, Option<&str>) + Send + Sync>;
 
 /// How the last calls of alert agents have ended.
 pub struct Health {
-    /// By alert. Nothing is known of one that this daemon has not called yet: the one before may have.
+    /// By alert. One that this daemon has not called is unknown, since it may have failed under the previous daemon.
     known: Mutex<BTreeMap<Text, Known>>,
     tell: Tell,
 }
 
 struct Known {
-    /// The agent that it is about.
+    /// The agent's path.
     path: Text,
-    /// How it has failed for each recipient for whom it did.
+    /// The error for each failing recipient.
     failed: BTreeMap<Text, String>,
 }
 
@@ -29,9 +29,9 @@ impl Health {
         Self { known: Mutex::default(), tell }
     }
 
-    /// Takes in how a call has failed, or that it has not.
+    /// Records the result of a call.
     pub fn ended(&self, target: &Target, failure: Option<&str>) {
-        // Held meanwhile, so that what is told last is what holds.
+        // Hold the lock during the callback, so that the last report is the current one.
         let mut all = self.known.lock().unwrap_or_else(PoisonError::into_inner);
         let before = all.remove(&target.alert).filter(|known| known.path == target.path);
         let had_failed = before.as_ref().map(|known| !known.failed.is_empty());
@@ -56,7 +56,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_alert_fails_as_long_as_one_of_its_recipients_hears_nothing() {
+    fn alert_is_failing_while_any_recipient_fails() {
         let (tell, told) = channel();
         let health = Health::new(Box::new(move |_, how| drop(tell.send(how.map(str::to_owned)))));
         let news = |recipient: &str, recipients: &[&str], failure| {

@@ -1,8 +1,7 @@
-//! Keeps watch on a host, beside the daemon's loop, which never waits for any of it.
+//! Alerts, metrics, history and the web UI. The daemon's event loop never waits for them.
 //!
-//! [`Lookout`] takes what the log has next and hands it to a thread of its own, where
-//! [`rota_eyes::Watcher`] folds it; the alerts that follow are called by [`alerts`], and what can be
-//! counted is counted for [`metrics`]. What happened is kept in the [`Past`]. People and Prometheus read it by [`web`].
+//! [`Lookout`] passes log entries to a thread where [`rota_eyes::Watcher`] applies them. The resulting events go to
+//! [`alerts`], [`metrics`] and the history in [`Past`]. [`web`] serves browsers and Prometheus.
 
 pub mod alerts;
 pub mod health;

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-/// Entries of the log that may wait to be looked at. Beyond that the state is fetched anew, and what
-/// was between is not told: whoever is that far behind must not hold memory, too.
+/// The queue limit for log entries, which bounds memory. On overflow the state is fetched again, and the skipped events
+/// are not reported.
 pub const BEHIND_MAX: usize = 4_096;
 
 /// Calls for one recipient of an alert that run at the same time. Pacemaker calls all at once; a failover of hundreds
@@ -13,23 +13,22 @@ pub const CALLS_AT_ONCE: usize = 4;
 /// Calls for one recipient of an alert that may wait. An agent that hangs takes its timeout each time.
 pub const CALLS_WAITING_MAX: usize = 256;
 
-/// What is kept of what an agent says when it fails.
+/// How much of a failed agent's error output is kept.
 pub const WORDS_BYTES_MAX: usize = 4 << 10;
 
-/// How long to wait for the last words of an agent that has ended: children of it may hold its
-/// output open for ever.
+/// How long to read after an agent has exited. Its children may hold the pipe open.
 pub const LAST_WORDS: Duration = Duration::from_millis(200);
 
 /// Connections of scrapers and browsers at one address: a browser keeps one or two, and opens up to six.
 pub const BROWSERS_MAX: usize = 64;
 
-/// Records of the history that the page is made of; it leaves out those that nobody wants to read.
+/// History records read for the web UI, before routine ones are filtered out.
 pub const EVENTS_READ: usize = 300;
 
-/// How long a question may take to arrive, and how long a connection may wait for the next one.
+/// The timeout for receiving a request, and for an idle connection.
 pub const QUESTION_PATIENCE: Duration = Duration::from_secs(10);
 
-/// How long a connection may last, whatever comes over it: who reads slowly gives their place back.
+/// The maximum lifetime of a connection, so that slow readers release their slot.
 pub const CONNECTION_LIFE: Duration = Duration::from_secs(600);
 
 /// The longest request: a form with the parameters of an agent.
@@ -47,12 +46,12 @@ pub const ANSWER_BYTES_MAX: u64 = 16 << 20;
 /// How long a command may take: a restart waits for the service.
 pub const COMMAND_PATIENCE: Duration = Duration::from_secs(300);
 
-/// How long a link to sign in by is good for, and how many there may be.
+/// How long a sign-in link is valid.
 pub const TICKET_LIFE: Duration = Duration::from_secs(300);
-/// See [`TICKET_LIFE`].
+/// The number of unused sign-in links.
 pub const TICKETS_MAX: usize = 16;
 
-/// Who has signed in does so again after a day's work.
+/// The lifetime of a session: one working day.
 pub const KEY_LIFE: Duration = Duration::from_secs(12 * 3_600);
 /// Browsers that are signed in at the same time.
 pub const KEYS_MAX: usize = 64;
@@ -63,14 +62,14 @@ pub const RECORDS_WAITING_MAX: usize = 4_096;
 /// The history's directory, including sled's overhead. A failover takes a few kilobytes.
 pub const HISTORY_BYTES_MAX: u64 = 64 << 20;
 
-/// What is older goes: a year and a month, so that years can be compared.
+/// The history's retention: 13 months, so that years can be compared.
 pub const HISTORY_AGE: Duration = Duration::from_secs(396 * 24 * 3_600);
 
-/// How often the history is written through: the log on the same disk is not to wait for it.
+/// The history's flush interval, which limits its interference with the Raft log on the same disk.
 pub const FLUSH_EVERY: Duration = Duration::from_secs(1);
 
-/// How often it is noted that this host is awake.
+/// How often the host's last-running time is written.
 pub const AWAKE_EVERY: Duration = Duration::from_secs(10);
 
-/// After a failure of the disk the history is tried again so much later.
+/// The delay before reopening the history after a disk error.
 pub const REOPEN_AFTER: Duration = Duration::from_secs(60);

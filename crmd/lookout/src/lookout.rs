@@ -1,4 +1,4 @@
-//! The thread that folds the log and tells of it.
+//! The thread that turns log entries into alerts, metrics and history.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -26,7 +26,7 @@ use crate::past::{Past, Queued, now_ms};
 /// The present state of the node, as [`Logged::Restored`]; none when the daemon ends.
 pub type State = Box<dyn Fn() -> Option<Logged> + Send>;
 
-/// What a lookout needs.
+/// The configuration of a [`Lookout`].
 pub struct Config {
     /// The node that watches.
     pub me: Me,
@@ -36,21 +36,21 @@ pub struct Config {
     pub environment: BTreeMap<String, String>,
     /// The version that alert agents are told.
     pub version: &'static str,
-    /// What dates without a zone mean in rules.
+    /// The time zone for rule dates without one.
     pub zone: Zone,
     /// Fetches the state when entries were missed.
     pub state: State,
-    /// What is counted.
+    /// The metrics counters.
     pub counters: Arc<Counters>,
-    /// Who is told of alerts that fail.
+    /// Tracks failing alerts.
     pub health: Health,
     /// Where the history is kept.
     pub history: PathBuf,
-    /// What it is sealed with.
+    /// The history's encryption key.
     pub key: Option<rota_store::Key>,
 }
 
-/// Where the loop says what the log has next.
+/// The event loop's handle to the monitoring thread.
 pub struct Lookout {
     queue: SyncSender<Queued<(u64, Logged)>>,
     next: AtomicU64,
@@ -61,7 +61,7 @@ impl Lookout {
     /// Starts the thread.
     ///
     /// # Errors
-    /// When the system has none.
+    /// When the thread cannot be spawned.
     pub fn start(config: Config) -> io::Result<Self> {
         let (queue, log) = sync_channel(BEHIND_MAX);
         let past = Arc::<OnceLock<Past>>::default();
@@ -76,8 +76,7 @@ impl Lookout {
         Ok(Self { queue, next: AtomicU64::new(0), past })
     }
 
-    /// Takes note of what the log has next. Never waits: what finds no room is missed, which the
-    /// thread notices by the number.
+    /// Queues an update without blocking. If the queue is full it is dropped, and the thread detects the gap.
     pub fn see(&self, logged: Logged) {
         let number = self.next.fetch_add(1, Ordering::Relaxed);
         let _ = self.queue.try_send(Queued::Item(Box::new((number, logged))));
@@ -157,7 +156,7 @@ impl Watch {
                 self.counters.count(&step);
                 self.tell(&step.happenings);
             }
-            // The view that says so later is no news any more.
+            // Count them now, because the later membership change does not report them again.
             Seen::Missing(happenings) => {
                 self.counters.happened(&happenings);
                 self.tell(&happenings);
@@ -181,7 +180,7 @@ impl Watch {
         let clock = Clock { now_ms: now_ms(), awake_ms: self.past.awake_ms() };
         let records = self.keeper.records(seen, self.watcher.state(), clock);
         let entry = self.watcher.at().0;
-        // After a start the log tells again what is kept already.
+        // After a restart, the log replays entries that are already recorded.
         let is_known = self.past.known().is_some_and(|known| entry <= known.entry);
         if is_known && !matches!(seen, Seen::Planned { .. }) {
             return;
@@ -193,7 +192,7 @@ impl Watch {
         }
     }
 
-    /// What the entry itself says comes first; the plan that follows is none of its parts 0.
+    /// The next position within an entry. Part 0 is reserved for the entry itself, never for a transition.
     fn place(&self, entry: u64, record: &Record) -> Place {
         let is_plan = matches!(record.what, rota_eyes::history::What::Planned { .. });
         let part = match self.last.entry == entry {

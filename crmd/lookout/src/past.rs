@@ -1,4 +1,4 @@
-//! The history of this node: written by a thread of its own, which may stand still with its disk.
+//! This node's history. A separate thread writes it, since the disk may stall.
 
 mod compact;
 mod retention;
@@ -19,14 +19,14 @@ use crate::limits::{
     AWAKE_EVERY, FLUSH_EVERY, HISTORY_BYTES_MAX, RECORDS_WAITING_MAX, REOPEN_AFTER,
 };
 
-/// Where the history is read, and where records are handed in.
+/// A handle for reading and appending to the history.
 #[derive(Clone)]
 pub struct Past {
     queue: SyncSender<Queued<(Place, Record)>>,
     archive: Shared,
     failure: Failure,
     news: broadcast::Sender<(Place, Arc<[u8]>)>,
-    /// The newest record that was there at the start: what the log tells anew up to it is known.
+    /// The newest record at startup. Replayed entries up to it are already recorded.
     known: Option<Place>,
     awake_ms: Option<i64>,
 }
@@ -39,7 +39,7 @@ pub(crate) enum Queued<T> {
     Flush(oneshot::Sender<()>),
 }
 
-/// None while it cannot be used.
+/// The archive; `None` while it is unavailable.
 type Shared = Arc<RwLock<Option<Archive>>>;
 
 /// Why the archive is closed. It has its own lock, because the archive's is held during disk I/O.
@@ -68,18 +68,17 @@ impl Failure {
 /// Which records are wanted.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Wanted {
-    /// The first.
+    /// The first record.
     pub from: Place,
-    /// Only the newest so many; all, if none.
+    /// Limits the result to this many of the newest records.
     pub newest: Option<usize>,
 }
 
 impl Past {
-    /// Opens the history in `dir` and starts the thread that writes it. Without a disk there is none,
-    /// until there is one.
+    /// Opens the history in `dir` and starts its writer, which retries if the disk is unavailable.
     ///
     /// # Errors
-    /// When the system has no thread for it.
+    /// When the thread cannot be spawned.
     pub fn open(dir: &Path, key: Option<Key>) -> io::Result<Self> {
         let awake = dir.with_extension("awake");
         let awake_ms = fs::read_to_string(&awake).ok().and_then(|text| text.trim().parse().ok());
@@ -115,7 +114,7 @@ impl Past {
         self.known
     }
 
-    /// When an earlier life of this host was last awake, in milliseconds since 1970.
+    /// When this host's previous incarnation was last running, in milliseconds since 1970.
     pub fn awake_ms(&self) -> Option<i64> {
         self.awake_ms
     }
@@ -134,10 +133,10 @@ impl Past {
         let _ = self.queue.try_send(Queued::Flush(done));
     }
 
-    /// Reads; for a thread that may wait for the disk.
+    /// Reads records. This may block on the disk.
     ///
     /// # Errors
-    /// With the reason why there is no history.
+    /// When the history is unavailable.
     pub fn read(&self, wanted: Wanted) -> Result<Vec<(Place, Vec<u8>)>, String> {
         let archive = self.archive.read().unwrap_or_else(PoisonError::into_inner).clone();
         let Some(archive) = archive else {
@@ -195,7 +194,7 @@ fn open(dir: &Path, key: Option<Key>) -> Result<Archive, Error> {
 struct Writer {
     dir: PathBuf,
     key: Option<Key>,
-    /// Says when this host was last awake.
+    /// The file with the time when this host was last running.
     awake: PathBuf,
     archive: Shared,
     news: broadcast::Sender<(Place, Arc<[u8]>)>,
@@ -239,7 +238,7 @@ impl Writer {
 
     fn write(&mut self, place: Place, record: &Record) {
         let Some(bytes) = record.encode() else { return };
-        // Without listeners nobody takes it.
+        // Fails only when there are no subscribers.
         let _ = self.news.send((place, bytes.as_slice().into()));
         self.with(|archive| archive.add(&key(place), &bytes, HISTORY_BYTES_MAX));
         self.is_dirty = true;
@@ -274,8 +273,7 @@ impl Writer {
         });
     }
 
-    /// Does something with the archive. One that has failed is closed: sled does not recover from a full
-    /// disk.
+    /// Runs `act` on the archive, and closes it on failure: sled does not recover from a full disk.
     fn with(&mut self, act: impl FnOnce(&mut Archive) -> Result<(), Error>) {
         let mut shared = self.archive.write().unwrap_or_else(PoisonError::into_inner);
         let Some(archive) = shared.as_mut() else { return };
@@ -303,7 +301,7 @@ pub(crate) fn now_ms() -> i64 {
     jiff::Timestamp::now().as_millisecond()
 }
 
-/// Writes the time over the last one: a file that is made anew may be found empty after a power-cut.
+/// Overwrites the time in place, because a recreated file may be empty after a power cut.
 fn mark(path: &Path) -> io::Result<()> {
     let file: File = OpenOptions::new().write(true).create(true).truncate(false).open(path)?;
     file.write_all_at(format!("{:020}\n", now_ms()).as_bytes(), 0)

@@ -3,7 +3,7 @@
 use jiff::Zoned;
 use jiff::fmt::strtime::{BrokenDownTime, Config};
 
-/// Writes the time as the format says. What it does not know stands there as it is.
+/// Formats a time. Unknown directives are kept verbatim.
 pub fn written(time: &Zoned, format: &str) -> String {
     let format = with_fraction(format, time.subsec_nanosecond());
     let mut text = String::new();
@@ -28,7 +28,7 @@ fn with_fraction(format: &str, nanos: i32) -> String {
             done.push_str(&digits[..wanted]);
             rest = behind;
         } else {
-            // With the letter behind it: `%%N` is no fraction.
+            // Consume the next character too, so that `%%N` stays literal.
             let letter = behind.chars().next().map_or(0, char::len_utf8);
             let end = 1 + width + letter;
             done.push_str(&directive[..end]);

@@ -1,4 +1,4 @@
-//! Real agents: good ones, and those that hang, fail or never stop talking.
+//! Real alert agents that succeed, hang, fail or flood their output.
 
 use std::collections::BTreeMap;
 use std::os::unix::fs::PermissionsExt;
@@ -35,7 +35,7 @@ impl Bench {
             Health::new(Box::new(|_, _| ())),
         );
         let dir = TempDir::new().unwrap();
-        // Agents are somebody else when the test runs as root.
+        // Agents run as another user when the test runs as root.
         std::fs::set_permissions(dir.path(), PermissionsExt::from_mode(0o777)).unwrap();
         Self { dir, caller, _runtime: runtime }
     }
@@ -56,7 +56,7 @@ impl Bench {
     }
 }
 
-/// What a file holds when enough is in it.
+/// Waits for a file to have `count` lines, and returns its lines.
 fn lines(path: &Path, count: usize) -> Vec<String> {
     let deadline = Instant::now() + Duration::from_secs(20);
     loop {
@@ -90,13 +90,13 @@ fn an_agent_finds_the_event_in_its_environment_and_nothing_of_the_daemon() {
     assert!(!all.iter().any(|line| line.starts_with("CARGO") || line.starts_with("a=b")));
 }
 
-/// Whether these processes still are.
+/// Whether any of these processes is alive.
 fn any_lives(pids: &[String]) -> bool {
     pids.iter().any(|pid| Path::new("/proc").join(pid).join("exe").exists())
 }
 
 #[test]
-fn one_that_hangs_is_ended_with_its_children_and_delays_nobody_else() {
+fn hanging_agent_is_killed_with_its_children_and_delays_no_other() {
     let mut bench = Bench::new();
     let (out, pids) = (bench.dir.path().join("out"), bench.dir.path().join("pids"));
     let hangs = bench.agent("hangs", r#"sleep 1000 & echo $! >> "$CRM_alert_recipient"; wait"#);
@@ -112,7 +112,7 @@ fn one_that_hangs_is_ended_with_its_children_and_delays_nobody_else() {
     let other = bench.dir.path().join("other");
     bench.call(&hangs, &other, patience);
     lines(&other, 1);
-    // One more had to wait for its turn, and got it; nothing of any is left.
+    // The queued call ran too, and all children were killed.
     let children = lines(&pids, CALLS_AT_ONCE + 1);
     assert_eq!((first.len(), children.len()), (CALLS_AT_ONCE, CALLS_AT_ONCE + 1));
     let deadline = Instant::now() + patience * 10;
@@ -123,7 +123,7 @@ fn one_that_hangs_is_ended_with_its_children_and_delays_nobody_else() {
 }
 
 #[test]
-fn a_flood_of_words_blocks_nobody_and_a_flood_of_events_waits_for_nobody() {
+fn floods_of_output_or_events_do_not_block() {
     let mut bench = Bench::new();
     let out = bench.dir.path().join("out");
     let talks = bench.agent(

@@ -1,4 +1,4 @@
-//! What the documents name is there to be scraped.
+//! Metrics, and their use in the documented rules and dashboard.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -31,7 +31,7 @@ const REPORT: &str = r#"{
         "loss_here_permille": 0, "loss_there_permille": 0}]
 }"#;
 
-/// A node was lost and fenced, and an operation ended: what is counted by labels is on no page before.
+/// A step with a node loss, a fencing and an operation. Labelled counters appear only after an event.
 fn eventful() -> Step {
     let life = Incarnation { boot: BootId(1), start: StartId(1) };
     let entry = Entry::Released { name: "site".into() };
@@ -88,7 +88,7 @@ fn sight_of_one_node() -> Sight {
 }
 
 #[test]
-fn rules_and_the_dashboard_name_only_metrics_that_there_are() {
+fn rules_and_dashboard_use_only_existing_metrics() {
     let report: StatusReport = serde_json::from_str(REPORT).unwrap();
     let counters = Counters::default();
     counters.count(&eventful());
@@ -108,9 +108,8 @@ fn rules_and_the_dashboard_name_only_metrics_that_there_are() {
     }
 }
 
-/// Two of three lost their power, and the third one counted nobody.
 #[test]
-fn nodes_that_went_with_the_quorum_are_counted_too() {
+fn nodes_lost_with_quorum_are_counted() {
     let life = Incarnation { boot: BootId(1), start: StartId(1) };
     let mut state = ClusterState::default();
     for (id, name) in [(NodeId(1), "n1"), (NodeId(2), "n2")] {
@@ -149,7 +148,7 @@ fn nodes_that_went_with_the_quorum_are_counted_too() {
     assert!(is_counted());
 }
 
-/// A node that came back with its services had as many failed operations, and somebody was woken.
+/// Otherwise a node that rejoins with running services would trigger alerts.
 #[test]
 fn a_probe_that_finds_a_service_has_not_failed() {
     let report: StatusReport = serde_json::from_str(REPORT).unwrap();
@@ -174,7 +173,7 @@ fn a_probe_that_finds_a_service_has_not_failed() {
 
 /// One job may scrape several clusters: the quorum of one would hide that another has none.
 #[test]
-fn what_a_cluster_is_stands_beside_its_name() {
+fn gauges_have_a_cluster_label() {
     let report: StatusReport = serde_json::from_str(REPORT).unwrap();
     let page = page(&report, &Counters::default());
     assert!(page.contains("rota_quorum{cluster=\"shop\"} 1\n"), "{page}");
@@ -182,9 +181,9 @@ fn what_a_cluster_is_stands_beside_its_name() {
     assert!(active.any(|line| line.contains("cluster=\"shop\"")), "{page}");
 }
 
-/// All instances run, and all writes fail.
+/// Without a promoted instance all writes fail, although every instance runs.
 #[test]
-fn a_rule_asks_whether_anybody_is_promoted_in_the_words_of_the_page() {
+fn rules_use_the_exported_role_labels() {
     let rules = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/metrics-rules.yml");
     let rules = std::fs::read_to_string(rules).unwrap();
     for role in ["Promoted", "Unpromoted"] {
@@ -195,9 +194,9 @@ fn a_rule_asks_whether_anybody_is_promoted_in_the_words_of_the_page() {
     }
 }
 
-/// A node that was cut off said that all others were lost, and that its own services ran.
+/// A partitioned node reports all others as lost, and its own services as running.
 #[test]
-fn rules_believe_of_nodes_and_resources_only_who_has_quorum() {
+fn node_and_resource_rules_require_quorum() {
     let rules = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/metrics-rules.yml");
     let rules = std::fs::read_to_string(rules).unwrap();
     let seen = rules

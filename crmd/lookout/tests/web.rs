@@ -1,4 +1,4 @@
-//! The page and what it asks for, over real connections.
+//! The web server, over real connections.
 
 use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpStream};
@@ -11,7 +11,7 @@ use rota_lookout::web::{Document, Door, FullNames, Guest, Guests, Refused, Sourc
 use tokio::net::TcpListener;
 use tokio::runtime::Runtime;
 
-/// Somebody who answers each question with its name, and with whose it is.
+/// A source whose documents contain their kind and `whose`.
 fn source(whose: &'static str) -> Source {
     Arc::new(move |document: Document| {
         Box::pin(async move {
@@ -32,12 +32,12 @@ struct Served {
     guests: Arc<Guests>,
 }
 
-/// A door where everybody reads on this host, or only guests do.
+/// A server with anonymous access, or one that requires sign-in.
 fn served(is_open: bool) -> Served {
     behind(if is_open { FullNames::Nowhere } else { FullNames::Everywhere })
 }
 
-/// Where full names lead everywhere only guests read.
+/// A server with this host name policy. `Everywhere` requires sign-in.
 fn behind(full_names: FullNames) -> Served {
     let runtime = Runtime::new().unwrap();
     let listener = runtime.block_on(TcpListener::bind("127.0.0.1:0")).unwrap();
@@ -94,7 +94,7 @@ fn code(answer: &str) -> &str {
 }
 
 #[test]
-fn people_get_a_page_and_programs_their_documents() {
+fn static_files_and_documents_are_served() {
     let served = served(true);
     for (path, kind, ending) in [
         ("/", "text/html", "</html>\n"),
@@ -130,7 +130,7 @@ fn every_file_that_the_page_names_is_there() {
 }
 
 #[test]
-fn strangers_change_nothing_and_foreign_pages_read_nothing() {
+fn anonymous_changes_and_foreign_host_names_are_refused() {
     let served = served(true);
     let ask = |method, path, host| code(&served.ask(method, path, host)).to_owned();
     assert_eq!(ask("POST", "/status.json", "127.0.0.1"), "405");
@@ -147,7 +147,7 @@ fn strangers_change_nothing_and_foreign_pages_read_nothing() {
 
 /// Prometheus on another host knows its targets by full names.
 #[test]
-fn at_an_address_for_other_hosts_metrics_are_there_by_full_names_and_nothing_else_is() {
+fn metrics_listener_accepts_qualified_names_only_for_metrics() {
     let served = behind(FullNames::Metrics);
     let ask = |path| code(&served.ask("GET", path, "ctl1.example.org:9611")).to_owned();
     assert_eq!(ask("/metrics"), "200");
@@ -155,7 +155,7 @@ fn at_an_address_for_other_hosts_metrics_are_there_by_full_names_and_nothing_els
 }
 
 #[test]
-fn who_has_signed_in_sees_theirs_and_has_rota_run() {
+fn signed_in_user_reads_own_documents_and_runs_commands() {
     let served = served(false);
     let ask = |path, host| code(&served.ask("GET", path, host)).to_owned();
     assert_eq!(ask("/", "ctl1.example.org:9612"), "200", "the page itself is no secret");
@@ -180,9 +180,9 @@ fn who_has_signed_in_sees_theirs_and_has_rota_run() {
     assert_eq!(code(&get("/status.json")), "401");
 }
 
-/// Somebody closed the page in the middle of a restart, and the service stayed off for twenty minutes.
+/// An aborted restart would keep the service down until its bans expire.
 #[test]
-fn what_was_begun_for_a_page_goes_on_when_it_is_closed() {
+fn command_continues_after_the_browser_disconnects() {
     let served = served(false);
     let dir = tempfile::tempdir().unwrap();
     let done = dir.path().join("done");
@@ -202,10 +202,10 @@ fn what_was_begun_for_a_page_goes_on_when_it_is_closed() {
 }
 
 #[test]
-fn a_wrong_ticket_opens_nothing() {
+fn invalid_tickets_and_keys_are_refused() {
     let served = served(true);
     assert_eq!(code(&served.say("POST /session HTTP/1.1\r\nHost: n1", "guessed")), "403");
-    // Where everybody reads, an ended key is still said to have ended.
+    // An invalid key is refused even where anonymous access is allowed.
     assert_eq!(code(&served.with_key("GET", "/status.json", "guessed", "")), "401");
 }
 

@@ -12,7 +12,7 @@ use rota_node::entry::Entry;
 
 use super::Labels;
 
-/// Seconds: from a monitor that looks into a file to a database that recovers.
+/// Duration buckets in seconds, from a trivial monitor to a database recovery.
 const BUCKETS: [f64; 10] = [0.01, 0.05, 0.1, 0.5, 1.0, 5.0, 20.0, 60.0, 180.0, 600.0];
 
 /// Seconds: from a flash drive to a storage path failover.
@@ -20,7 +20,7 @@ const SYNC_BUCKETS: [f64; 9] = [0.001, 0.005, 0.02, 0.1, 0.3, 1.0, 3.0, 10.0, 60
 
 type Times = Family<Labels, Histogram, fn() -> Histogram>;
 
-/// The counters, and the registry that they stand in.
+/// The counters and their registry.
 pub struct Counters {
     registry: Registry,
     operations: Family<Labels, Counter>,
@@ -73,14 +73,13 @@ impl Default for Counters {
 }
 
 impl Counters {
-    /// Where they stand.
     pub(super) fn registry(&self) -> &Registry {
         &self.registry
     }
 
-    /// Counts what a step of the log tells of.
+    /// Counts a log entry and its events.
     pub fn count(&self, step: &Step) {
-        // What a new daemon reads again was counted by the one before.
+        // Replayed entries were counted by the previous daemon.
         if !step.is_live {
             return;
         }
@@ -92,7 +91,7 @@ impl Counters {
         self.happened(&step.happenings);
     }
 
-    /// Counts what people are told of.
+    /// Counts events.
     pub fn happened(&self, happenings: &[Happening]) {
         happenings.iter().for_each(|happening| self.one(happening));
     }
@@ -107,7 +106,7 @@ impl Counters {
                 let labels = vec![("node", target.to_string()), ("outcome", outcome.to_owned())];
                 self.fencings.get_or_create(&labels).inc();
             }
-            // A first look that finds what nobody expected has not failed, and of the others nobody is told.
+            // An unexpected probe result is not a failure, and expected ones are not reported.
             Happening::Operation(operation) if operation.is_probe => {}
             Happening::Operation(operation) => {
                 let outcome = match operation.status {

@@ -1,4 +1,4 @@
-//! What the cluster is now, as gauges.
+//! The cluster's current state as gauges.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -16,7 +16,7 @@ use super::Labels;
 
 /// All gauges of a report.
 pub fn of(report: &StatusReport, sight: Option<&Sight>) -> Registry {
-    // One job of the monitoring may look at several clusters, with nodes and services of the same names.
+    // One Prometheus job may scrape several clusters with the same node and resource names.
     let name = (Cow::from("cluster"), Cow::from(report.cluster.to_string()));
     let mut page = Page(Registry::with_prefix_and_labels("rota", std::iter::once(name)));
     cluster(&mut page, report);
@@ -120,7 +120,7 @@ fn replicas(page: &mut Page, sight: &Sight) {
 }
 
 fn resources(page: &mut Page, report: &StatusReport) {
-    // Instances of an anonymous clone are told apart by nobody.
+    // Anonymous clone instances share one label.
     let name = |id: &str| leaf(id).to_owned();
     let absent = report.absent_nodes();
     let active = report.resources.iter().flat_map(|resource| {

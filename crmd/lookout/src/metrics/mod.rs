@@ -1,5 +1,5 @@
-//! Metrics for Prometheus: what the cluster is ([`gauges`]) and what has happened since the daemon
-//! began ([`Counters`]). docs/metrics.md says what each means.
+//! Prometheus metrics: the current state ([`gauges`]) and events since the daemon started ([`Counters`]).
+//! docs/metrics.md describes them.
 
 mod counters;
 mod gauges;
@@ -29,7 +29,7 @@ fn encode(gauges: &Registry, counters: &Counters) -> String {
     let written = encode_registry(&mut text, gauges)
         .and_then(|()| encode_registry(&mut text, counters.registry()))
         .and_then(|()| encode_eof(&mut text));
-    // Only a writer that has no room could fail, and a text has.
+    // Writing to a `String` cannot fail.
     debug_assert!(written.is_ok());
     text
 }

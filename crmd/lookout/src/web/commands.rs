@@ -1,5 +1,5 @@
-//! What the page has `rota` do, as the person who signed in: the same words, checks, plans and refusals as
-//! in a terminal. A browser names a row of [`VERBS`] and what it is about; it cannot write options.
+//! Runs `rota` commands for the web UI as the signed-in user, with the CLI's checks and previews. A browser selects a
+//! row of [`VERBS`] and its names, and cannot pass options.
 
 use std::collections::BTreeMap;
 use std::ffi::OsStr;
@@ -13,24 +13,24 @@ use tokio::process::Command;
 
 use crate::limits::{ANSWER_BYTES_MAX, COMMAND_PATIENCE, NAME_BYTES_MAX};
 
-/// One command that the page has.
+/// A command that the web UI may run.
 struct Verb {
     words: &'static str,
     /// How many names may follow.
     names_max: usize,
-    /// With what it only says what would follow; none if it cannot.
+    /// The option for a preview, if there is one.
     plan: Option<&'static str>,
-    /// With what it is done.
+    /// The options for the real run.
     does: &'static [&'static str],
 }
 
 impl Verb {
-    /// Something that has a plan.
+    /// A command with a preview.
     const fn change(words: &'static str, names_max: usize) -> Self {
         Self { words, names_max, plan: Some("--dry-run"), does: &[] }
     }
 
-    /// Something that has none: it changes nothing, or not by a plan.
+    /// A command without a preview.
     const fn at_once(words: &'static str, names_max: usize, does: &'static [&'static str]) -> Self {
         Self { words, names_max, plan: None, does }
     }
@@ -77,7 +77,7 @@ const VERBS: &[Verb] = &[
     Verb::at_once("availability", 0, &[JSON]),
 ];
 
-/// Every command that a browser can ask for, with `x` for each name; for who knows the grammar of `rota`.
+/// Every possible command, with `x` for each name, for testing against the CLI's grammar.
 pub fn all() -> impl Iterator<Item = Vec<&'static str>> {
     VERBS.iter().flat_map(|verb| {
         let names = std::iter::repeat_n("x", verb.names_max);
@@ -87,33 +87,33 @@ pub fn all() -> impl Iterator<Item = Vec<&'static str>> {
     })
 }
 
-/// What a browser asks for.
+/// A browser's command request.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Wanted {
-    /// The words of a row.
+    /// The command's name.
     command: String,
-    /// What it is about.
+    /// Its arguments.
     #[serde(default)]
     names: Vec<String>,
-    /// Whether only to say what would follow.
+    /// Whether to show only the preview.
     #[serde(default)]
     plan: bool,
 }
 
-/// Why something is not run.
+/// Why a request is rejected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Unknown {
-    /// No row has these words.
+    /// The command is unknown.
     #[error("the web UI has no such command; use the command line instead (see 'rota help')")]
     Command,
-    /// Names are missing, too many, or none.
+    /// Names are missing, surplus or invalid.
     #[error(
         "the web UI sent a command whose argument (a node, resource or history entry) is missing or invalid; reload \
      the page and try again"
     )]
     Names,
-    /// There is no plan of it.
+    /// The command has no preview.
     #[error("the web UI cannot preview the effect of this command")]
     Plan,
 }
@@ -126,10 +126,10 @@ pub(super) fn is_name(text: &str) -> bool {
 }
 
 impl Wanted {
-    /// The words behind `rota`.
+    /// The arguments for `rota`.
     ///
     /// # Errors
-    /// When the page has no such command.
+    /// When the request is invalid.
     pub fn words(&self) -> Result<Vec<&str>, Unknown> {
         let verb = VERBS.iter().find(|verb| verb.words == self.command).ok_or(Unknown::Command)?;
         let count = self.names.len();
@@ -148,23 +148,23 @@ impl Wanted {
     }
 }
 
-/// How `rota` is run for somebody.
+/// Runs `rota` as a user.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Runner {
-    /// The program with its first words: `setpriv` and its options where they are another user.
+    /// The program and its leading arguments, which begin with `setpriv` for another user.
     pub program: Vec<String>,
     /// All of its environment.
     pub environment: BTreeMap<String, String>,
 }
 
-/// What it said.
+/// A command's result.
 #[derive(Debug, PartialEq, Eq, Serialize)]
 pub struct Answer {
-    /// Whether it did what was asked for.
+    /// Whether it succeeded.
     good: bool,
     /// Its output.
     text: String,
-    /// What it said beside that.
+    /// Its error output.
     notes: String,
 }
 
@@ -175,7 +175,7 @@ impl Answer {
 }
 
 impl Runner {
-    /// Runs `rota WORDS…` to its end, or until nobody would wait any longer.
+    /// Runs `rota WORDS…` until it exits or times out.
     pub async fn run(&self, words: &[impl AsRef<OsStr> + Sync]) -> Answer {
         self.run_with_input(words, "").await
     }
@@ -209,7 +209,7 @@ impl Runner {
             Ok((text, notes, Ok(status))) => Answer { good: status.success(), text, notes },
             Ok((_, notes, Err(error))) => Answer::failed(format!("{notes}{error}")),
             Err(_) => {
-                // It takes back what it holds for as long as it runs, as the bans of a restart.
+                // SIGTERM lets it remove temporary constraints, such as the bans of a restart.
                 if let Some(pid) = child.id().and_then(|id| i32::try_from(id).ok()) {
                     // It may have ended just now.
                     let _ = kill(Pid::from_raw(pid), Signal::SIGTERM);
@@ -223,7 +223,7 @@ impl Runner {
     }
 }
 
-/// The beginning of what comes out of a pipe. The program ends when it writes more.
+/// Reads a pipe up to the size limit, then closes it.
 async fn read(pipe: Option<impl AsyncRead + Unpin>) -> String {
     let mut bytes = Vec::new();
     if let Some(pipe) = pipe {
@@ -243,7 +243,7 @@ mod tests {
     }
 
     #[test]
-    fn a_browser_names_rows_and_things_but_no_options() {
+    fn browser_selects_commands_and_names_but_no_options() {
         let planned = words(r#"{"command":"node standby","names":["n1"],"plan":true}"#);
         assert_eq!(planned.as_deref(), Ok("node standby n1 --dry-run"));
         let moved = words(r#"{"command":"resource move","names":["web","n2"]}"#);
@@ -265,7 +265,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_it_says_comes_back() {
+    async fn runner_returns_output_and_exit_status() {
         let sh = ["/bin/sh", "-c", "echo \"$0 $1\"; echo but >&2; exit $2"].map(str::to_owned);
         let runner = Runner { program: sh.to_vec(), ..Runner::default() };
         let wanted = |good| Answer { good, text: "a b\n".into(), notes: "but\n".into() };

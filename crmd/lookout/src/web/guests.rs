@@ -1,5 +1,5 @@
-//! Who may do more than look. There are no passwords: somebody whom the daemon knows by its socket asks
-//! there for a ticket, and a browser makes a key of it, once.
+//! Web UI sessions. There are no passwords: a user gets a one-time ticket through the daemon's socket, and the browser
+//! exchanges it for a session key.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -13,17 +13,17 @@ use super::Source;
 use super::commands::Runner;
 use crate::limits::{KEY_LIFE, KEYS_MAX, TICKET_LIFE, TICKETS_MAX};
 
-/// Somebody who acts by the page.
+/// A user of the web UI.
 pub struct Guest {
-    /// The name of the user, for people.
+    /// The user's display name.
     pub name: String,
-    /// What they may see.
+    /// The documents that the user may read.
     pub documents: Source,
     /// How `rota` is run for them.
     pub rota: Runner,
 }
 
-/// Everybody who may.
+/// All tickets and sessions.
 #[derive(Default)]
 pub struct Guests {
     tickets: Mutex<Passes>,
@@ -31,7 +31,7 @@ pub struct Guests {
 }
 
 impl Guests {
-    /// A ticket for somebody's browser.
+    /// Issues a sign-in ticket.
     ///
     /// # Errors
     /// When the kernel gives no randomness.
@@ -40,7 +40,7 @@ impl Guests {
         tickets.give(Arc::new(guest), now, TICKET_LIFE, TICKETS_MAX)
     }
 
-    /// Makes a key of a ticket, which is worth nothing afterwards; none if it is no ticket (any more).
+    /// Consumes a ticket and returns a session key; `None` if the ticket is invalid or expired.
     pub fn sign_in(&self, ticket: &str, now: Instant) -> Option<(String, Arc<Guest>)> {
         let mut tickets = self.tickets.lock().unwrap_or_else(PoisonError::into_inner);
         let guest = tickets.take(ticket, now)?;
@@ -49,18 +49,18 @@ impl Guests {
         Some((key, guest))
     }
 
-    /// Whose key it is; none if it opens nothing (any more).
+    /// The user of a session key; `None` if it is invalid or expired.
     pub fn find(&self, key: &str, now: Instant) -> Option<Arc<Guest>> {
         self.keys.lock().unwrap_or_else(PoisonError::into_inner).find(key, now)
     }
 
-    /// The key opens nothing from now on.
+    /// Ends a session.
     pub fn sign_out(&self, key: &str, now: Instant) {
         self.keys.lock().unwrap_or_else(PoisonError::into_inner).take(key, now);
     }
 }
 
-/// Secrets by their digests: how long it takes to find one says nothing of the others.
+/// Secrets indexed by digest, so that lookup time reveals nothing about them.
 #[derive(Default)]
 struct Passes(BTreeMap<[u8; 32], Pass>);
 
@@ -70,7 +70,7 @@ struct Pass {
 }
 
 impl Passes {
-    /// Makes a new one. Where there are too many, the one that ends first goes.
+    /// Issues a secret. At the limit, the one that expires first is evicted.
     fn give(
         &mut self,
         guest: Arc<Guest>,
@@ -114,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn a_ticket_opens_once_and_not_for_long() {
+    fn ticket_works_once_and_expires() {
         let (guests, now) = (Guests::default(), Instant::now());
         let ticket = guests.invite(guest("carol"), now).expect("randomness");
         assert!(guests.find(&ticket, now).is_none(), "a ticket is no key");
@@ -131,7 +131,7 @@ mod tests {
     }
 
     #[test]
-    fn there_are_never_too_many_and_the_newest_stay() {
+    fn oldest_ticket_is_evicted_at_the_limit() {
         let (guests, now) = (Guests::default(), Instant::now());
         let at = |n: usize| now + Duration::from_millis(n as u64);
         let tickets: Vec<String> = (0..=TICKETS_MAX)

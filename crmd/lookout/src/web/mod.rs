@@ -1,5 +1,4 @@
-//! What a browser or a scraper gets from this node over HTTP: a page that shows the cluster as it is now, and
-//! [`crate::metrics`].
+//! The HTTP server for the web UI and [`crate::metrics`].
 //!
 //! The page is the files in `page/`, built into the program. It polls the status report and
 //! the newest history entries. Only a signed-in user ([`Guests`]) can make changes, which run as
@@ -27,7 +26,7 @@ pub use status::status_json;
 use crate::limits::EVENTS_READ;
 use crate::past::{Past, Wanted};
 
-/// What has to be made anew for each question.
+/// A document that is generated for each request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Document {
     /// Metrics in the text format of OpenMetrics.
@@ -38,7 +37,7 @@ pub enum Document {
     Events,
 }
 
-/// Makes a document for somebody.
+/// Generates documents for one user.
 pub type Source = Arc<
     dyn Fn(Document) -> Pin<Box<dyn Future<Output = Result<String, Refused>> + Send>> + Send + Sync,
 >;
@@ -46,24 +45,24 @@ pub type Source = Arc<
 /// Why there is no document.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Refused {
-    /// Nobody is left who could make it.
+    /// The daemon is shutting down.
     #[error("the daemon is shutting down")]
     Ending,
-    /// It is not for them, and why.
+    /// The user may not read it, for this reason.
     #[error("{0}")]
     Forbidden(String),
-    /// They are not who they were when they signed in, and why.
+    /// The user's identity has changed since sign-in, as described.
     #[error("{0}")]
     Stranger(String),
 }
 
-/// Whether nobody wants to read it: somebody looked, and found what was expected.
+/// Whether a record is a monitor with the expected result.
 fn is_routine(what: &What) -> bool {
     matches!(what, What::Operation { operation, .. }
         if operation.task == "monitor" && operation.went_well())
 }
 
-/// The newest records of a node's history for [`Document::Events`]; for a thread that may wait for the disk.
+/// The newest history records for [`Document::Events`]. This may block on the disk.
 pub fn events(past: Option<&Past>) -> String {
     let newest = Wanted { newest: Some(EVENTS_READ), ..Wanted::default() };
     let found = past.and_then(|past| past.read(newest).ok()).unwrap_or_default();
@@ -76,7 +75,7 @@ pub fn events(past: Option<&Past>) -> String {
     serde_json::Value::from_iter(records).to_string()
 }
 
-/// What a page tells apart in a line of the history.
+/// A record's category for the web UI.
 fn kind(what: &What) -> Value {
     match what {
         What::Configured(_) => json!({ "is": "change" }),

@@ -1,4 +1,4 @@
-//! What stands behind which path, and for whom.
+//! HTTP routes and their access control.
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -24,7 +24,7 @@ use super::guests::{Guest, Guests};
 use super::{Document, Refused, Source, options};
 use crate::limits::{COMMANDS_MAX, QUESTION_BYTES_MAX, QUESTION_PATIENCE};
 
-/// The files of the page, built into the program: path, kind, text.
+/// The embedded files of the web UI: path, content type and text.
 const FILES: &[(&str, &str, &str)] = &[
     ("/", "text/html", include_str!("page/page.html")),
     ("/page.css", "text/css", include_str!("page/page.css")),
@@ -49,26 +49,26 @@ const FILES: &[(&str, &str, &str)] = &[
 
 const JSON: &str = "application/json";
 
-/// One address at which people and programs come in.
+/// The access policy of one listener.
 #[derive(Clone)]
 pub struct Door {
-    /// What everybody may read who gets here; none: only who has signed in reads.
+    /// The documents for anonymous requests; `None` requires sign-in.
     pub open: Option<Source>,
-    /// Who may sign in; none where others could listen.
+    /// The sessions; `None` on a listener that could be eavesdropped.
     pub guests: Option<Arc<Guests>>,
-    /// Where names of other domains lead in.
+    /// Where fully qualified host names are accepted.
     pub full_names: FullNames,
 }
 
-/// Where one may ask by a full name. What everybody may read, a foreign page could read through a browser that
-/// gets here: it gives its own name this address ("DNS rebinding").
+/// Where a fully qualified `Host` header is accepted. Otherwise a foreign site could read anonymous documents through
+/// DNS rebinding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FullNames {
-    /// Nowhere: who asks on this host knows its address.
+    /// Nowhere: local clients use the address.
     Nowhere,
-    /// At the metrics: Prometheus knows its targets by full names.
+    /// Only for metrics, since Prometheus addresses targets by name.
     Metrics,
-    /// Everywhere: only who has signed in reads.
+    /// Everywhere, since reading requires sign-in.
     Everywhere,
 }
 
@@ -81,7 +81,7 @@ struct Here {
     places: Arc<Semaphore>,
 }
 
-/// All paths of a door.
+/// The router of a listener.
 pub fn routes(door: Door) -> Router {
     let here = Here { door, places: Arc::new(Semaphore::new(COMMANDS_MAX)) };
     let mut pages = Router::new();
@@ -110,7 +110,7 @@ pub fn routes(door: Door) -> Router {
         .with_state(here)
 }
 
-/// The request when all of it has come: who begins one and goes silent would hold a place for long.
+/// Buffers a request with a timeout, so that a stalled client cannot hold a connection slot.
 async fn arrived(request: Request, next: Next) -> Response {
     let (head, body) = request.into_parts();
     match tokio::time::timeout(QUESTION_PATIENCE, to_bytes(body, QUESTION_BYTES_MAX)).await {
@@ -133,7 +133,7 @@ async fn metrics(here: State<Here>, headers: HeaderMap) -> Response {
     here.read(&headers, Document::Metrics, kind).await
 }
 
-/// A ticket becomes a key.
+/// Exchanges a ticket for a session key.
 async fn sign_in(State(here): State<Here>, ticket: String) -> Response {
     let Some(guests) = &here.door.guests else {
         let why = "signing in is disabled on this unencrypted address; use the address of 'web' in rotad.toml\n";
@@ -214,7 +214,7 @@ impl Here {
 
     async fn read(&self, headers: &HeaderMap, document: Document, kind: &'static str) -> Response {
         let guest = self.guest(headers);
-        // A key that has ended is said to have, even where everybody may read.
+        // Report an expired key even where anonymous access is allowed.
         let open = self.door.open.as_ref().filter(|_| key(headers).is_none());
         let Some(source) = guest.as_ref().map(|guest| &guest.documents).or(open) else {
             return sign_in_first();
@@ -238,7 +238,7 @@ fn sign_in_first() -> Response {
         .into_response()
 }
 
-/// The key that a request shows. It is no cookie, so that no foreign page can use it.
+/// A request's session key. It is not a cookie, so other sites cannot use it.
 fn key(headers: &HeaderMap) -> Option<&str> {
     headers.get(AUTHORIZATION)?.to_str().ok()?.strip_prefix("Bearer ")
 }
@@ -256,7 +256,7 @@ async fn only_as_people_say(State(here): State<Here>, request: Request, next: Ne
     (StatusCode::MISDIRECTED_REQUEST, why).into_response()
 }
 
-/// Whether the question names this host by an address, or by a name without a dot.
+/// Whether the `Host` header is absent, an IP address, or a name without a dot.
 fn is_named_by_people(headers: &HeaderMap) -> bool {
     let Some(host) = headers.get(HOST).and_then(|host| host.to_str().ok()) else { return true };
     let name = host.rsplit_once(':').map_or(host, |(name, port)| {
@@ -266,7 +266,7 @@ fn is_named_by_people(headers: &HeaderMap) -> bool {
     name.parse::<IpAddr>().is_ok() || !name.contains('.')
 }
 
-/// What a browser is told of everything: it runs only what stands here, and keeps nothing.
+/// Adds security headers: same-origin content only, and no caching.
 async fn guarded(mut response: Response) -> Response {
     let policy = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; \
                   img-src data:; frame-ancestors 'none'; base-uri 'none'; form-action 'none'";

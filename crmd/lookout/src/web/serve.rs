@@ -18,10 +18,10 @@ use tokio_rustls::TlsAcceptor;
 use super::routes::{Door, routes};
 use crate::limits::{BROWSERS_MAX, CONNECTION_LIFE, QUESTION_PATIENCE};
 
-/// What a host proves itself by, out of certificate and key in PEM; with the certificate as browsers see it.
+/// Builds a TLS acceptor from a PEM certificate and key. Also returns the leaf certificate in DER.
 ///
 /// # Errors
-/// For what is no PEM, and for a key that does not fit.
+/// When the PEM is invalid or the key does not match.
 pub fn seal(certificate: &str, key: &str) -> io::Result<(TlsAcceptor, Vec<u8>)> {
     let chain = CertificateDer::pem_slice_iter(certificate.as_bytes());
     let chain = chain.collect::<Result<Vec<_>, _>>().map_err(io::Error::other)?;
@@ -37,18 +37,18 @@ pub fn seal(certificate: &str, key: &str) -> io::Result<(TlsAcceptor, Vec<u8>)> 
     Ok((TlsAcceptor::from(Arc::new(config)), shown))
 }
 
-/// Answers for as long as the daemon lives; over TLS if there is a seal.
+/// Serves connections forever, over TLS if `seal` is given.
 pub async fn serve(listener: TcpListener, seal: Option<TlsAcceptor>, door: Door) {
     let places = Arc::new(Semaphore::new(BROWSERS_MAX));
     let routes = routes(door);
     loop {
-        // Never closed. Who finds no place waits in the system's queue.
+        // The semaphore is never closed. Excess connections wait in the listen backlog.
         let place = Arc::clone(&places).acquire_owned().await;
         match listener.accept().await {
             Ok((stream, _)) => {
                 let (routes, seal) = (routes.clone(), seal.clone());
                 tokio::spawn(async move {
-                    // What goes wrong between a browser and its connection is theirs.
+                    // Errors of a single connection are ignored.
                     let _ = tokio::time::timeout(CONNECTION_LIFE, meet(stream, seal, routes)).await;
                     drop(place);
                 });
@@ -69,7 +69,7 @@ async fn meet(stream: TcpStream, seal: Option<TlsAcceptor>, routes: Router) -> i
 
 async fn answer(stream: impl AsyncRead + AsyncWrite + Unpin, routes: Router) -> io::Result<()> {
     let mut server = http1::Builder::new();
-    // It also ends a connection on which nobody asks any more.
+    // This timeout also closes idle connections.
     server.timer(TokioTimer::new()).header_read_timeout(QUESTION_PATIENCE);
     let served = server.serve_connection(TokioIo::new(stream), TowerToHyperService::new(routes));
     served.await.map_err(io::Error::other)
