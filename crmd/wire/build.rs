@@ -12,7 +12,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         println!("cargo:rerun-if-changed={file}");
     }
     let descriptors = protox::compile(files, ["proto"])?;
-    // Megabytes, which are not copied then.
+    // Avoids copying a field that can be megabytes.
     tonic_prost_build::configure()
         .bytes(".rota.admin.v1.CibReply.status")
         .compile_fds(descriptors)?;

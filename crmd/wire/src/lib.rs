@@ -1,7 +1,6 @@
-//! Protobuf and gRPC: what nodes and clients say to each other.
+//! The protobuf and gRPC protocols of nodes and clients.
 //!
-//! The files are in `proto/`; fields are only ever added, so that nodes of neighbouring versions
-//! understand each other (architecture, D11).
+//! The files are in `proto/`. Fields are only ever added, so that adjacent releases interoperate.
 
 /// Node to node: one stream of envelopes per direction.
 pub mod peer {
@@ -9,7 +8,7 @@ pub mod peer {
     tonic::include_proto!("rota.peer.v1");
 }
 
-/// How a newcomer is let in.
+/// Joining a cluster.
 pub mod join {
     #![expect(missing_docs, reason = "generated; documented in proto/join.proto")]
     tonic::include_proto!("rota.join.v1");
