@@ -1,12 +1,10 @@
-//! The DC's loop: changed state → plan → transition → orders → committed results.
+//! The DC's loop: state change → scheduler → transition → action requests → committed results.
 //!
-//! A controller exists from the moment a node leads until it does not. It begins by asking every
-//! member what it still has in flight from older DCs; from their answers on no order of an older
-//! DC can begin anywhere, and what has begun is part of the first plan.
+//! A controller exists while its node leads. It first asks every member for the actions in flight from earlier DCs. A
+//! member that has answered starts no more such actions, and the first transition accounts for those that have begun.
 //!
-//! Plans are made elsewhere ([`crate::planner`]). From the moment in which one is found to be stale
-//! nothing of it begins but what belongs to units of work that have begun; these are carried to
-//! their end beside the plans that follow ([`carried`]).
+//! The scheduler runs outside the loop ([`crate::planner`]). An aborted transition starts only the actions of units of
+//! work that have already begun. These complete alongside later transitions ([`in_flight`]).
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -46,70 +44,70 @@ use planning::Planning;
 use rota_executor::order::{Order, OrderId, Token};
 use throttle::Throttle;
 
-/// What the controller wants of the node beside effects.
+/// A request from the controller to its node.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Want {
-    /// Put this into the log.
+    /// Propose this entry.
     Propose(Box<Entry>, Purpose),
-    /// Make this node harmless.
+    /// Fence a node.
     Fence {
         /// The node.
         target: NodeName,
-        /// How.
+        /// The fence action.
         action: rota_transition::FenceAction,
         /// Seconds to wait first.
         delay_s: u32,
     },
-    /// Of all fencing that plans have asked for only this is still wanted.
+    /// Cancel all scheduled fencing except that of these nodes.
     FenceOnly(BTreeSet<NodeName>),
-    /// An order for this very node.
+    /// An action request for the local node.
     OrderHere(Box<Order>),
 }
 
-/// What lies on the controller's desk while it works on one thing.
+/// The context of one call to the controller.
 pub struct Desk<'a> {
     /// The time.
     pub now: Now,
-    /// What the log has made.
+    /// The replicated state.
     pub state: &'a ClusterState,
-    /// What is to be done.
+    /// Collects effects.
     pub todo: &'a mut Vec<Effect>,
-    /// What the node is to do beside.
+    /// Collects requests to the node.
     pub wants: &'a mut Vec<Want>,
 }
 
-/// An action of a plan of this term.
+/// An action of a transition of this term.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Place {
     transition: u64,
     action: ActionId,
 }
 
-/// An order that was given and whose end the log does not hold.
+/// An issued action request whose result is not committed yet.
 struct Given {
     order: Order,
     node: NodeId,
-    /// Which action it carries out, if it is one of a plan of this term.
+    /// Its action, if it belongs to a transition of this term.
     place: Option<Place>,
-    /// Why that was planned.
+    /// Why it was scheduled.
     why: Option<Text>,
     /// Its node has acknowledged it, or its intent is committed.
     taken: bool,
     sent: Option<Moment>,
-    /// Its node has taken it, and will have answered by then, if ever.
+    /// The deadline for the result, once the node has acknowledged the request.
     answered_by: Option<Moment>,
 }
 
-/// What members have in flight from older DCs, and who has yet to say it.
+/// The progress of asking members for their in-flight actions.
 #[derive(Default)]
 struct Sync {
-    /// Who has said it in this term: no order of an older DC can begin there any more.
+    /// Members that have answered in this term, and so accept no more requests from earlier DCs.
     answered: BTreeSet<NodeId>,
-    /// Members who have not.
+    /// Members that have not answered.
     waiting: BTreeSet<NodeId>,
     /// When they were asked last.
     sent: Option<Moment>,
-    /// Everybody who was a member when the term began has answered.
+    /// All nodes that were members at the start of the term have answered.
     in_charge: bool,
 }
 
@@ -119,54 +117,54 @@ pub struct Controller {
     term: Term,
     /// When the term began.
     began: Moment,
-    /// The number of the present plan.
+    /// The number of the current transition.
     transition: u64,
     next_order: u64,
     sync: Sync,
-    /// Walks the present plan.
+    /// Executes the current transition.
     executor: Option<Executor>,
-    /// What older plans have begun.
+    /// The unfinished work of earlier transitions.
     carried: Vec<Remainder>,
     given: BTreeMap<OrderId, Given>,
-    /// Whom plans wanted fenced and who is not proven off yet.
+    /// Nodes whose scheduled fencing is not confirmed yet.
     fencing: BTreeSet<NodeName>,
-    /// A node was fenced for the present plan: what it failed with is forgotten, so that there may
-    /// be more to do when the plan, which nobody holds up for it, is carried out.
+    /// A node that was fenced in the current transition. That cleared its failures without an abort, so the scheduler
+    /// runs again when the transition completes.
     fenced_for_it: Option<NodeId>,
-    /// Under which plan the last life of a node ended.
+    /// The transition in which each node's last incarnation ended.
     gone_in: BTreeMap<NodeName, u64>,
-    /// Why another plan is needed.
+    /// Why a new transition is needed.
     stale: Option<AbortReason>,
-    /// The plan that is being made.
+    /// The scheduler run in progress.
     planning: Option<Planning>,
     next_ticket: u64,
     /// Scheduler runs that were cancelled in a row.
     cancelled_runs: u32,
     dispatcher: dispatch::Dispatcher,
-    /// A plan in a row was thrown away because the world changed while it was made.
+    /// The previous scheduler result was discarded because its input had changed.
     thrown_away: bool,
-    /// The present plan lets all members go: together, when nothing else is left to do.
+    /// The current transition shuts down all members together, as its last step.
     all_leave: bool,
-    /// What the present plan was made of.
+    /// The input of the current transition.
     made_of: Option<Arc<Cib>>,
     planned_at: Now,
     recheck_at: Option<WallTime>,
-    /// How long a plan holds although nothing happens (`cluster-recheck-interval`).
+    /// `cluster-recheck-interval`.
     recheck_every: Option<Duration>,
     plans_in_a_row: u32,
     idle_askers: VecDeque<(NodeId, u64)>,
     relations: Relations,
     reasons: Reasons,
-    /// What people are told while the present plan stands for one that its checker refused.
+    /// The warning shown while the current transition replaces one that the checker rejected.
     refused: Option<rota_ids::Text>,
     lately: Lately,
-    /// Whom the present plan holds for the best until its first monitor has answered.
+    /// Newly promoted instances that get the best promotion score until their first monitor completes.
     settling: BTreeSet<(NodeName, Text)>,
-    /// Whom the last plan did not have fenced, for they were needed ([`Self::needed`]) or spared.
+    /// The nodes that the last scheduler run was not to fence: needed ([`Self::needed`]) or spared.
     restraint_then: Restraint,
     zone: Zone,
     throttle: Throttle,
-    /// Members that are lost to this node ([`missed`]).
+    /// Members that this node has lost contact with ([`missed`]).
     missed: BTreeSet<NodeId>,
 }
 
@@ -211,13 +209,13 @@ impl Controller {
         }
     }
 
-    /// The same, where dates in rules are meant in this zone.
+    /// Sets the time zone for dates in rules.
     pub fn in_zone(mut self, zone: Zone) -> Self {
         self.zone = zone;
         self
     }
 
-    /// These members are not heard now, and the next view may have to wait.
+    /// Sets the members that are unreachable or lagging, before a new membership records that.
     pub fn count_without(&mut self, silent: BTreeSet<NodeId>, behind: BTreeSet<NodeId>) {
         self.throttle.count_without(silent, behind);
     }
@@ -232,17 +230,17 @@ impl Controller {
         self.began
     }
 
-    /// The number of the latest plan of this term.
+    /// The number of the latest transition of this term.
     pub fn transition(&self) -> u64 {
         self.transition
     }
 
-    /// The token of orders given now.
+    /// The fencing token for new action requests.
     pub fn token(&self, state: &ClusterState) -> Token {
         Token { term: self.term, view: state.view.id, transition: self.transition }
     }
 
-    /// The plan must be made again. Of the present one only that goes on which has begun.
+    /// Aborts the transition. Only work that has begun continues.
     pub fn stale(&mut self, why: AbortReason, desk: &mut Desk<'_>) {
         if let Some(planning) = &mut self.planning {
             planning.outdated_by(&why);
@@ -261,14 +259,14 @@ impl Controller {
         self.walk(StepInput::Drain, desk);
     }
 
-    /// Somebody wants to know when there is nothing left to do.
+    /// Registers a request to be notified when the cluster is idle.
     pub fn tell_when_idle(&mut self, asker: NodeId, question: u64) {
         if !self.idle_askers.contains(&(asker, question)) {
             self.idle_askers.push_back((asker, question));
         }
     }
 
-    /// Those who asked, if there is nothing left to do now.
+    /// Takes these requests if the cluster is idle.
     pub fn idle_askers(&mut self, nothing_else: bool) -> Vec<(NodeId, u64)> {
         if nothing_else && self.is_idle() {
             self.idle_askers.drain(..).collect()
@@ -277,13 +275,13 @@ impl Controller {
         }
     }
 
-    /// Whether nothing is planned, ordered or running.
+    /// Whether no action is scheduled or in flight.
     pub fn is_idle(&self) -> bool {
         let running = self.executor.as_ref().is_some_and(|executor| !executor.is_finished());
         !running && self.is_settled()
     }
 
-    /// Whether there is nothing to do beside the present plan, and no other one to come.
+    /// Whether nothing is pending apart from the current transition.
     fn is_settled(&self) -> bool {
         self.stale.is_none()
             && self.planning.is_none()
@@ -293,7 +291,7 @@ impl Controller {
             && self.sync.in_charge
     }
 
-    /// Moves on: asks, plans, and repeats what was not heard. Call it after every batch of news.
+    /// Queries members, starts the scheduler and resends requests as needed. Call it after every batch of events.
     pub fn advance(&mut self, may_act: bool, desk: &mut Desk<'_>) {
         if !self.have_all_answered(desk) || !may_act {
             return;

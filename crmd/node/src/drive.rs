@@ -1,37 +1,36 @@
-//! The one loop around a node. The daemon and the simulator turn it with different [`Edges`]: what is
-//! simulated is what runs.
+//! The event loop. The daemon and the simulator run the same loop with different [`Edges`].
 
 use rota_replica::LogStore;
 
 use crate::event::{Effect, Event, Now};
 use crate::node::{Error, Node};
 
-/// How many events one round takes in: all of them share one sync.
+/// The maximum number of events in one round.
 pub const BATCH_MAX: usize = 256;
 
-/// What is around a node: sockets, processes and a clock, or their likenesses.
+/// A node's environment: sockets, processes and a clock, real or simulated.
 pub trait Edges {
-    /// Where its log is.
+    /// The store of the Raft log.
     type Store: LogStore;
 
-    /// The node; none once its daemon has ended, which any effect may bring about.
+    /// The node; none once its daemon has exited, which any effect may cause.
     fn node(&mut self) -> Option<&mut Node<Self::Store>>;
 
     /// The time.
     fn now(&self) -> Now;
 
-    /// The next thing that has happened, without waiting for one.
+    /// The next event, without blocking.
     fn next_event(&mut self) -> Option<Event>;
 
-    /// Does what the node wants done.
+    /// Executes an effect.
     fn carry_out(&mut self, effect: Effect);
 }
 
-/// One round: takes in whatever is at hand, carries out what may leave before our own disk has it, writes and
-/// syncs, carries out the rest, and once more while there is more.
+/// Runs one round: takes the pending events, sends the leader's new entries, then flushes the node and executes its
+/// effects until none are left.
 ///
 /// # Errors
-/// All errors are final: the node cannot go on.
+/// Every error is fatal for the node.
 pub fn round(edges: &mut impl Edges) -> Result<(), Error> {
     for _ in 0..BATCH_MAX {
         let (Some(event), now, Some(node)) = (edges.next_event(), edges.now(), edges.node()) else {

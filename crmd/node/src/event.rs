@@ -1,4 +1,4 @@
-//! Every reason to wake up, and everything a node can do to the world.
+//! The inputs and outputs of a node.
 
 mod client;
 pub(crate) mod logged;
@@ -21,11 +21,11 @@ use crate::story::Story;
 pub use client::{Ask, NOT_WRITTEN_ALONE, Told};
 pub use rota_executor::{AgentOutcome, ExecStatus, Now, RunId};
 
-/// One question of a client on this host.
+/// Identifies a request of a local client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct RequestId(pub u64);
 
-/// Something happened.
+/// An input of a node.
 #[derive(Clone, Debug)]
 pub enum Event {
     /// [`rota_replica::limits::TICK_MS`] have passed.
@@ -46,36 +46,36 @@ pub enum Event {
     },
     /// A peer cannot be reached by the transport.
     Unreachable(NodeId),
-    /// Others may have to lead: unless this life is in a view already, it does not ask to for a moment.
+    /// Delay campaigning briefly so that another node can lead, unless this incarnation is already a member.
     StandBack,
-    /// News of the membership layer.
+    /// A report of the membership layer.
     Membership(Report),
     /// An agent ended.
     AgentEnded {
         /// Which run.
         run: RunId,
-        /// How.
+        /// Its outcome.
         outcome: AgentOutcome,
     },
-    /// The host says that something of this resource has ended. Only a monitor can say what that means.
+    /// The host reports that part of this resource has ended. A monitor has to determine its state.
     MayHaveEnded(Text),
-    /// A fence device that this host was asked to run answered.
+    /// A fence device operation on this host ended.
     DeviceEnded {
         /// Which run.
         attempt: AttemptId,
-        /// What it said.
+        /// The device's reply.
         reply: Reply,
     },
-    /// What fence devices show of the power of nodes that are heard.
+    /// The power status that fence devices report for reachable nodes.
     DevicesLooked(Vec<Shown>),
-    /// A roll call has shown that one of two is gone from the network of the fence devices.
+    /// The ARP check found one of two nodes cut off from the network of the fence devices.
     CutOff {
         /// As in [`Effect::RollCall`].
         race: AttemptId,
         /// Which one.
         who: rota_fencing::roll_call::CutOff,
     },
-    /// A plan was made.
+    /// The result of [`Effect::Plan`].
     Planned(Box<PlanMade>),
     /// The result of [`Effect::Digest`].
     Digested(StateDigest),
@@ -83,87 +83,87 @@ pub enum Event {
     ForkedStores(Vec<Text>),
     /// Write a snapshot in the next flush: the daemon is about to be replaced.
     SnapshotWanted,
-    /// This host has done its part of what all nodes do together.
+    /// This host has completed its part of a cluster-wide change.
     Followed(Followed),
     /// Something has happened on the stream of a remote node.
     Remote {
         /// The stream.
         stream: StreamId,
-        /// What.
+        /// The event.
         event: StreamEvent,
     },
     /// The result of [`Effect::CheckNetworks`]: whether each target has answered.
     NetworksChecked(Vec<bool>),
-    /// A client on this host asks for something.
+    /// A request of a local client.
     Asked {
         /// For the answer.
         request: RequestId,
-        /// What.
+        /// The request.
         ask: Ask,
     },
 }
 
-/// What a fence device shows of a node that is heard.
+/// The power status that a fence device reports for a reachable node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Shown {
     /// The node.
     pub target: NodeName,
     /// The device.
     pub device: rota_fencing::DeviceId,
-    /// Off, which it is not: the device switches another host.
+    /// The device reports it as off, so the device controls another host.
     pub misleads: bool,
 }
 
-/// What a host has done of what all nodes do together.
+/// A host's completed part of a cluster-wide change.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Followed {
-    /// A step of a change of keys.
+    /// A step of a key rotation.
     Keys {
         /// Which change.
         number: u64,
         /// Which step.
         step: Step,
     },
-    /// It has tried other links.
+    /// A test of new links.
     Links {
         /// Which change.
         number: u64,
-        /// Why it cannot do with them.
+        /// Why the host cannot use them.
         refused: Option<Text>,
     },
-    /// Its watchdog was fed and has so many seconds; or why it cannot be used.
+    /// The timeout in seconds of the watchdog that was fed, or why it is unusable.
     Watchdog(Result<u32, Text>),
 }
 
-/// Something is to be done, in this order.
+/// An output of a node. Effects are executed in order.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Effect {
     /// Send a raft message.
     Raft {
-        /// To whom.
+        /// The recipient.
         to: NodeId,
-        /// What.
+        /// The message.
         message: Vec<u8>,
     },
     /// Send another message.
     Peer {
-        /// To whom.
+        /// The recipient.
         to: NodeId,
-        /// What.
+        /// The message.
         message: Message,
     },
     /// Run an agent; [`Event::AgentEnded`] follows.
     RunAgent {
         /// For the answer.
         run: RunId,
-        /// What to run. Of class `stonith`: ask the device whether it works.
+        /// The operation. For class `stonith`, it tests the device.
         op: Box<ResourceOp>,
     },
-    /// Take back a run that has not begun, or kill it; [`Event::AgentEnded`] follows.
+    /// Cancel a queued run, or kill a running one; [`Event::AgentEnded`] follows.
     CancelAgent(RunId),
-    /// The log holds the end of this run: its result need not be kept any longer.
+    /// Discard the saved result of this run, which is now committed.
     ForgetRun(RunId),
-    /// Make a plan, beside the loop; [`Event::Planned`] follows.
+    /// Run the scheduler off the event loop; [`Event::Planned`] follows.
     Plan(Box<PlanJob>),
     /// Run this job off the main loop, and answer with [`Event::Digested`].
     Digest(Box<DigestJob>),
@@ -171,15 +171,15 @@ pub enum Effect {
     Diverged(bool),
     /// Run a fence device; [`Event::DeviceEnded`] follows.
     RunDevice(Box<DeviceOrder>),
-    /// The answer of a device run is no longer wanted.
+    /// Cancel a fence device operation.
     CancelDevice(AttemptId),
-    /// Look who is in the network of the fence devices; [`Event::CutOff`] may follow.
+    /// Run the ARP check on the network of the fence devices; [`Event::CutOff`] may follow.
     RollCall {
         /// For the answer.
         race: AttemptId,
-        /// The other one of two.
+        /// The peer.
         rival: NodeId,
-        /// Their addresses.
+        /// The addresses of the devices.
         devices: std::collections::BTreeSet<Text>,
     },
     /// Send a message to a remote node, and close the stream if the message is final.
@@ -193,46 +193,46 @@ pub enum Effect {
     CheckNetworks(std::sync::Arc<Vec<CheckTarget>>),
     /// Answer a client.
     Tell {
-        /// The question.
+        /// The request.
         request: RequestId,
         /// The answer.
         told: Told,
     },
-    /// These are the nodes now: listen to them, connect to them, remember them.
+    /// The node list has changed: accept, connect to and save these nodes.
     Roster(Vec<Member>),
-    /// Follow a change of keys; [`Event::Followed`] says that it is done and on the disk.
+    /// Apply a step of a key rotation; [`Event::Followed`] follows once it is durable.
     Keys(Box<KeyChange>),
-    /// Say whether this host can do with other links; [`Event::Followed`] follows.
+    /// Test new links; [`Event::Followed`] follows.
     TryLinks(Box<LinkTrial>),
-    /// Keep this where a restarted daemon of the same boot finds it.
+    /// Save this runtime state for a restarted daemon of the same boot.
     Remember(Vec<u8>),
-    /// The cluster does what programs know since this level: an older one must not start here any more.
+    /// Record the cluster's feature level, so that an older daemon refuses to start.
     KeepLevel(u32),
-    /// Heartbeats have this detection time from now on; none: that of the host's settings.
+    /// Set the failure detection time; none selects the host's setting.
     LostAfter(Option<std::time::Duration>),
-    /// Heartbeats prefer these links from now on.
+    /// Set the link priorities.
     Prefer(std::collections::BTreeMap<rota_ids::LinkId, u8>),
-    /// Messages go over the links in this way from now on.
+    /// Set the link mode.
     LinkMode(crate::protocol::common::LinkMode),
-    /// The cluster is called so: the host writes it down, if it knows another name.
+    /// Save the cluster's name if it has changed.
     Named(Text),
-    /// Arm the host's watchdog, or feed it; [`Event::Followed`] says when it does otherwise than before.
+    /// Arm or feed the watchdog; [`Event::Followed`] reports a changed result.
     FeedWatchdog {
         /// Seconds from now to the reset.
         timeout_s: u32,
-        /// Later than this it must not be done any more: the loop has stood still.
+        /// Do not feed it after this time, which passes only if the event loop stalls.
         until: Moment,
     },
-    /// Stop the host's watchdog: nobody counts on it any more.
+    /// Disarm the watchdog, which no node relies on any more.
     StopWatchdog,
     /// Reset the host at once (`fence-reaction=panic`); [`Effect::Die`] follows, should that fail.
     ResetHost,
-    /// Say goodbye to the peers and end.
+    /// Announce the shutdown to the peers and exit.
     Depart,
-    /// End at once and loudly: this node must not go on.
+    /// Exit at once with this fatal error.
     Die(Text),
-    /// Something worth telling people.
+    /// Log a message for operators.
     Tale(Story),
-    /// The log went on: for whoever keeps watch. Nothing waits for it.
+    /// Notify the observers of the Raft log, without waiting for them.
     Log(Logged),
 }

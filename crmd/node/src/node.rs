@@ -1,4 +1,4 @@
-//! The whole node: one entry for everything that happens.
+//! The node's state machine, with one entry point for all events.
 
 mod clients;
 mod committed;
@@ -48,26 +48,25 @@ use rota_executor::order::OrderId;
 
 pub use error::Error;
 
-/// What a node must know of itself at its start.
+/// A node's startup configuration.
 #[derive(Clone, Debug)]
 pub struct Config {
-    /// Its number.
+    /// Its ID.
     pub me: NodeId,
     /// Its name.
     pub name: NodeName,
-    /// Which life this is.
+    /// Its incarnation.
     pub life: Incarnation,
-    /// What an earlier life of the same boot left, as [`Effect::Remember`] gave it.
+    /// The last [`Effect::Remember`] of an earlier incarnation of this boot.
     pub memory: Option<Vec<u8>>,
-    /// Tells this cluster from others that the host was in: a memory of another is not believed.
+    /// Identifies the cluster, so that runtime state from another cluster is ignored.
     pub cluster: Text,
 }
 
-/// One whole node of the cluster.
+/// One cluster node.
 ///
-/// The shell calls [`Node::step`] with whatever happened, as much of it as is at hand, and then
-/// [`Node::flush`] until it has no more: the log is written, what was committed is
-/// applied, and the effects come out in the order in which they must be carried out.
+/// The caller passes all pending events to [`Node::step`], and then calls [`Node::flush`] until it has no more. That
+/// queues log writes, applies committed entries, and returns the effects in execution order.
 pub struct Node<S: LogStore> {
     pub(crate) config: Config,
     replica: Replica<S>,
@@ -86,21 +85,20 @@ pub struct Node<S: LogStore> {
     shutdown: shutdown::Shutdown,
     snapshot_wanted: bool,
     pub(crate) retries: Retries,
-    /// The latest orders whose end this node has seen in the log: whoever is behind may still
-    /// report them as in flight.
+    /// The latest requests with a committed result. A lagging node may still report them as in flight.
     ended_orders: BTreeSet<OrderId>,
-    /// What hours and dates without a zone mean in rules.
+    /// The time zone for rules.
     pub(crate) zone: Zone,
     waits: dampening::Waits,
     host_asked: together::Asked,
     validation: Validation,
     consistency: Consistency,
     stall: Option<CommitStall>,
-    /// Who was told to be missing, while this node is alone.
+    /// The members last reported as missing, while this node has no quorum.
     missing: Option<BTreeSet<NodeId>>,
-    /// What this node as the DC told the others of its doings.
+    /// The activity reports sent as the DC.
     teller: Teller,
-    /// What the DC told this node of its doings.
+    /// The activity report received from the DC.
     heard: Heard,
     pub(crate) todo: Vec<Effect>,
     has_more: bool,
@@ -119,7 +117,7 @@ impl<S: LogStore> Node<S> {
             replica.term(),
             now,
         );
-        // Also when it cannot be read: something was begun in this boot.
+        // Even unreadable runtime state shows that something was started in this boot.
         let has_past = left.is_some() || config.life.start.0 > 1;
 
         Self {
@@ -155,28 +153,27 @@ impl<S: LogStore> Node<S> {
         }
     }
 
-    /// What hours, weekdays and dates without a zone mean in rules while this node leads: the zone
-    /// of its clocks. UTC, if nobody says.
+    /// Sets the time zone for rules while this node leads. The default is UTC.
     pub fn set_zone(&mut self, zone: Zone) {
         self.zone = zone;
     }
 
-    /// What was handed to [`Self::set_zone`].
+    /// The time zone for rules.
     pub(crate) fn zone(&self) -> &Zone {
         &self.zone
     }
 
-    /// Goes on with what an earlier life of this boot left; `known` are the runs whose end the
-    /// journal of agents has or will have.
+    /// Resumes the work of an earlier incarnation of this boot. `known` are the runs whose results the agent journal
+    /// has or will have.
     pub fn resume(&mut self, now: Now, known: &BTreeSet<RunId>) {
         let entries = self.execution.resume(now, known, &mut self.todo);
         self.propose_all(now, entries);
     }
 
-    /// Takes in one event. What follows from it comes with the next [`Self::flush`].
+    /// Takes one event. Its effects come with the next [`Self::flush`].
     ///
     /// # Errors
-    /// All errors are final: the node cannot go on.
+    /// Every error is fatal for the node.
     pub fn step(&mut self, now: Now, event: Event) -> Result<(), Error> {
         self.wake(now);
         match event {
@@ -216,8 +213,8 @@ impl<S: LogStore> Node<S> {
         Ok(())
     }
 
-    /// What may leave before our own disk has it: a leader's entries. The disks of all then work
-    /// at the same time. Carry these out and call [`Self::flush`] with nothing in between.
+    /// The leader's new entries, which may be sent before they are durable locally, so that all disks write in
+    /// parallel. Execute these effects and then call [`Self::flush`] directly.
     pub fn early(&mut self, now: Now) -> Vec<Effect> {
         self.run_executor(now);
         self.send_proposals(now);
@@ -232,20 +229,18 @@ impl<S: LogStore> Node<S> {
             .collect()
     }
 
-    /// Whether the last [`Self::flush`] handed out the first part only: carry that out, and flush
-    /// again.
+    /// Whether the last [`Self::flush`] returned only part of the effects. Execute them and flush again.
     pub fn has_more(&self) -> bool {
         self.has_more
     }
 
-    /// Writes and sends what has become due, applies what is committed, and hands out all
-    /// effects; or, if [`Self::has_more`], the answers to clients alone: they are not to wait for
-    /// the plan that their change leads to.
+    /// Queues log writes, applies committed entries, and returns all effects. If [`Self::has_more`], it returns only
+    /// the answers to clients, so that they do not wait for the transition that their change causes.
     ///
     /// # Errors
-    /// All errors are final: the node cannot go on.
+    /// Every error is fatal for the node.
     pub fn flush(&mut self, now: Now) -> Result<Vec<Effect>, Error> {
-        // What is applied may lead to proposals, and those, on a cluster of one, to entries.
+        // Applying entries can cause proposals, which a single node may commit at once.
         const ROUNDS_MAX: usize = 64;
         self.has_more = false;
         for _ in 0..ROUNDS_MAX {
@@ -276,7 +271,7 @@ impl<S: LogStore> Node<S> {
         Ok(effects)
     }
 
-    /// Has it written down what a restarted daemon must know, before the agents and devices that it speaks of are run.
+    /// Saves the runtime state before the agents and devices that it mentions are run.
     fn remember(&mut self, now: Now) {
         let owes_otherwise = self.fencing.power_on.keep_with(
             self.fencing.executing.shots(),
@@ -322,7 +317,7 @@ impl<S: LogStore> Node<S> {
         }
     }
 
-    /// Runs something on the controller and carries out what it wants.
+    /// Calls the controller and executes its requests.
     fn with_controller(&mut self, now: Now, act: impl FnOnce(&mut Controller, &mut Desk<'_>)) {
         let Some(controller) = &mut self.controller else { return };
         let mut wants = Vec::new();
@@ -348,7 +343,7 @@ impl<S: LogStore> Node<S> {
         }
     }
 
-    /// Everything that moves on by itself.
+    /// Advances all components.
     fn advance(&mut self, now: Now) {
         self.wake(now);
         let quorate = self.is_quorate();
@@ -364,7 +359,7 @@ impl<S: LogStore> Node<S> {
         self.advance_fencing(now);
         self.release_what_waited(now);
         self.advance_controller(now, quorate);
-        // Before anybody is told that all is done.
+        // Before any client is told that the cluster is idle.
         self.tell_doings(now);
         self.answer_who_waits();
         self.act_alone(now, quorate);

@@ -1,8 +1,7 @@
-//! One plan to be made, as a piece of work that can be done anywhere: it takes what it needs with
-//! it and touches nothing else. The daemon does it beside its loop, the simulator when it wants.
+//! A scheduler run as a self-contained job. The daemon runs it off the event loop, and the simulator whenever it
+//! chooses.
 //!
-//! What is under way is a given fact: the state that is planned with is the one that will be when
-//! it has ended well. Ends it otherwise, the log says so and there is another plan.
+//! The scheduler assumes that all actions in flight succeed. If one does not, its result causes another run.
 
 mod failure_times;
 mod forecast;
@@ -36,7 +35,7 @@ use relations::Relations;
 pub use restraint::Restraint;
 use rota_executor::order::Order;
 
-/// Names a piece of planning: the term of the DC that asks, and a number within it.
+/// Identifies a scheduler run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Ticket {
     /// The DC's term.
@@ -45,30 +44,29 @@ pub struct Ticket {
     pub number: u64,
 }
 
-/// Something that is under way, or will be whatever is planned.
+/// An action that is in flight or certain to run.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Expected {
-    /// Where.
+    /// Its node.
     pub node: NodeName,
-    /// What.
+    /// Its expected effect.
     pub what: ExpectedEnd,
-    /// The order of an earlier DC, the node's own, or one that these have overtaken.
+    /// Its request, if it came from an earlier DC or the node itself, or was overtaken by such a request.
     pub order: Option<Order>,
-    /// Whether that node is there to end it. Of one that is lost nothing is known but what may
-    /// have begun.
+    /// Whether the node is online to complete it. On a lost node it may only have begun.
     pub is_there: bool,
 }
 
-/// What will be when something under way has ended well.
+/// The effect of a successful action.
 #[derive(Clone, Debug, PartialEq)]
 pub enum ExpectedEnd {
-    /// This operation was done.
+    /// This operation has run.
     Did(Box<ResourceOp>),
-    /// This operation is no longer repeated.
+    /// This recurring operation is cancelled.
     Ended(OpKey),
 }
 
-/// What one plan knows of those before it. People are told what changed between their configurations.
+/// State carried between scheduler runs, including the configurations whose differences are reported.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Lately {
     latest: Option<Arc<Config>>,
@@ -81,62 +79,62 @@ pub struct Lately {
     instances: Option<Arc<Table>>,
 }
 
-/// A plan to be made.
+/// The input of a scheduler run.
 #[derive(Clone, Debug, PartialEq)]
 pub struct PlanJob {
-    /// Which one.
+    /// Identifies the run.
     pub ticket: Ticket,
     /// The state to plan with.
     pub cib: Arc<Cib>,
-    /// Who decides.
+    /// The DC.
     pub dc: NodeId,
-    /// What is under way.
+    /// The actions in flight.
     pub expected: Vec<Expected>,
-    /// Nodes that were lost: of a wish to leave that they had nothing holds.
+    /// Lost nodes, whose shutdown requests are ignored.
     pub lost: Vec<NodeName>,
-    /// What nodes that are away in peace left running, for it was not managed.
+    /// The unmanaged resources that nodes left running at their shutdown.
     pub left_behind: BTreeMap<NodeName, Vec<ResourceHistory>>,
     /// See [`Options::doubted`].
     pub doubted: BTreeSet<(Text, NodeName)>,
-    /// Resources that have cost a node its life, and where they cost no other.
+    /// Resources whose failed stop has already caused a fencing, with the nodes that are not fenced for it.
     pub spared: BTreeSet<(Text, NodeName)>,
-    /// Members without which there would be no quorum: they are not fenced for what fails there.
+    /// Members that are needed for quorum, and so are not fenced for resource failures.
     pub needed: BTreeSet<Text>,
     /// The time to plan for.
     pub now: WallTime,
-    /// What hours and dates without a zone mean in rules.
+    /// The time zone for rules.
     pub zone: Zone,
-    /// What is known of the plans before.
+    /// State from earlier runs.
     pub lately: Lately,
 }
 
-/// A plan that was made.
+/// The result of a scheduler run.
 #[derive(Clone, Debug)]
 pub struct PlanMade {
-    /// Which one.
+    /// Identifies the run.
     pub ticket: Ticket,
-    /// What is to be done; none when the checker refuses all that could be planned.
+    /// The transition graph; an error if the checker rejected every attempt.
     pub graph: Result<Graph, Text>,
-    /// What the checker held against the first one.
+    /// Why the checker rejected the first graph.
     pub refusal: Option<Refusal>,
-    /// Whom it wants fenced.
+    /// The nodes to fence.
     pub fences: BTreeSet<NodeName>,
     /// Limits of its execution.
     pub limits: Limits,
-    /// Who waits for whom.
+    /// The ordering between resources.
     pub relations: Relations,
-    /// How long it holds although nothing happens (`cluster-recheck-interval`).
+    /// `cluster-recheck-interval`.
     pub recheck_every: Option<Duration>,
-    /// Why.
+    /// The explanations.
     pub reasons: Reasons,
-    /// What the next plan is to know.
+    /// State for the next run.
     pub lately: Lately,
-    /// Where a promoted resource has yet to be looked at for the first time: for as long it was held for
-    /// the best, and there is to be another plan afterwards.
+    /// Promoted instances that await their first monitor. They got the best promotion score, so the scheduler must run
+    /// again afterwards.
     pub settling: BTreeSet<(NodeName, Text)>,
 }
 
-/// The reasons of a plan, in words.
+/// The explanations of a transition.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Reasons {
     actions: Vec<Text>,
@@ -144,12 +142,12 @@ pub struct Reasons {
 }
 
 impl Reasons {
-    /// Why an action of the plan is there.
+    /// Why an action was scheduled.
     pub fn of(&self, action: &Action) -> Option<&Text> {
         self.actions.get(usize::try_from(action.note?).ok()?)
     }
 
-    /// What holds each resource that does not run or must not be touched.
+    /// Why each stopped or blocked resource is in that state.
     pub fn stuck(&self) -> &BTreeMap<Text, Text> {
         &self.stuck
     }
@@ -187,7 +185,7 @@ impl PlanJob {
         Self { lately: Lately { instances: self.lately.instances, ..earlier }, ..self }
     }
 
-    /// What there is instead of a plan when the planner itself failed.
+    /// The result of a run in which the scheduler itself failed.
     pub fn failed(ticket: Ticket, why: Text) -> PlanMade {
         PlanMade {
             ticket,
@@ -203,7 +201,7 @@ impl PlanJob {
         }
     }
 
-    /// The state that it plans with, dated, and whom it does not fence: for those who want to plan it again.
+    /// The dated scheduler input, from which the run can be reproduced.
     pub fn input(&self) -> (Cib, Restraint) {
         let (mut cib, restraint, _) = self.cib_to_plan_with();
         self.correct_failure_times(&mut cib);
@@ -211,7 +209,7 @@ impl PlanJob {
         (cib, restraint)
     }
 
-    /// Makes the plan. It may take long: call it where nobody waits for anything else.
+    /// Runs the scheduler. This can be slow, so do not call it on the event loop.
     pub fn run(self) -> PlanMade {
         self.run_until(Cancellation::default())
     }
@@ -239,7 +237,7 @@ impl PlanJob {
         self.lately.moves = self.lately.moves.next(&plan);
         self.lately.recovers = std::mem::take(&mut plan.recovers);
         let stuck = plan.stuck.iter().map(|s| (s.resource.clone(), Text::from(s.line())));
-        // That they are not managed is true of this plan alone.
+        // These are unmanaged in this transition only.
         let stuck = stuck.chain(left_alone.unwrap_or_default());
         let refused = refusal.iter().flat_map(|it| &it.left_alone);
         let why = || Text::from("the transition for this resource failed the safety check");
@@ -291,8 +289,8 @@ impl PlanJob {
         if moves.are_called_off_by(&steady) { plan } else { steady }
     }
 
-    /// The state as it will be when what is under way has ended well, and who is held for the best in it
-    /// until it has been looked at.
+    /// The state after the actions in flight have succeeded, with the instances that await their first promoted
+    /// monitor.
     fn cib_to_plan_with(&self) -> (Cib, Restraint, BTreeSet<(NodeName, Text)>) {
         let mut cib = Cib::clone(&self.cib);
         cib.header.have_quorum = Some(true);
@@ -302,8 +300,8 @@ impl PlanJob {
         }
         cib::force_probes(&mut cib);
         let mut expected: Vec<&Expected> = self.expected.iter().collect();
-        // What earlier DCs ordered, and what a node did by itself, have their order from their names. (A start
-        // and the stop without quorum after it were taken for a restart: the service was never started.)
+        // Requests of earlier DCs and of the node itself are ordered by ID. Ordered by rank, a start followed by a stop
+        // without quorum would look like a restart.
         let order = |one: &Expected| one.order.as_ref().map(|order| order.id);
         expected.sort_by_key(|one| (one.order.is_none(), order(one), one.rank()));
         let (spared, needed, left_behind) =
@@ -326,7 +324,7 @@ impl PlanJob {
 }
 
 impl Expected {
-    /// Several of one resource on one node, as in a migration, end in this order.
+    /// The order in which operations of one resource on one node complete.
     fn rank(&self) -> usize {
         const ORDER: [&str; 8] = [
             "migrate_to",

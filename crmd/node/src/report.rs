@@ -1,4 +1,4 @@
-//! What the cluster looks like from one node: for the status command, monitors and people.
+//! One node's view of the cluster, for the status command and for monitoring.
 
 use rota_ids::{NodeName, Text};
 use serde::{Deserialize, Serialize};
@@ -38,18 +38,17 @@ pub struct StatusReport {
     pub cluster: Text,
     /// The node that reports.
     pub via: NodeName,
-    /// The node that decides, as far as this one knows.
+    /// The DC, as far as this node knows.
     pub dc: Option<NodeName>,
-    /// Whether this node may act.
+    /// Whether this node has quorum.
     pub quorum: bool,
-    /// Whether lost nodes are made harmless before recovery. Without it nothing keeps two nodes
-    /// from running the same thing.
+    /// Whether lost nodes are fenced before recovery. Without fencing, a resource can run on two nodes.
     pub fencing: bool,
-    /// The term of the log.
+    /// The Raft term.
     pub term: u64,
-    /// The view.
+    /// The membership ID.
     pub view: u64,
-    /// All members, in the order of their numbers.
+    /// All members, ordered by ID.
     pub nodes: Vec<NodeReport>,
     /// All remote and guest nodes.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -58,18 +57,18 @@ pub struct StatusReport {
     pub resources: Vec<ResourceReport>,
     /// Operations whose failure still counts.
     pub failures: Vec<FailureReport>,
-    /// What fencing did, oldest first.
+    /// The fencing history, oldest first.
     pub fencing_history: Vec<FencingReport>,
     /// Fencing that is under way or stuck.
     pub fencing_now: Vec<FencingNow>,
-    /// What is going on.
+    /// The pending work.
     pub pending: Vec<Text>,
-    /// What people should know, each with what to do.
+    /// Warnings, each with its remedy.
     pub warnings: Vec<Text>,
-    /// All that is wrong, worst first: warnings, and what follows from the rest of the report.
+    /// All problems, worst first: the warnings, and those derived from the rest of the report.
     #[serde(default)]
     pub troubles: Vec<trouble::Trouble>,
-    /// The networks between this node and its peers; empty when the heartbeats do not tell.
+    /// The links between this node and its peers; empty if the heartbeat layer reports none.
     #[serde(default)]
     pub links: Vec<LinkReport>,
     /// Datagrams of this node's heartbeats.
@@ -78,7 +77,7 @@ pub struct StatusReport {
     /// The cluster's keys.
     #[serde(default)]
     pub keys: KeysReport,
-    /// Who is not fenced for what fails there.
+    /// The nodes that are not fenced for resource failures.
     #[serde(default)]
     pub restraint: Restraint,
 }

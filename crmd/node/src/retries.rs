@@ -1,6 +1,6 @@
-//! What a node does again and again until it is needed no more, and how often.
+//! Timers for a node's periodic retries.
 //!
-//! An order, a proposal or a fencing keeps its own time: that ends with it.
+//! Action requests, proposals and fencing jobs have their own timers.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -11,24 +11,24 @@ use crate::limits::{
     FEED_EVERY, RESEND_LEVEL, RESEND_ORDER, RESEND_SEAT, RESEND_STRANGERS, STRAYS_EVERY,
 };
 
-/// Something that is repeated.
+/// A periodic task.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Retry {
-    /// Ask the DC to say when nothing is left to do.
+    /// Ask the DC to answer when the cluster is idle.
     AskForIdle,
-    /// Ask to be let learn the log.
+    /// Ask to be added to Raft.
     AskForSeat,
-    /// Ask for a lease, and look whose watchdog has had its time.
+    /// Request a watchdog lease, and check other nodes' watchdog timeouts.
     FeedWatchdog,
-    /// Have somebody else lead, before this node leaves.
+    /// Transfer the leadership before a shutdown.
     HandOver,
-    /// Look for services that nobody else knows of.
+    /// Check for running resources that the cluster has no record of.
     LookForStrays,
     /// Ask the peer of a restarted sole voter for the state of its log.
     QueryLog,
-    /// Tell the log what this program understands.
+    /// Announce this node's feature level.
     TellLevel,
-    /// Tell the log of devices that switch another host.
+    /// Record the devices that control the wrong host.
     TellStrangers,
 }
 

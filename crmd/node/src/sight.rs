@@ -1,5 +1,4 @@
-//! What a node knows at one moment. Taken in its loop it costs next to nothing; reports and documents
-//! are made of it elsewhere, however large the configuration is.
+//! A snapshot of a node's view. It is cheap to take on the event loop; reports are built from it elsewhere.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -19,32 +18,32 @@ use crate::protocol::entry::OperationResult;
 use crate::state::ClusterState;
 use crate::story::Story;
 
-/// What a node knows at one moment.
+/// A snapshot of a node's view.
 #[derive(Clone, Debug)]
 pub struct Sight {
-    /// What the log has made; the Cib in it is shared.
+    /// The replicated state. Its CIB is shared, not copied.
     pub state: ClusterState,
-    /// Who leads, if known.
+    /// The leader, if known.
     pub leader: Option<NodeId>,
-    /// Whether this node may act.
+    /// Whether this node has quorum.
     pub quorum: bool,
-    /// The term of the log.
+    /// The Raft term.
     pub term: Term,
-    /// Who votes.
+    /// The Raft voters.
     pub voters: BTreeSet<NodeId>,
-    /// Who hears whom.
+    /// The reachability matrix.
     pub hearing: Hearing,
-    /// Members that have said goodbye: without a majority no view follows.
+    /// Members that have announced their shutdown, which no membership records without quorum.
     pub departed: BTreeSet<NodeId>,
-    /// What is going on.
+    /// The cluster's current activity.
     pub doings: Doings,
-    /// Why resources do not run or are left alone; known to the DC only.
+    /// Why resources are stopped or blocked; known only to the DC.
     pub stuck: BTreeMap<Text, Text>,
-    /// What dates without a zone mean.
+    /// The time zone for rules.
     pub zone: Zone,
     /// The release and replica health of each reachable node that reports them.
     pub replicas: BTreeMap<NodeId, ReplicaStatus>,
-    /// Without quorum: what this node did by itself and could tell nobody.
+    /// This node's uncommitted results, while it has no quorum.
     untold: Vec<OperationResult>,
     /// Whether a two-node fence race is undecided.
     pub(crate) is_racing: bool,
@@ -55,7 +54,7 @@ pub struct Sight {
 }
 
 impl Sight {
-    /// What this node knows now.
+    /// Takes the snapshot.
     pub fn of<S: LogStore>(node: &Node<S>) -> Self {
         let quorum = node.is_quorate();
         let untold = node.execution.uncommitted().filter(|_| !quorum).cloned().collect();
@@ -90,14 +89,13 @@ impl Sight {
         self.replicas.get(&node).map(|status| status.level).or(is_current.then_some(announced))
     }
 
-    /// The Cib as this node knows it: the log's, with what is under way, and without quorum also
-    /// with what this node did by itself.
+    /// The committed CIB with pending operations and, without quorum, this node's uncommitted results.
     pub fn cib(&self) -> Arc<Cib> {
         let mut cib = Arc::clone(&self.state.cib);
         for result in &self.untold {
             let Some(member) = self.state.node_named(&result.node) else { continue };
             for change in cib::changes_of_result(&cib, member.id, result) {
-                // What does not apply is not worth hiding the rest of the status.
+                // A change that fails must not hide the rest of the status.
                 let _ =
                     rota_cib::change::apply(Arc::make_mut(&mut cib), &change, WallTime::default());
             }

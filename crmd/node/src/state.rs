@@ -1,7 +1,7 @@
-//! The cluster's state: the fold of all committed entries, the same on every node.
+//! The cluster's state: the result of applying all committed entries, identical on every node.
 //!
-//! [`ClusterState::apply`] is pure and deterministic. It decides nothing about resources; it
-//! writes down what was decided or found out, and says what is new.
+//! [`ClusterState::apply`] is pure and deterministic. It makes no decisions about resources: it records decisions and
+//! observations, and reports what changed.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -73,15 +73,15 @@ pub struct ClusterState {
     pub cib: Arc<Cib>,
     /// The full nodes.
     pub roster: Roster,
-    /// The highest number ever given to a node; none is given twice.
+    /// The highest node ID so far. IDs are never reused.
     pub highest_id: u32,
-    /// Nodes that joined as witnesses: they vote, and run no service ever.
+    /// The witnesses, which vote and run no resources.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub witnesses: BTreeSet<NodeId>,
     /// The remote and guest nodes.
     #[serde(default, skip_serializing_if = "remotes::Remotes::is_unused")]
     remotes: Arc<remotes::Remotes>,
-    /// Who belongs together.
+    /// The membership.
     pub view: View,
     /// Node and power state, from feature level 31 on. The next six fields are then its projection.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
@@ -101,10 +101,10 @@ pub struct ClusterState {
     /// Nodes that must stay off; see [`Self::power`].
     #[serde(default)]
     pub left_off: BTreeSet<NodeName>,
-    /// What resources that could not be stopped have cost, each by its name.
+    /// The fencing that failed stops have caused, by resource.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     costs: BTreeMap<Text, Cost>,
-    /// The same as older versions have written it.
+    /// The same in the format of older releases.
     #[serde(default, skip_serializing)]
     costly: BTreeSet<Text>,
     /// Empty once the instance table is active.
@@ -113,45 +113,44 @@ pub struct ClusterState {
     /// The instance table, from feature level 31 on. The CIB's operation history is its projection.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) instances: Option<Arc<Table>>,
-    /// Steps of clones that are done, and who has yet to hear of each.
+    /// The post-notifications that are still to be delivered.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unheard: Vec<Notices>,
-    /// Attributes that stand in no Cib.
+    /// The private attributes, which are not in the CIB.
     #[serde(default)]
     pub private: PrivateAttributes,
-    /// Attributes whose changes wait for more.
+    /// The dampened attributes.
     #[serde(default)]
     pub dampened: BTreeMap<Text, Dampened>,
-    /// What fencing did.
+    /// The fencing history.
     pub fencing: History,
-    /// Whose watchdog is armed.
+    /// The state of the watchdogs.
     #[serde(default, skip_serializing_if = "Watchdogs::is_empty")]
     pub watchdogs: Watchdogs,
-    /// What fence devices that were told of no nodes have listed.
+    /// The dynamic host lists of fence devices.
     #[serde(default)]
     pub listed: BTreeMap<Text, Plugs>,
-    /// Digests of join secrets that are good, and until when.
+    /// The digests of unused join tokens, and their expiry.
     pub tokens: VecDeque<([u8; 32], WallTime)>,
-    /// The newest change of the cluster's keys.
+    /// The latest key rotation.
     #[serde(default)]
     pub keys: Option<KeyChange>,
-    /// Who was taken out since the keys were last changed, the first of them, and when: it has a copy of
-    /// them.
+    /// The first node removed since the last key rotation, and when. It still has valid keys.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub left_with_keys: Option<(NodeName, WallTime)>,
     /// The newest change of the links.
     #[serde(default)]
     pub links: Option<LinkTrial>,
-    /// How long all nodes wait for a silent one, if somebody has said so (see [`crate::protocol::timing`]).
+    /// The cluster-wide failure detection time, if set (see [`crate::protocol::timing`]).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lost_after: Option<Duration>,
-    /// Links that are preferred to others, and how much (see [`crate::protocol::common`]).
+    /// The link priorities (see [`crate::protocol::common`]).
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub link_priorities: BTreeMap<rota_ids::LinkId, u8>,
     /// How the links are used.
     #[serde(default, skip_serializing_if = "crate::protocol::common::LinkMode::is_passive")]
     pub link_mode: crate::protocol::common::LinkMode,
-    /// What all nodes have understood together (see [`crate::protocol::level`]); 0 before that was said.
+    /// The cluster's feature level (see [`crate::protocol::level`]); 0 until one is recorded.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub reached: u32,
     /// Set while the rules of release bbe5289 apply.
@@ -159,66 +158,66 @@ pub struct ClusterState {
     pub(crate) unversioned: Option<legacy::Unversioned>,
     /// Proposals seen, so that none is applied twice.
     pub(crate) seen: BTreeMap<NodeId, Seen>,
-    /// The same of the lives before, newest last: what they sent may still arrive.
+    /// The same for earlier incarnations, newest last, whose proposals may still arrive.
     #[serde(default)]
     pub(crate) seen_before: BTreeMap<NodeId, VecDeque<Seen>>,
 }
 
-// As serde asks for it.
+// Serde requires this signature.
 #[allow(clippy::trivially_copy_pass_by_ref)]
 fn is_zero(number: &u32) -> bool {
     *number == 0
 }
 
-/// How an operation came to its end.
+/// How an operation ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ended {
-    /// As it should.
+    /// With the expected result.
     Well,
-    /// Otherwise.
+    /// With another result.
     Unexpectedly,
-    /// It is not repeated any more, or was never begun.
+    /// It was cancelled, or never began.
     Cancelled,
 }
 
-/// What an entry made new.
+/// A change that an entry has caused.
 #[derive(Clone, Debug, PartialEq)]
 pub enum News {
     /// The configuration changed.
     Configuration,
     /// Attributes, tickets or fail counts changed.
     Status,
-    /// A service may run where the histories do not say so: it has to be looked for.
+    /// A resource may be active where the history does not show it, and needs a probe.
     Doubt,
     /// These rows of the instance table changed.
     Instances(Vec<rota_instance::Key>),
     /// An operation ended.
     Operation {
-        /// The order that it answers.
+        /// The request that it answers.
         order: Option<OrderId>,
-        /// Where.
+        /// The node.
         node: NodeName,
         /// Key such as `vip_start_0`.
         key: Text,
-        /// How.
+        /// The outcome.
         ended: Ended,
     },
-    /// A new view was installed.
+    /// A new membership was installed.
     View(ViewChange),
-    /// A life was proven over.
+    /// An incarnation is confirmed to have ended.
     Ended {
-        /// Whose.
+        /// The node.
         node: NodeName,
-        /// What proved it.
+        /// The confirmation.
         proof: Proof,
     },
-    /// A request for fencing stands.
+    /// A manual fencing request was recorded.
     FenceAsked(NodeName),
-    /// One stands no longer.
+    /// A manual fencing request was withdrawn.
     FenceTakenBack,
     /// Nodes came into the roster or left it.
     Roster,
-    /// A configuration named nodes that are none of this cluster; they were left out.
+    /// A configuration named these unknown nodes, which were dropped from it.
     LeftOut(Vec<Text>),
     /// Remote or guest nodes have changed.
     Remotes(Vec<(NodeId, RemoteChange)>),
@@ -229,20 +228,20 @@ pub enum News {
 pub enum Answer {
     /// Done; the Cib is at this version.
     Done(Version),
-    /// The newcomer has this number.
+    /// The new node.
     Admitted(Member),
     /// Not done; nothing was changed. The text says why and what to do.
     Refused(Text),
 }
 
-/// What applying one entry gave.
+/// The result of applying one entry.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Applied {
-    /// Whose proposal it was.
+    /// The proposal.
     pub id: ProposalId,
     /// The answer for its proposer; none when it had been applied before.
     pub answer: Option<Answer>,
-    /// What is new.
+    /// The changes.
     pub news: Vec<News>,
 }
 
@@ -250,7 +249,7 @@ impl ClusterState {
     /// The state that a new cluster begins with, given its [`Entry::Found`].
     pub fn founded(entry: &Entry, at: WallTime) -> Self {
         let mut state = Self::default();
-        // Only a cluster that is there already could refuse.
+        // This fails only for an existing cluster.
         let _ = state.carry_out(entry, at, &mut Vec::new());
         state
     }
@@ -288,7 +287,7 @@ impl ClusterState {
         Ok(rmp_serde::to_vec_named(self)?)
     }
 
-    /// The state behind the bytes of a snapshot.
+    /// Decodes a snapshot.
     ///
     /// # Errors
     /// When the bytes are damaged or of a version that this one cannot read.

@@ -1,4 +1,4 @@
-//! What is worth telling people: one failover is to be read as one story.
+//! The messages that a node logs for operators.
 
 use std::fmt;
 
@@ -9,76 +9,76 @@ use rota_transition::AbortReason;
 use crate::protocol::remote::Response;
 use crate::state::RemoteChange;
 
-/// One sentence of the story, as data; the shell writes it into the log.
+/// A log message as data, which the daemon formats and writes.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Story {
-    /// Another node leads, or nobody.
+    /// The Raft leader has changed.
     Leader {
-        /// Who.
+        /// The leader, if there is one.
         leader: Option<NodeId>,
         /// In which term.
         term: Term,
     },
-    /// This node is the DC and knows what everybody is doing.
+    /// This node is the DC, and knows all actions in flight.
     InCharge {
         /// In which term.
         term: Term,
     },
-    /// A view was installed.
+    /// A membership was installed.
     View {
         /// Its id.
         id: ViewId,
         /// The members.
         members: Vec<NodeName>,
-        /// Who left without a goodbye.
+        /// The nodes that were lost.
         lost: Vec<NodeName>,
     },
-    /// The DC made a plan.
+    /// The DC computed a transition.
     Planned {
         /// Its number.
         transition: u64,
         /// Why it was made.
         why: AbortReason,
-        /// Actions that are no pseudo actions, as people read them.
+        /// Its actions, without pseudo-actions.
         actions: Vec<Text>,
     },
-    /// All that could be done is done.
+    /// A transition has ended.
     Finished {
-        /// The plan's number.
+        /// Its number.
         transition: u64,
-        /// Whether everything came to a good end.
+        /// Whether all actions succeeded.
         complete: bool,
     },
-    /// The DC gave an order.
+    /// The DC requested an action.
     Ordered {
-        /// To whom.
+        /// The node.
         node: NodeName,
-        /// What, as a key.
+        /// The operation key.
         key: Text,
-        /// Why it is in the plan.
+        /// Why it was scheduled.
         why: Option<Text>,
     },
-    /// An operation's end is in the log.
+    /// An operation result is committed.
     Ended {
-        /// Where.
+        /// The node.
         node: NodeName,
-        /// What, as a key.
+        /// The operation key.
         key: Text,
-        /// Whether it ended otherwise than it should.
+        /// Whether the result was unexpected.
         unexpected: bool,
     },
-    /// A node is heard and does not take part: it counts as lost.
+    /// A node counts as lost because it does not respond, although its heartbeats arrive.
     NotFollowing {
-        /// Which.
+        /// The node.
         node: NodeName,
-        /// What it owes.
+        /// What it has not answered.
         why: Text,
     },
-    /// This leader's words reach too few: somebody else has to lead.
+    /// Too few nodes respond to this leader, so it steps down.
     NobodyFollows,
-    /// The other one of two nodes is gone, or has lost its log: this one votes alone until that one has caught up.
+    /// The second of two nodes is gone or has lost its log, so this one votes alone until it has caught up.
     VotesAlone {
-        /// The other one.
+        /// The peer.
         without: NodeName,
     },
     /// This node is the only voter in its log, but cannot tell whether that log is current.
@@ -88,61 +88,61 @@ pub enum Story {
         /// What is known about it.
         why: Text,
     },
-    /// What an earlier life of this boot left is about another cluster of this host.
+    /// The saved runtime state belongs to another cluster.
     OtherMemory {
         /// This node.
         node: NodeName,
         /// What it says is running here.
         running: Vec<Text>,
     },
-    /// What an earlier life of this boot left cannot be read.
+    /// The saved runtime state is unreadable.
     MemoryLost {
         /// This node.
         node: NodeName,
-        /// Why.
+        /// The error.
         why: Text,
     },
-    /// This node refuses an order.
+    /// This node refuses an action request.
     Refused {
-        /// What, as a key.
+        /// The operation key.
         key: Text,
-        /// The term of who gave it.
+        /// The requester's term.
         term: Term,
-        /// The newest term of which it has seen an order.
+        /// The newest term that this node has seen a request from.
         newest: Term,
     },
-    /// A configuration named nodes that are none of this cluster.
+    /// A configuration named nodes that are not in this cluster.
     LeftOut {
         /// Their names.
         names: Vec<Text>,
     },
     /// A node is to be fenced.
     Fencing {
-        /// Which.
+        /// The node.
         target: NodeName,
-        /// Why.
+        /// The reason.
         why: Text,
     },
-    /// A node was proven off.
+    /// A node's fencing is confirmed.
     Proven {
-        /// Which.
+        /// The node.
         target: NodeName,
-        /// How.
+        /// The confirmation.
         proof: Proof,
     },
-    /// No device could prove a node off.
+    /// All fence devices have failed for a node.
     Stuck {
-        /// Which.
+        /// The node.
         target: NodeName,
-        /// What the devices said.
+        /// The devices' errors.
         why: Text,
     },
-    /// This node could leave, but a device that it has driven may yet switch another one off.
+    /// This node delays its shutdown, because a device that it ran may still power off a host.
     StaysFor {
-        /// Which.
+        /// That host.
         target: NodeName,
     },
-    /// A plan was refused by the checker. Nothing of it is carried out.
+    /// The checker rejected a transition, which is not executed.
     PlanRefused {
         /// What the checker found.
         why: Text,
@@ -156,12 +156,12 @@ pub enum Story {
         /// The reason.
         why: Text,
     },
-    /// A plan is being made for long; what is under way goes on meanwhile.
+    /// A scheduler run is slow. Actions in flight continue.
     PlanIsSlow {
         /// For how long.
         since: std::time::Duration,
     },
-    /// This node lost its quorum and stops what its policy says.
+    /// This node lost quorum and applies `no-quorum-policy`.
     QuorumLost,
     /// This node has quorum again.
     QuorumBack,

@@ -1,4 +1,4 @@
-//! Changes of an attribute with a delay wait for more, and come into the Cib at once.
+//! Dampened attribute writes are collected and enter the CIB together.
 
 use std::time::Duration;
 
@@ -23,14 +23,14 @@ impl Alone {
         self.submit(Ask::Dampened(Dampening { name, delay, sets_delay, write }));
     }
 
-    /// What the Cib says of `ping` on n1 and n2.
+    /// The values of `ping` in the CIB.
     fn values(&self) -> Vec<String> {
         let nodes = &self.node.state().cib.status.nodes;
         let sets = nodes.iter().flat_map(|node| &node.attributes);
         sets.filter_map(|set| set.get("ping")).map(ToString::to_string).collect()
     }
 
-    /// Steps of 50 ms each until the Cib says this.
+    /// Counts the steps of 50 ms until the CIB has these values.
     fn steps_until(&mut self, wanted: &[&str]) -> usize {
         (0..100)
             .find(|_| {
@@ -43,7 +43,7 @@ impl Alone {
 }
 
 #[test]
-fn what_nodes_write_within_the_delay_comes_at_once() {
+fn writes_within_the_delay_enter_the_cib_together() {
     let mut alone = Alone::new();
     alone.admit_second();
     alone.write("n1", "100", false, 1_000);
@@ -52,7 +52,7 @@ fn what_nodes_write_within_the_delay_comes_at_once() {
     let steps = alone.steps_until(&["100", "100"]);
     assert!((15..=25).contains(&steps), "the first decides when: {steps}");
 
-    // A tool that knows of no delay is held back as well; what is taken back in time never shows.
+    // A write without a delay is held too, and a value that is reverted in time never appears.
     let set = |value: &str| {
         Ask::Change(Change::SetAttribute(AttributeChange {
             node: "1".into(),
@@ -76,7 +76,7 @@ fn what_nodes_write_within_the_delay_comes_at_once() {
 }
 
 #[test]
-fn a_delay_that_changes_writes_what_waits() {
+fn changing_the_delay_writes_the_pending_values() {
     let mut alone = Alone::new();
     alone.write("n1", "1", false, 60_000);
     alone.write("n1", "2", false, 1);

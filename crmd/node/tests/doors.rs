@@ -1,4 +1,4 @@
-//! Whom a node listens to: newcomers with a good secret, and nodes of its cluster.
+//! A node accepts only valid join tokens, and ignores removed nodes.
 
 use prost::Message as _;
 use rota_ids::{NodeId, Term, WallTime};
@@ -8,7 +8,7 @@ use rota_replica::record::{Envelope, Message, MessageType};
 use crate::alone::{Alone, NOW};
 
 impl Alone {
-    /// Asks for something; the refusal, if it is one.
+    /// Makes a request, and returns its refusal, if any.
     fn refusal(&mut self, ask: Ask) -> Option<String> {
         let request = RequestId(self.now);
         self.step(Event::Asked { request, ask }).into_iter().find_map(|effect| match effect {
@@ -17,7 +17,7 @@ impl Alone {
         })
     }
 
-    /// A node says that it leads, in a term far ahead; the term here afterwards.
+    /// Delivers a leader's heartbeat from a much later term. Returns the local term afterwards.
     fn hear_of_a_leader(&mut self, from: u32) -> Term {
         let message = Message {
             msg_type: MessageType::Heartbeat.into(),
@@ -34,7 +34,7 @@ impl Alone {
 }
 
 #[test]
-fn whoever_knocks_without_a_good_secret_leaves_no_trace_in_the_log() {
+fn a_join_with_an_invalid_token_writes_no_log_entry() {
     let mut alone = Alone::new();
     let before = alone.log();
     let links = vec![([10, 0, 0, 2], 7610).into()];
@@ -49,7 +49,7 @@ fn whoever_knocks_without_a_good_secret_leaves_no_trace_in_the_log() {
 }
 
 #[test]
-fn a_removed_node_deposes_nobody() {
+fn a_removed_node_cannot_depose_the_leader() {
     let mut alone = Alone::new();
     alone.admit_second();
     assert_eq!(alone.refusal(Ask::Remove { node: "n2".into(), keys: None }), None);
@@ -57,6 +57,6 @@ fn a_removed_node_deposes_nobody() {
     assert!(alone.node.member(NodeId(2)).is_none(), "it is removed");
     let term = alone.node.replica().term();
     assert_eq!(alone.hear_of_a_leader(2), term);
-    // Who leads may have come into the cluster after all that our log tells.
+    // The leader may have been added after the end of the local log.
     assert_eq!(alone.hear_of_a_leader(3), Term(99));
 }

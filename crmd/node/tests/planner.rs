@@ -1,4 +1,4 @@
-//! What a plan takes for given.
+//! The assumptions that a scheduler run makes.
 
 use std::sync::Arc;
 
@@ -20,7 +20,7 @@ const CIB: &str = "
       call-id='1' rc-code='7' op-status='0' interval='0' transition-magic='0:7;1:1:7:x'/>
       </lrm_resource></lrm_resources></lrm></node_state></status></cib>";
 
-/// Under way on n1, as named by this order.
+/// An operation in flight on n1, with this request ID.
 fn under_way(operation: &str, id: OrderId) -> Expected {
     let op = ResourceOp {
         resource: "vip".into(),
@@ -55,7 +55,7 @@ fn job(cib: &str, expected: Vec<Expected>) -> PlanJob {
     }
 }
 
-/// Whether the plan takes it for stopped: then it is started, and not stopped before.
+/// Whether the scheduler considers the resource stopped: it schedules a start and no stop.
 fn starts(expected: Vec<Expected>) -> bool {
     let graph = job(CIB, expected).run().graph.expect("a good plan");
     let has = |operation: &str| {
@@ -66,14 +66,14 @@ fn starts(expected: Vec<Expected>) -> bool {
 }
 
 #[test]
-fn the_latest_of_what_a_node_did_counts() {
+fn the_latest_operation_in_flight_determines_the_expected_state() {
     let ordered = |number| OrderId { term: Term(21), number };
     let own = OrderId::of_own(Term(21), BootId(7), RunId(1));
     assert!(starts(Vec::new()));
     assert!(!starts(vec![under_way("start", ordered(5))]));
-    // Started by order, and stopped by itself as the quorum was lost.
+    // Started by the DC, then stopped by the node after it lost quorum.
     assert!(starts(vec![under_way("start", ordered(5)), under_way("stop", own)]));
-    // In whichever boot: what it did later has the higher name.
+    // In any boot, a later local request has a higher ID.
     for boot in 0..64 {
         let own = |run| OrderId::of_own(Term(21), BootId(boot * 0x0123_4567_89ab_cdef), RunId(run));
         assert!((1..40).all(|run| own(run) < own(run + 1)), "boot {boot}");
@@ -83,7 +83,7 @@ fn the_latest_of_what_a_node_did_counts() {
 }
 
 #[test]
-fn of_several_limits_that_counts_which_the_rules_and_scores_say() {
+fn rules_and_scores_select_the_node_action_limit() {
     let limit = |id: &str, score: u32, rule: &str, limit: u32| {
         format!(
             "<cluster_property_set id='{id}' score='{score}'>{rule}<nvpair id='{id}-n' \
@@ -98,7 +98,7 @@ fn of_several_limits_that_counts_which_the_rules_and_scores_say() {
 }
 
 #[test]
-fn hours_in_rules_are_those_of_the_clocks_of_the_dc() {
+fn rules_use_the_time_zone_of_the_dc() {
     let rule = "<constraints><rsc_location id='l' rsc='vip'><rule id='r' score='-INFINITY'>\
                 <date_expression id='d' operation='date_spec'><date_spec id='s' hours='23'/>\
                 </date_expression></rule></rsc_location></constraints>";
@@ -113,9 +113,9 @@ fn hours_in_rules_are_those_of_the_clocks_of_the_dc() {
     assert!(!starts(rota_cib::zone::Zone::fixed(3_600)));
 }
 
-/// Somebody had begun a second one by hand on a node that left. Both ran on when it was managed again.
+/// A second instance was started by hand on a node that then left.
 #[test]
-fn who_has_left_with_a_second_one_is_fenced_though_nothing_is_to_start() {
+fn a_node_that_left_a_duplicate_running_is_fenced_although_nothing_starts() {
     let away =
         "<node_state id='2' uname='n2' in_ccm='false' crmd='offline' join='down' expected='down'/>";
     let device = "<primitive id='bmc' class='stonith' type='fence_x'/></resources>";
@@ -133,9 +133,9 @@ fn who_has_left_with_a_second_one_is_fenced_though_nothing_is_to_start() {
     assert_eq!(fenced("maintenance-mode' value='false"), 1);
 }
 
-/// It had failed to stop, or was degraded, or the last plan had not promoted it: another one was promoted beside it.
+/// The instance may be promoted even if its history does not end in a promotion.
 #[test]
-fn nobody_is_promoted_while_a_node_is_away_with_what_may_be_a_primary() {
+fn no_instance_is_promoted_while_a_departed_node_may_run_a_primary() {
     let away =
         "<node_state id='2' uname='n2' in_ccm='false' crmd='offline' join='down' expected='down'/>";
     let clone = "<clone id='c'><meta_attributes id='m'><nvpair id='m1' name='promotable' value='true'/>
@@ -153,7 +153,7 @@ fn nobody_is_promoted_while_a_node_is_away_with_what_may_be_a_primary() {
             "<primitive id='vip' class='ocf' provider='t' type='D'/></resources><constraints/>",
             clone,
         );
-    // What its history holds: operation, interval in milliseconds, exit code, and the one that was expected.
+    // The history: operation, interval in milliseconds, exit code and expected exit code.
     let promotes = |done: &[(&str, u32, i32, i32)]| {
         let mut job = job(&cib, Vec::new());
         let mut left = job.cib.status.nodes[0].history[0].clone();
@@ -172,7 +172,7 @@ fn nobody_is_promoted_while_a_node_is_away_with_what_may_be_a_primary() {
             };
         left.operations = (1..).zip(done).map(record).collect();
         job.left_behind.insert("n2".into(), vec![left]);
-        // Else only when that node is off.
+        // Otherwise the promotion waits for the fencing of that node.
         job.run().fences.is_empty()
     };
     assert!(

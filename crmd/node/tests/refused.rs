@@ -1,4 +1,4 @@
-//! What nobody waits for: ends that the log refuses, answers that never come, plans of yesterday.
+//! Rejected results, unanswered requests, outdated transitions and client limits.
 
 use rota_cib::change::{Change, Configure, Edit, Item, Place};
 use rota_cib::status::OperationRecord;
@@ -30,14 +30,14 @@ impl Alone {
         self.node.pending().iter().any(|what| what.contains(operation))
     }
 
-    /// A node says that it has this order in flight.
+    /// A node reports this request as in flight.
     fn has_in_flight(&mut self, from: NodeId, id: OrderId, task: OrderTask) {
         let in_flight = vec![Order { id, token: Token::default(), task, afterwards: None }];
         let message = Message::Synced { term: self.node.replica().term(), in_flight };
         self.step(Event::Peer { from, message });
     }
 
-    /// Sets a property of the cluster; the plan that is asked for then, if any.
+    /// Sets a cluster property. Returns the scheduler job that follows, if any.
     fn set(&mut self, name: &str, value: &str) -> Option<PlanJob> {
         let values = vec![(name.into(), value.into())];
         let edits = vec![Edit::SetProperties { set: "p".into(), values }];
@@ -48,7 +48,7 @@ impl Alone {
         job(effects)
     }
 
-    /// A plan is there: whether it is carried out, and the next one that is asked for.
+    /// Delivers a scheduler result. Returns whether it is executed, and the next job.
     fn planned(&mut self, made: PlanMade) -> (bool, Option<PlanJob>) {
         let mut effects = self.step(Event::Planned(Box::new(made)));
         effects.extend(self.step(Event::Tick));
@@ -56,7 +56,7 @@ impl Alone {
         (effects.iter().any(begins), job(effects))
     }
 
-    /// The next view: node 2 belongs to it, or has left with a goodbye.
+    /// Installs a membership that node 2 belongs to, or has left cleanly.
     fn next_view(&mut self, number: u64, with_second: bool) {
         let members = [(NodeId(1), life(1)), (NodeId(2), life(2))];
         let (members, left) = members.into_iter().partition(|(n, _)| with_second || n.0 == 1);
@@ -74,9 +74,9 @@ fn job(effects: Vec<Effect>) -> Option<PlanJob> {
     })
 }
 
-/// It came back deaf for good when both its networks had new addresses.
+/// It could never reconnect if the addresses changed on all its links.
 #[test]
-fn nobody_gets_another_address_while_a_node_is_away() {
+fn link_addresses_cannot_change_while_a_node_is_offline() {
     let mut alone = Alone::new();
     alone.admit_second();
     let mut refused = || {
@@ -93,10 +93,10 @@ fn nobody_gets_another_address_while_a_node_is_away() {
     assert!(why.contains("n2 is offline, and would use the old address of n1"), "{why}");
 }
 
-/// A host left while an agent hung on it, and came back in the same boot. The end of the agent was told
-/// before the host was a member again, so that the log refused it; and the DC waited for it for ever.
+/// A host leaves with a hung agent and returns in the same boot. The result arrives before the host is a member again,
+/// and is rejected.
 #[test]
-fn the_end_of_an_order_that_is_refused_is_not_awaited() {
+fn a_request_whose_result_is_rejected_is_no_longer_awaited() {
     let mut alone = Alone::new();
     alone.admit_second();
     alone.next_view(1, true);
@@ -129,9 +129,9 @@ fn the_end_of_an_order_that_is_refused_is_not_awaited() {
     assert!(!alone.awaits("vip_monitor_0"), "{:?}", alone.node.pending());
 }
 
-/// Whatever became of its answer: nobody touched the resource any more until the next DC came.
+/// The resource would otherwise be blocked until the next DC.
 #[test]
-fn an_order_that_is_never_answered_is_not_awaited_for_ever() {
+fn an_unanswered_request_is_abandoned() {
     let mut alone = Alone::new();
     let id = OrderId { term: alone.node.replica().term(), number: 7 };
     let key = OpKey { resource: "vip".into(), operation: "start".into(), interval: 0 };
@@ -156,8 +156,7 @@ fn an_order_that_is_never_answered_is_not_awaited_for_ever() {
     assert!(alone.log() > before, "the log forgets what it knew of it, so that it is looked for");
 }
 
-/// A plan that was overtaken, the second in a row, is carried out after this change. (It stopped a
-/// service that was to be left alone by then, so that nobody started it again.)
+/// Whether the second outdated transition in a row is executed after this change.
 fn goes_on_after(name: &str, value: &str) -> bool {
     let mut alone = Alone::new();
     let ticket = Ticket { term: alone.node.replica().term(), number: 1 };
@@ -174,7 +173,7 @@ fn goes_on_after(name: &str, value: &str) -> bool {
 }
 
 #[test]
-fn an_old_plan_touches_nothing_that_is_to_be_left_alone() {
+fn an_outdated_transition_is_discarded_when_maintenance_begins() {
     assert!(goes_on_after("batch-limit", "7"), "who keeps changing his mind stops nobody");
     assert!(!goes_on_after("maintenance-mode", "true"));
 }
@@ -194,14 +193,14 @@ impl Alone {
         self.step(Event::Tick);
     }
 
-    /// Asks for node 2 to be switched off; the order for its device, if there is one.
+    /// Requests the power-off of node 2. Returns the device attempt, if any.
     fn shoot(&mut self) -> Option<AttemptId> {
         let request = RequestId(self.now);
         let ask = Ask::Fence { target: "n2".into(), wish: Wish::Off, by: "root".into() };
         self.device_after(Event::Asked { request, ask })
     }
 
-    /// The order for a device that follows from this, if there is one.
+    /// The device attempt that follows this event, if any.
     fn device_after(&mut self, event: Event) -> Option<AttemptId> {
         let mut effects = self.step(event);
         effects.extend(self.step(Event::Tick));
@@ -212,10 +211,10 @@ impl Alone {
     }
 }
 
-/// The BMC was dead, the disk went into another machine, and the address of that one's BMC was entered: its
-/// "off" would have been the proof for the old machine.
+/// The disk was moved to another machine, and the device now points at that machine's BMC. Its power-off proves nothing
+/// about the old machine.
 #[test]
-fn who_is_heard_from_another_machine_is_not_shot_for_the_lost_one() {
+fn a_copy_on_another_machine_is_not_fenced_in_place_of_the_lost_host() {
     let on = |machine, boot| {
         let boot = BootId::of(Machine(machine), boot);
         (NodeId(2), Incarnation { boot, start: StartId(1) })
@@ -237,9 +236,9 @@ fn who_is_heard_from_another_machine_is_not_shot_for_the_lost_one() {
     assert!(alone.device_after(gone).is_some(), "whoever is switched off now is the old one");
 }
 
-/// public-reports.md W5: its device had hit the wrong plug, and was believed.
+/// The earlier fencing may have hit the wrong plug.
 #[test]
-fn an_old_proof_is_no_answer_to_who_asks_by_hand() {
+fn a_manual_request_runs_the_device_again_despite_an_earlier_confirmation() {
     let mut alone = Alone::new();
     alone.admit_second();
     alone.next_view(1, true);
@@ -261,15 +260,15 @@ fn refused(effects: Vec<Effect>) -> Vec<RequestId> {
     effects.into_iter().filter_map(of).collect()
 }
 
-/// Clients that went away are not heard of.
+/// Disconnected clients go unnoticed.
 #[test]
-fn of_too_many_who_wait_for_the_end_the_first_is_sent_away() {
+fn the_oldest_idle_query_is_refused_when_too_many_wait() {
     let mut alone = Alone::new();
     let id = OrderId { term: alone.node.replica().term(), number: 7 };
     let key = OpKey { resource: "vip".into(), operation: "start".into(), interval: 0 };
     let (operation, resource) = ("start".into(), "vip".into());
     let op = ResourceOp { resource, operation, key, timeout_ms: 20_000, ..Default::default() };
-    // So that nobody is told that all is done.
+    // Keeps the cluster from being idle.
     alone.has_in_flight(NodeId(1), id, OrderTask::Run(Box::new(op)));
     let last = u64::try_from(CLIENTS_MAX).expect("a small number");
     let mut sent_away = Vec::new();
@@ -280,9 +279,9 @@ fn of_too_many_who_wait_for_the_end_the_first_is_sent_away() {
     assert_eq!(sent_away, [RequestId(0)]);
 }
 
-/// Without a quorum nothing comes to its end, and each change waits.
+/// Without quorum, every change stays pending.
 #[test]
-fn so_many_changes_may_wait_and_no_more() {
+fn the_number_of_pending_changes_is_limited() {
     let mut alone = Alone::new();
     let now = Now { moment: Moment::from_millis(alone.now), wall: NOW };
     let last = u64::try_from(CLIENTS_MAX).expect("a small number");

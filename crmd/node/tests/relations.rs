@@ -1,4 +1,4 @@
-//! Who waits for what an older plan has begun: read off the configuration alone.
+//! Ordering against the actions of older transitions, derived from the configuration.
 
 use rota_ids::NodeName;
 use rota_node::controller::{Doing, Relations};
@@ -39,33 +39,33 @@ fn doing(text: &str) -> Doing {
 }
 
 #[test]
-fn who_waits_for_whom() {
+fn actions_wait_for_related_actions_in_flight() {
     let relations = relations();
     for (wanted, under_way, waits) in [
         // The same instance never does two things at once.
         ("stop db n1", "start db n1", true),
         ("monitor db n1", "start db n1", true),
-        // A single resource starts nowhere while it is on its way elsewhere.
+        // A primitive does not start while it has an operation in flight elsewhere.
         ("start db n2", "stop db n1", true),
-        // What the configuration orders.
+        // Ordering constraints.
         ("start vip n1", "start db n1", true),
         ("stop db n1", "stop vip n1", true),
         ("stop vip n1", "start db n1", false),
         ("start db n1", "start vip n1", false),
         ("start ip n1", "promote galera n2", true),
         ("start ip n1", "start galera n2", false),
-        // A step has ended when all have heard of it.
+        // An operation lasts until its post-notifications have ended.
         ("start ip n1", "post_notify_promote galera n3", true),
         ("start ip n1", "post_notify_start galera n3", false),
-        // What has nothing to do with it goes on.
+        // Unrelated resources proceed.
         ("start lone n1", "start db n1", false),
-        // A group is one.
+        // Group members wait for each other.
         ("start proxy n1", "start ip n1", true),
-        // Instances of a plain clone wait for those that make room only.
+        // In a plain clone, starts wait only for stops.
         ("start web n2", "start web n1", false),
         ("start web n2", "stop web n1", true),
         ("stop web n2", "start web n1", false),
-        // Nobody is promoted while another is between roles; but whoever has to, leaves.
+        // No instance starts or is promoted while another changes its role, but stops proceed.
         ("promote galera n2", "promote galera n1", true),
         ("start galera n2", "promote galera n1", true),
         ("stop galera n2", "promote galera n1", false),
@@ -73,7 +73,7 @@ fn who_waits_for_whom() {
         ("demote redis n2", "start redis n1", true),
         ("promote redis n2", "pre_notify_start redis n3", true),
         ("start redis n3", "post_notify_stop redis n1", true),
-        // A look is waited for by nobody.
+        // Nothing waits for a monitor.
         ("stop db n1", "monitor db n1", false),
         ("monitor db n2", "start db n1", false),
     ] {

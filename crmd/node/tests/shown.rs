@@ -33,9 +33,9 @@ fn a_node_in_standby_for_a_failure_is_not_just_online() {
     assert!(warnings.iter().any(|one| one.contains("cleanup node=n1")), "{warnings:?}");
 }
 
-/// The new keys were in the memory of one daemon alone, and nobody heard that they never came.
+/// The new keys exist only in one daemon's memory until the rotation begins.
 #[test]
-fn keys_that_a_removed_node_has_are_warned_of_when_no_others_come() {
+fn a_missing_key_rotation_after_a_removal_gets_a_warning() {
     let mut sight = Sight::of(&Alone::new().node);
     sight.state.left_with_keys = Some(("n3".into(), NOW));
     let is_said = |later: i64| {
@@ -45,9 +45,9 @@ fn keys_that_a_removed_node_has_are_warned_of_when_no_others_come() {
     assert_eq!([is_said(5), is_said(100)], [false, true]);
 }
 
-/// It was "online" while a stop that had failed held it, and went when somebody mended that.
+/// A node held by a failed stop looks online, and leaves as soon as that is fixed.
 #[test]
-fn a_node_that_waits_to_leave_is_told_of() {
+fn a_pending_shutdown_gets_a_warning() {
     let mut sight = Sight::of(&Alone::new().node);
     let is_said = |sight: &Sight| {
         let warnings = status(sight, &"n1".into(), NOW).warnings;
@@ -61,9 +61,9 @@ fn a_node_that_waits_to_leave_is_told_of() {
     assert_eq!([before, is_said(&sight)], [false, true]);
 }
 
-/// The cluster needs the node, and does not fence it. Status took it for lost, and all that failed there for well.
+/// The node is needed for quorum and is not fenced, so the status must not assume its fencing.
 #[test]
-fn all_that_does_not_stop_on_a_node_that_is_needed_is_blocked() {
+fn failed_stops_on_a_node_needed_for_quorum_show_as_blocked() {
     let stuck = |id: &str, mark: &str| {
         format!(
             "<lrm_resource id='{id}' class='ocf' provider='t' type='D'><lrm_rsc_op id='{id}_last_0' operation='stop'
@@ -91,7 +91,7 @@ fn all_that_does_not_stop_on_a_node_that_is_needed_is_blocked() {
     assert_eq!(said, [(true, true, false), (true, true, true)], "{shown:?}");
 }
 
-/// What is warned of when these words of [`CIB`] are others.
+/// The warnings after these text replacements in [`CIB`].
 fn warnings_with(edits: &[(&str, &str)]) -> String {
     let text = edits.iter().fold(CIB.to_owned(), |text, (old, new)| text.replace(old, new));
     let mut sight = Sight::of(&Alone::new().node);
@@ -111,9 +111,9 @@ fn a_standby_is_not_hidden_by_maintenance() {
     assert_eq!([is_said("off"), is_said("on")], [false, true]);
 }
 
-/// `resource manage` without `--monitor` had left them off, and a dead service was shown as started.
+/// `resource manage` without `--monitor` leaves them disabled, so a dead service would show as started.
 #[test]
-fn a_service_whose_monitors_are_disabled_is_told_of() {
+fn disabled_monitors_get_a_warning() {
     let is_said = |enabled: &str| {
         let edits = [("on-fail='standby'", enabled), ("rc-code='7'", "rc-code='0'")];
         warnings_with(&edits).contains("rota resource manage vip --monitor")

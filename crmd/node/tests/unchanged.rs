@@ -1,4 +1,4 @@
-//! What changes nothing is answered, and leaves no trace in the log.
+//! No-op changes are answered without a log entry.
 
 use rota_cib::change::{AttributeChange, AttributeKind, Change, Lifetime, NewValue};
 use rota_fencing::Wish;
@@ -10,7 +10,7 @@ use rota_node::{Ask, Effect, Event, RequestId, Told};
 use crate::alone::{Alone, NOW, life};
 
 impl Alone {
-    /// Asks for a change; the answer, and by how many entries the log has grown.
+    /// Requests a change. Returns whether it succeeded, and the number of new log entries.
     fn ask(&mut self, change: Change) -> (bool, u64) {
         let before = self.log();
         let request = RequestId(self.now);
@@ -19,7 +19,7 @@ impl Alone {
         (effects.iter().any(is_done), self.log() - before)
     }
 
-    /// A peer asks with this message: whether it is told that nothing changes, and the growth.
+    /// Delivers a peer's message. Returns whether it is answered as a no-op, and the number of new log entries.
     fn peer(&mut self, message: Message) -> (bool, u64) {
         let before = self.log();
         let effects = self.step(Event::Peer { from: NodeId(2), message });
@@ -59,7 +59,7 @@ fn the_same_value_again_is_answered_without_an_entry() {
 }
 
 #[test]
-fn a_peer_is_told_at_first_asking_only() {
+fn a_resent_no_op_from_a_peer_goes_through_the_log() {
     let mut alone = Alone::new();
     alone.admit_second();
     alone.ask(attribute("5"));
@@ -68,13 +68,13 @@ fn a_peer_is_told_at_first_asking_only() {
     let (told, grown) = alone.peer(Message::Ask(proposal(2, attribute("6"))));
     assert!(!told && grown == 1, "it changes something: {told} {grown}");
     alone.step(Event::Tick);
-    // A copy of a first asking may still be on its way: what is asked again is applied once.
+    // A copy of the first message may still be in transit, so a resent change must be deduplicated.
     let (told, grown) = alone.peer(Message::Propose(proposal(3, attribute("6"))));
     assert!(!told && grown == 1, "{told} {grown}");
 }
 
 #[test]
-fn nobody_waits_for_a_device_that_there_is_not() {
+fn a_fencing_request_without_a_device_is_refused() {
     let mut alone = Alone::new();
     alone.admit_second();
     let (before, request) = (alone.log(), RequestId(7));
@@ -85,9 +85,9 @@ fn nobody_waits_for_a_device_that_there_is_not() {
     assert_eq!(alone.log(), before, "the wish would be carried out when there is one");
 }
 
-/// attacks.md A5. Nobody here makes the plan that the node has asked for.
+/// This test never runs the scheduler job.
 #[test]
-fn a_plan_that_never_comes_holds_up_no_change_and_is_reported() {
+fn a_hung_scheduler_blocks_no_change_and_is_reported() {
     let mut alone = Alone::new();
     assert!(!alone.node.is_idle(), "the plan is made beside the loop");
     assert!(alone.ask(attribute("5")).0 && alone.ask(attribute("6")).0);

@@ -1,11 +1,11 @@
-//! Nodes that nobody can reach hold up nobody, and nobody is shot for them.
+//! Remote nodes that are not enrolled block nothing and cause no fencing.
 
 use rota_cib::xml;
 use rota_ids::WallTime;
 use rota_node::unreachable::leave_out;
 use rota_transition::Task;
 
-/// Two members that are up; a remote node that was tried in vain, a guest, a bundle.
+/// Two online members, a remote node whose connection failed, a guest and a bundle.
 const IMPORTED: &str = r#"<cib validate-with="pacemaker-3.9" admin_epoch="0" epoch="1" num_updates="0" have-quorum="1" dc-uuid="1">
 <configuration><crm_config/><nodes>
 <node id="1" uname="n1"/><node id="2" uname="n2"/><node id="r1" uname="r1" type="remote"/></nodes>
@@ -34,7 +34,7 @@ const IMPORTED: &str = r#"<cib validate-with="pacemaker-3.9" admin_epoch="0" epo
 <node_state id="r1" uname="r1" remote_node="true"/><node_state id="g1" uname="g1" remote_node="true"/>
 </status></cib>"#;
 
-/// What a plan for this Cib does: fencing, and resources that are acted upon.
+/// The fencing targets, and the resources with actions, in the transition for this CIB.
 fn planned(cib: &rota_cib::Cib) -> (Vec<String>, Vec<String>) {
     let plan = rota_policy::plan(cib, WallTime(1_000), &rota_policy::Options::default());
     let (mut fenced, mut acted) = (Vec::new(), Vec::new());
@@ -51,7 +51,7 @@ fn planned(cib: &rota_cib::Cib) -> (Vec<String>, Vec<String>) {
 }
 
 #[test]
-fn nothing_is_planned_for_them_and_the_rest_goes_on() {
+fn unenrolled_nodes_are_ignored_and_other_resources_are_scheduled() {
     let mut cib = xml::read(IMPORTED.as_bytes()).expect("it is a CIB");
     let (fenced, acted) = planned(&cib);
     assert!(!fenced.is_empty() && acted.iter().any(|id| id == "r1"), "as it was: {fenced:?}");
@@ -62,7 +62,7 @@ fn nothing_is_planned_for_them_and_the_rest_goes_on() {
 }
 
 #[test]
-fn a_configuration_without_them_stays_as_it_is() {
+fn a_configuration_without_unenrolled_nodes_is_unchanged() {
     let mut cib = xml::read(IMPORTED.as_bytes()).expect("it is a CIB");
     leave_out(&mut cib);
     let before = cib.clone();

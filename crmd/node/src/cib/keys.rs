@@ -1,10 +1,10 @@
-//! What actions and orders are called, in plans and for people.
+//! Display names of actions and action requests.
 
 use rota_executor::order::{Order, OrderTask};
 use rota_ids::Text;
 use rota_transition::{Action, ResourceOp, Task};
 
-/// What an order is about, for people: `vip_start_0`.
+/// The display name of an action request: `vip_start_0`.
 pub fn order_key(order: &Order) -> Text {
     match &order.task {
         OrderTask::Run(op) => op.key.to_string().into(),
@@ -15,7 +15,7 @@ pub fn order_key(order: &Order) -> Text {
     }
 }
 
-/// What an action is about, for people; none for points that are merely passed.
+/// The display name of an action; none for pseudo-actions.
 pub fn action_key(action: &Action) -> Option<Text> {
     let node = action.node.as_ref().map(|name| format!(" on {name}")).unwrap_or_default();
     let key = match &action.task {
@@ -34,13 +34,12 @@ pub fn action_key(action: &Action) -> Option<Text> {
     Some(key.into())
 }
 
-/// Whether an operation only takes away.
+/// Whether an operation is a stop or a demotion.
 pub fn only_stops(op: &ResourceOp) -> bool {
     matches!(op.operation.as_str(), "stop" | "demote")
 }
 
-/// Whether an action looks for just what this look, which is under way, will find. Only looks can
-/// be shared: they change nothing, so that it does not matter who asked and when.
+/// Whether an action is the same probe as the one in flight. Only probes can be shared, because they change nothing.
 pub fn is_same_probe(task: &Task, under_way: &ResourceOp) -> bool {
     let Task::Resource(op) = task else { return false };
     op.is_look()
@@ -49,7 +48,7 @@ pub fn is_same_probe(task: &Task, under_way: &ResourceOp) -> bool {
         && op.operation == under_way.operation
         && op.interval == under_way.interval
         && op.params == under_way.params
-        // The log says only whether it ended as its own order expected.
+        // The log records only whether the result was the one that its own request expected.
         && op.expected_rc == under_way.expected_rc
         && (&op.class, &op.provider, &op.agent)
             == (&under_way.class, &under_way.provider, &under_way.agent)
@@ -60,7 +59,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_look_is_shared_only_by_who_expects_the_same() {
+    fn a_probe_is_shared_only_if_the_expected_result_is_the_same() {
         let look = |expected_rc| ResourceOp {
             operation: "monitor".into(),
             expected_rc,

@@ -1,4 +1,4 @@
-//! What a node left running when it said goodbye, in the Cib that a plan is made with.
+//! Adds the resources that a node left running at its shutdown to the scheduler's input.
 
 use std::collections::BTreeMap;
 
@@ -15,9 +15,9 @@ use rota_transition::{Graph, ResourceOp, Task};
 use super::{LOST, is_unique, set_words};
 use crate::legacy::may_be_promoted;
 
-/// The log itself forgets a history that it is not sure of, so that it is looked for: nobody can do
-/// without that (`enable-startup-probes=false` would start it a second time). So `resource-discovery=never` counts
-/// only where its constraint keeps the resource away.
+/// Enables probes. The cluster deletes an uncertain history to have the resource probed, so
+/// `enable-startup-probes=false` would start it twice. `resource-discovery=never` applies only where its constraint
+/// also bans the resource.
 pub fn force_probes(cib: &mut Cib) {
     for set in &mut cib.config.properties {
         set.pairs.retain(|pair| pair.name.as_deref() != Some("enable-startup-probes"));
@@ -30,9 +30,9 @@ pub fn force_probes(cib: &mut Cib) {
     }
 }
 
-/// Where a graph brings up what a node has left running, or leaves it up, that is managed again: only the node's end
-/// makes that safe. A node in maintenance is not ended for that. None if the graph is good as it is; else what is
-/// left alone, and why.
+/// Edits the CIB if the graph activates, or keeps active, a resource that another node left running: that node must be
+/// fenced first. If the node is in maintenance, the resource is unmanaged instead. Returns none if the graph is safe,
+/// else the unmanaged resources with the reasons.
 pub fn protect_left_running(
     cib: &mut Cib,
     left_behind: &BTreeMap<NodeName, Vec<ResourceHistory>>,
@@ -42,7 +42,7 @@ pub fn protect_left_running(
     if left_behind.is_empty() {
         return None;
     }
-    // Somebody may have begun a second one by hand, and the first one needs no start.
+    // A second instance may have been started by hand, in which case the graph has no start.
     let mut up = rota_policy::running(cib, now, zone);
     up.retain(|one| one.managed && !one.nodes.is_empty());
     let comes_up = |left: &ResourceHistory| {
@@ -69,8 +69,7 @@ pub fn protect_left_running(
     (!endangered.is_empty()).then_some(left_alone)
 }
 
-/// Whether this step brings up elsewhere what may run only once, or is the promoted one, where it was
-/// left.
+/// Whether this operation would duplicate a unique or promoted instance that was left running.
 fn is_one_too_many(cib: &Cib, op: &ResourceOp, left: &ResourceHistory) -> bool {
     op.leaf() == leaf(&left.id)
         && match op.operation.as_str() {
@@ -80,7 +79,7 @@ fn is_one_too_many(cib: &Cib, op: &ResourceOp, left: &ResourceHistory) -> bool {
         }
 }
 
-/// Writes a node down as lost with what it left running: only its end makes that safe to start.
+/// Marks a node as lost with the resources that it left running, so that it is fenced before they start.
 fn write_left_behind(cib: &mut Cib, node: &NodeName, left: &[ResourceHistory]) {
     let state = cib.status.nodes.iter_mut().find(|state| state.uname == node.0);
     let Some(state) = state else { return };
@@ -88,8 +87,8 @@ fn write_left_behind(cib: &mut Cib, node: &NodeName, left: &[ResourceHistory]) {
     state.history.extend(left.iter().cloned());
 }
 
-/// Nobody touches these: their node is in maintenance, and somebody works there while it is away. Their
-/// names; of a clone the other instances go on.
+/// Unmanages the resources left on an offline node in maintenance, and returns their names. Clones that may run on
+/// every node stay managed.
 fn leave_alone(cib: &mut Cib, left: &[ResourceHistory]) -> Vec<Text> {
     let is_once = |one: &&ResourceHistory| {
         !may_run_everywhere(&cib.config, leaf(&one.id)) || may_be_promoted(&cib.config, one)
@@ -99,7 +98,7 @@ fn leave_alone(cib: &mut Cib, left: &[ResourceHistory]) -> Vec<Text> {
     names
 }
 
-/// Has a plan that is made of this Cib touch none of these primitives.
+/// Marks the selected primitives as unmanaged.
 pub fn unmanage(cib: &mut Cib, is_meant: impl Fn(&Text) -> bool) {
     for one in cib.config.resources.iter_mut().flat_map(Resource::primitives_mut) {
         if is_meant(&one.id) {
@@ -118,7 +117,7 @@ pub fn is_in_maintenance(cib: &Cib, node: &NodeName) -> bool {
     value.is_some_and(|value| rota_cib::value::parse_bool(&value) == Some(true))
 }
 
-/// A node's attribute, the transient one before the permanent one.
+/// A node attribute. A transient value overrides a permanent one.
 pub fn node_attribute(cib: &Cib, node: &NodeName, name: &str) -> Option<Text> {
     let transient = cib.status.nodes.iter().filter(|state| state.uname == node.0);
     let permanent = cib.config.nodes.iter().filter(|entry| entry.uname == node.0);

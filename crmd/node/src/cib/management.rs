@@ -1,4 +1,4 @@
-//! Of whom people have changed their word that it is to be left alone.
+//! Detects changes of `is-managed` and of maintenance settings.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,17 +7,17 @@ use rota_cib::nvset::{NvPair, NvSet};
 use rota_cib::rule::Rule;
 use rota_cib::walk::SetKind;
 
-/// Whom such a change may concern.
+/// The resources that a change may affect.
 #[derive(Debug, PartialEq, Eq)]
 pub enum ManagementChange<'c> {
-    /// The resources of these ids. Others go on with what they have announced.
+    /// Only the resources with these IDs.
     Of(BTreeSet<&'c str>),
-    /// It is about the cluster, a node, defaults or a template, or something may refer to it.
+    /// All: the change is to the cluster, a node, defaults or a template, or may be referenced elsewhere.
     OfAll,
 }
 
 impl ManagementChange<'_> {
-    /// Whether a primitive is among them.
+    /// Whether the change may affect a primitive.
     pub fn concerns(&self, primitive: &str) -> bool {
         match self {
             Self::Of(ids) => ids.contains(primitive),
@@ -26,7 +26,7 @@ impl ManagementChange<'_> {
     }
 }
 
-/// Who is to be left alone by other words `now` than `then`; none, if all are the same.
+/// The resources whose management settings differ between `then` and `now`; none if nothing differs.
 pub fn management_change<'c>(then: &'c Cib, now: &'c Cib) -> Option<ManagementChange<'c>> {
     let (before, after) = (words(then), words(now));
     if before == after {
@@ -39,7 +39,7 @@ pub fn management_change<'c>(then: &'c Cib, now: &'c Cib) -> Option<ManagementCh
     });
     let mut ids = BTreeSet::new();
     for (own, other, cib) in [(&before, &after, then), (&after, &before, now)] {
-        // No search for each: thousands may be left alone by one change, and the loop waits for this.
+        // Use an index: one change may unmanage thousands of resources, and this blocks the event loop.
         let mut others: BTreeMap<&str, Vec<&Word<'_>>> = BTreeMap::new();
         other.iter().for_each(|word| others.entry(word.owner).or_default().push(word));
         let tops = cib.config.resources.iter();
@@ -54,17 +54,17 @@ pub fn management_change<'c>(then: &'c Cib, now: &'c Cib) -> Option<ManagementCh
             }
         }
     }
-    // The same words in another order: another one may count.
+    // The same settings in a different order may have a different precedence.
     Some(if ids.is_empty() { ManagementChange::OfAll } else { ManagementChange::Of(ids) })
 }
 
-/// Something that says what is to be left alone.
+/// An `is-managed` or maintenance setting.
 #[derive(PartialEq)]
 struct Word<'c> {
     kind: SetKind,
     owner: &'c str,
     pair: &'c NvPair,
-    /// When it holds.
+    /// The rule of its set.
     rule: Option<&'c Rule>,
 }
 

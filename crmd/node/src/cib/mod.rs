@@ -75,11 +75,10 @@ pub fn uuid(node: NodeId) -> Text {
     node.to_string().into()
 }
 
-/// The attribute of a node that fence devices have let in, with the time ("Pacemaker Explained",
-/// unfencing). It goes with the boot.
+/// The transient node attribute that holds the time of unfencing ("Pacemaker Explained", unfencing).
 pub const LET_IN: &str = "#node-unfenced";
 
-/// Fence devices have let a node in.
+/// Records that a node was unfenced.
 pub fn let_in(node: NodeId, now: WallTime) -> Change {
     set_attribute(uuid(node), LET_IN.into(), NewValue::Set(now.0.to_string().into()))
 }
@@ -95,16 +94,15 @@ fn set_attribute(node: Text, name: Text, value: NewValue) -> Change {
     })
 }
 
-/// The value of a cluster's property at a moment, by the scores and rules of its sets, as plans have it.
-/// Dates without a zone are meant in this one.
+/// The value of a cluster property at a given time, evaluated as the scheduler does. `zone` applies to dates without a
+/// time zone.
 pub fn property(cib: &Cib, name: &str, at: WallTime, zone: &Zone) -> Option<Text> {
     let index = Index::for_properties(&cib.config);
     let context = RuleContext { zone, ..RuleContext::new(at, &index) };
     resolve(&cib.config.properties, Some("cib-bootstrap-options"), &context).get(name).cloned()
 }
 
-/// The same for a property with several names that few clusters have: where it stands nowhere, that costs nothing
-/// however large the configuration is.
+/// Like [`property`], for a rarely set property with several names. It is cheap if the property is not set.
 pub fn rare_property(cib: &Cib, names: &[&str], at: WallTime, zone: &Zone) -> Option<Text> {
     let sets = &cib.config.properties;
     let may_stand = |name: &&&str| {
@@ -122,7 +120,7 @@ pub fn is_maintenance_mode(cib: &Cib, at: WallTime, zone: &Zone) -> bool {
     mode.is_some_and(|mode| rota_cib::value::parse_bool(&mode) == Some(true))
 }
 
-/// Whether plans have a lost node fenced: not with fencing switched off, nor in maintenance mode.
+/// Whether the scheduler fences lost nodes: fencing is enabled and maintenance mode is off.
 pub fn plans_fence(cib: &Cib, at: WallTime, zone: &Zone) -> bool {
     rota_policy::fences(cib, at, zone) && !is_maintenance_mode(cib, at, zone)
 }

@@ -1,4 +1,4 @@
-//! Nodes in the Cib: who is known, who is here, whose life is over.
+//! Node entries and node states in the CIB.
 
 use rota_cib::Cib;
 use rota_cib::change::{Change, Configure, Edit, Item, List, NewValue, NodeUpdate, Place};
@@ -17,9 +17,7 @@ pub(super) const LOST: Words = ["false", "offline", "down", "member"];
 
 pub(super) const GONE: Words = ["false", "offline", "down", "down"];
 
-/// A node becomes known. It has never run anything: unlike a node of which nobody knows, it need
-/// not be fenced before others may start (`startup-fencing`).
-/// A witness begins in standby.
+/// Adds a node. It has never run a resource, so it needs no `startup-fencing`. A witness starts in standby.
 pub fn node_enrolled(id: NodeId, name: &NodeName, is_witness: bool) -> Vec<Change> {
     let node = NodeEntry {
         id: uuid(id),
@@ -31,31 +29,31 @@ pub fn node_enrolled(id: NodeId, name: &NodeName, is_witness: bool) -> Vec<Chang
     vec![configure(vec![edit]), node_state(id, name, GONE)]
 }
 
-/// A node is no longer known.
+/// Removes a node.
 pub fn node_removed(id: NodeId) -> Vec<Change> {
     let id = uuid(id);
     let edit = Edit::Remove { list: List::Nodes, id: id.clone() };
     vec![Change::NodeGone { node: id }, configure(vec![edit])]
 }
 
-/// What the cluster itself writes into the configuration is not held up by what people wrote.
+/// Forces the edits, so that errors elsewhere in the configuration cannot block them.
 pub(super) fn configure(edits: Vec<Edit>) -> Change {
     Change::Configure(Configure { edits, force: true, ..Configure::default() })
 }
 
-/// A node is a member; unless its past still holds, nothing is known of what runs there.
+/// Marks a node as a member. Its history and transient attributes are cleared unless `past_holds`.
 pub fn node_joined(id: NodeId, name: &NodeName, past_holds: bool) -> Vec<Change> {
     let mut changes = Vec::new();
     if !past_holds {
         changes.push(forget_everything(id));
     }
-    // Whoever comes (back) does not want to leave any more.
+    // A join cancels an earlier shutdown request.
     changes.push(set_attribute(uuid(id), "shutdown".into(), NewValue::Unset));
     changes.push(node_state(id, name, MEMBER));
     changes
 }
 
-/// A node left without a goodbye. Expected to be a member and not being one is what unclean means.
+/// Marks a node as lost. It is unclean (an expected member that is offline) unless `is_proven`.
 pub fn node_lost(id: NodeId, name: &NodeName, is_proven: bool) -> Vec<Change> {
     if is_proven {
         return node_ended(id, name);
@@ -63,7 +61,7 @@ pub fn node_lost(id: NodeId, name: &NodeName, is_proven: bool) -> Vec<Change> {
     vec![node_state(id, name, LOST)]
 }
 
-/// A node's life is over for certain: nothing runs there.
+/// Marks a node as cleanly down, with no active resources.
 pub fn node_ended(id: NodeId, name: &NodeName) -> Vec<Change> {
     vec![forget_everything(id), node_state(id, name, GONE)]
 }
@@ -88,7 +86,7 @@ pub(super) fn forget_everything(id: NodeId) -> Change {
     Change::ClearTransient { node: uuid(id), attributes: true, history: true }
 }
 
-/// A node asks to be emptied so that it can leave.
+/// Requests the shutdown of a node.
 pub fn wants_to_leave(node: NodeId, at: WallTime) -> Change {
     set_attribute(uuid(node), "shutdown".into(), NewValue::Set(at.0.to_string().into()))
 }
@@ -98,7 +96,7 @@ pub fn is_wish_to_leave(change: &Change, node: NodeId) -> bool {
     matches!(change, Change::SetAttribute(asked) if asked.name == "shutdown" && asked.node == uuid(node))
 }
 
-/// Whether the log holds that a node shall leave, whoever asked.
+/// Whether the CIB has a shutdown request for a node.
 pub fn is_asked_to_leave(cib: &Cib, node: NodeId) -> bool {
     let own = cib.status.node(&uuid(node)).into_iter();
     let mut asked = own.flat_map(|state| &state.attributes).filter_map(|set| set.get("shutdown"));

@@ -9,14 +9,14 @@ use rota_cib::value::lenient_score;
 use rota_cib::{Cib, Config, Score};
 use rota_ids::{NodeName, Text, duration, leaf};
 
-/// A score that no agent gives and every wish of an administrator (INFINITY) outdoes.
+/// Higher than any score that agents set, and lower than an administrator's INFINITY.
 const FOR_NOW: &str = "500000";
 
-/// Gives the best promotion score to each instance that `awaits_monitor` after its promotion (by node
-/// id and history). Returns these instances.
+/// Gives the best promotion score to each instance that `awaits_monitor` after its promotion (by node ID and history).
+/// Returns these instances.
 ///
-/// Agents such as PAF write the scores of all instances in that monitor, one after the other, and its own
-/// last. A plan made between two of them would demote what was promoted a moment ago.
+/// Agents such as PAF write the scores of all instances in that monitor, one by one, with the local score last. A
+/// transition computed between two writes would demote the new primary.
 pub fn favour_new_primaries(
     cib: &mut Cib,
     awaits_monitor: impl Fn(&Text, &ResourceHistory) -> bool,
@@ -52,7 +52,7 @@ pub fn favour_new_primaries(
     settling
 }
 
-/// Resources with a monitor of their own for the promoted role, be it their template's.
+/// Resources that have a monitor for the promoted role, directly or through their template.
 fn watched_when_promoted(config: &Config) -> BTreeSet<Text> {
     let is_watch = |resource: &Primitive| {
         let every = |op: &Operation| {
@@ -66,7 +66,7 @@ fn watched_when_promoted(config: &Config) -> BTreeSet<Text> {
             let is_off = |(name, value): &(Text, Text)| {
                 name == "enabled" && rota_cib::value::parse_bool(value) == Some(false)
             };
-            // Of several with one interval none is run.
+            // Monitors that share an interval are not run.
             let alike = ops.iter().filter(|other| every(other) == every(op)).count();
             every(op).is_some()
                 && alike == 1
@@ -97,7 +97,7 @@ pub fn may_be_chosen(cib: &Cib, state: &NodeState, instance: &str) -> bool {
         .is_none_or(|score| score >= Score::ZERO)
 }
 
-/// How many instances may be promoted, at most, whatever rules say.
+/// The highest `promoted-max` under any rule.
 pub fn promoted_max(config: &Config, clone: &rota_cib::resource::Clone_) -> usize {
     let values = config.clone_sets(clone).flat_map(|set| {
         ["promoted-max", "master-max"].into_iter().filter_map(|name| set.get(name)?.parse().ok())

@@ -1,4 +1,4 @@
-//! Operations in the Cib: how they ended, and what is counted against their resource.
+//! Records operation results and fail counts in the CIB.
 
 use rota_cib::change::{Change, NewValue, OperationFilter, Recorded};
 use rota_cib::status::{OperationRecord, ResourceHistory};
@@ -9,7 +9,7 @@ use rota_transition::{ResourceOp, Task};
 
 use super::{INFINITY, is_unique, property, set_attribute, uuid};
 
-/// An operation's end: its record, and for a failure the count.
+/// The changes that record a result and, after a failure, the fail count.
 pub fn changes_of_result(cib: &Cib, node: NodeId, result: &OperationResult) -> Vec<Change> {
     if !result.recorded {
         return Vec::new();
@@ -29,15 +29,15 @@ pub fn changes_of_result(cib: &Cib, node: NodeId, result: &OperationResult) -> V
     changes
 }
 
-/// A failed stop counts without end, a failed start too unless the cluster says otherwise
-/// ("Pacemaker Explained", start-failure-is-fatal).
+/// Updates the fail count. A failed stop sets it to INFINITY; so does a failed start, unless `start-failure-is-fatal`
+/// is false.
 pub fn count_failure(cib: &Cib, node: NodeId, result: &OperationResult) -> [Change; 2] {
     let operation = &result.record.operation;
     let interval = result.record.interval_ms;
     let at = result.record.last_rc_change.unwrap_or_default();
     let is_fatal = match operation.as_str() {
         "stop" => true,
-        // Every node must come to the same result, wherever its clocks are: hence UTC.
+        // UTC, so that all replicas agree.
         "start" => property(cib, "start-failure-is-fatal", WallTime(at), &zone::UTC)
             .and_then(|value| rota_cib::value::parse_bool(&value))
             .unwrap_or(true),
@@ -52,11 +52,11 @@ pub fn count_failure(cib: &Cib, node: NodeId, result: &OperationResult) -> [Chan
     ]
 }
 
-/// What tasks that only change the Cib change in it.
+/// The changes for a task that only edits the CIB.
 pub fn changes_of_task(task: &Task, node: Option<NodeId>, cib: &Cib) -> Vec<Change> {
     let node = node.map(uuid);
     let forget = |resource: &Text, filter: OperationFilter| {
-        // Instances that are not alike have counts of their own, also where they are alike by now.
+        // Instances of a unique clone have their own fail counts, even if the clone is anonymous by now.
         let states = cib.status.nodes.iter().filter(|state| node.as_ref() == Some(&state.id));
         let instances = states.flat_map(|state| failures::counted_instances(state, resource));
         let names = instances.chain([resource.clone()]);

@@ -12,7 +12,7 @@ use super::{set_attribute, uuid};
 /// Unreachable, and not to be fenced yet. The scheduler leaves a pending remote node alone.
 const SUSPENDED: Words = ["true", "online", "pending", "member"];
 
-/// Nodes become known. An entry that was written for one before keeps its attributes.
+/// Adds remote nodes. An existing node entry keeps its attributes.
 pub fn remotes_enrolled(cib: &Cib, nodes: &[(NodeId, NodeName)]) -> Vec<Change> {
     let written: std::collections::BTreeMap<&Text, &NodeEntry> =
         cib.config.nodes.iter().map(|entry| (&entry.uname, entry)).collect();
@@ -34,7 +34,7 @@ pub fn remotes_enrolled(cib: &Cib, nodes: &[(NodeId, NodeName)]) -> Vec<Change> 
     [configure(edits)].into_iter().chain(states).collect()
 }
 
-/// Nodes are no longer known.
+/// Removes remote nodes.
 pub fn remotes_removed(nodes: &[NodeId]) -> Vec<Change> {
     let edits = nodes.iter().map(|id| Edit::Remove { list: List::Nodes, id: uuid(*id) });
     let states = nodes.iter().map(|id| Change::NodeGone { node: uuid(*id) });

@@ -46,8 +46,8 @@ pub fn replace_history(cib: &mut Cib, node: &NodeName, what: ResourceHistory) {
     states[at].history.push(what);
 }
 
-/// Forgets that a node is to leave. Of one that was lost meanwhile the policy engine would believe,
-/// as Pacemaker does, that it left in peace; here it says goodbye when it does.
+/// Removes a node's shutdown request. Like Pacemaker's, the scheduler would assume that a lost node with such a request
+/// shut down cleanly, but in Rota a node confirms its shutdown explicitly.
 pub fn forget_that_it_leaves(cib: &mut Cib, node: &NodeName) {
     let state = cib.status.nodes.iter_mut().find(|state| state.uname == node.0);
     for set in state.into_iter().flat_map(|state| &mut state.attributes) {
@@ -55,15 +55,14 @@ pub fn forget_that_it_leaves(cib: &mut Cib, node: &NodeName) {
     }
 }
 
-/// Leaves the cluster's `no-quorum-policy` away, so that the usual one holds: stop everything.
+/// Removes `no-quorum-policy`, so that the default, `stop`, applies.
 pub fn stop_without_quorum(cib: &mut Cib) {
     for set in &mut cib.config.properties {
         set.pairs.retain(|pair| pair.name.as_deref() != Some("no-quorum-policy"));
     }
 }
 
-/// Leaves this node as the only one that is there; the others are cleanly gone, so that nothing
-/// waits for their fencing.
+/// Marks all other nodes as cleanly down, so that nothing waits for their fencing.
 pub fn leave_only(cib: &mut Cib, name: &NodeName) {
     for state in &mut cib.status.nodes {
         let words = if state.uname == name.0 { MEMBER } else { GONE };

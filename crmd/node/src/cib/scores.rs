@@ -1,14 +1,13 @@
-//! Promotion scores that outlast the life of a node.
+//! Permanent promotion scores.
 
 use rota_cib::Cib;
 use rota_cib::change::{AttributeChange, AttributeKind, Change, Lifetime, NewValue};
 use rota_ids::{NodeId, Text};
 
-/// A resource was promoted: what its agent thought of nodes that are not there is no longer so, since they do not
-/// have what is written from now on.
+/// Deletes the permanent promotion scores of offline nodes after a promotion, because their data is now outdated.
 ///
-/// PostgreSQL's agent gives such scores, and changes those of present nodes alone. (The first primary died, and then
-/// the second. The first came back before the second, still with the best score, and was promoted with old data.)
+/// The PostgreSQL agent updates only the scores of online nodes. A former primary could otherwise return with the best
+/// score and be promoted with old data.
 pub fn forget_scores(cib: &Cib, resource: &str, is_here: impl Fn(NodeId) -> bool) -> Vec<Change> {
     let name = Text::from(format!("master-{resource}"));
     let is_away = |id: &Text| id.parse().is_ok_and(|id| !is_here(NodeId(id)));

@@ -1,4 +1,4 @@
-//! Witnesses are in standby, whatever people write.
+//! Keeps witnesses in standby, regardless of configuration changes.
 
 use rota_cib::Cib;
 use rota_cib::node::WITNESS;
@@ -20,7 +20,7 @@ fn pair(set: &str) -> NvPair {
     NvPair { id, name: Some(STANDBY.into()), value: Some("on".into()), ..NvPair::default() }
 }
 
-/// Puts a node into standby where a change has taken it out, for good or until it boots. Whether that was so.
+/// Puts a node back into standby if a permanent or transient attribute took it out. Returns whether it did.
 pub fn keep_in_standby(cib: &mut Cib, node: NodeId) -> bool {
     let (id, mut was_woken) = (uuid(node), false);
     let mut mend = |set: &mut NvSet| {
@@ -37,7 +37,7 @@ pub fn keep_in_standby(cib: &mut Cib, node: NodeId) -> bool {
         return was_woken;
     };
     entry.attributes.iter_mut().for_each(&mut mend);
-    // One that holds at some hours only is not enough.
+    // A set with a rule may not always apply.
     let mut plain = entry.attributes.iter_mut().filter(|set| set.rule.is_none());
     if plain.any(|set| set.get(STANDBY).is_some()) {
         return was_woken;

@@ -1,4 +1,4 @@
-//! This node's proposals on their way into the log: asked again until the log shows them.
+//! This node's proposals, which are resent until they are committed.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,7 +13,7 @@ use crate::protocol::entry::{Entry, Proposal, ProposalId};
 use crate::protocol::message::Message;
 use rota_executor::order::OrderId;
 
-/// What to do when the log shows the proposal.
+/// What to do when the proposal is committed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Purpose {
     /// Answer this client.
@@ -32,7 +32,7 @@ pub enum Purpose {
         /// The action.
         action: ActionId,
     },
-    /// The log has forgotten what this order was about, and nobody waits for its answer any more.
+    /// It deletes the history that this request concerns, after which the request is abandoned.
     Void(OrderId),
     /// It logs this action request.
     Dispatch(OrderId),
@@ -42,15 +42,15 @@ pub enum Purpose {
     Sessions,
     /// It holds the DC's decisions about remote nodes.
     Remotes,
-    /// It was to install a view.
+    /// It installs a membership.
     View,
-    /// The log forgets what this node did: it has lost its own memory of it.
+    /// It deletes this node's history, because the node has lost its runtime state.
     Itself,
-    /// It says what can be counted on of this node's watchdog.
+    /// It reports the state of this node's watchdog.
     Watchdog,
-    /// It dooms a node, or holds the time of its watchdog for over.
+    /// It revokes a node's watchdog lease, or records that the watchdog timeout has passed.
     Starving,
-    /// Nothing further: what the entry says speaks for itself.
+    /// Nothing further.
     Plain,
 }
 
@@ -62,7 +62,7 @@ struct Waiting {
     times: u32,
 }
 
-/// Proposals of this life that the log has not shown yet.
+/// The uncommitted proposals of this incarnation.
 pub struct Proposals {
     me: NodeId,
     life: Incarnation,
@@ -86,7 +86,7 @@ impl Proposals {
             .insert(number, Waiting { proposal, purpose, since: now.moment, sent: None, times: 0 });
     }
 
-    /// The log has shown this proposal: what it was for, if it was ours and still waited.
+    /// Removes a committed proposal. Returns its purpose if it was pending here.
     pub fn settle(&mut self, id: ProposalId) -> Option<Purpose> {
         if id.node != self.me || id.life != self.life {
             return None;
@@ -94,37 +94,37 @@ impl Proposals {
         self.waiting.remove(&id.number).map(|waiting| waiting.purpose)
     }
 
-    /// Whether this waits and was sent to a leader just once.
+    /// Whether this proposal is pending and was sent exactly once.
     pub fn was_sent_once(&self, id: ProposalId) -> bool {
         let is_own = id.node == self.me && id.life == self.life;
         is_own && self.waiting.get(&id.number).is_some_and(|waiting| waiting.times == 1)
     }
 
-    /// How many of them clients asked for.
+    /// The number of pending client proposals.
     pub fn of_clients(&self) -> usize {
         let is_asked = |waiting: &&Waiting| matches!(waiting.purpose, Purpose::Client(_));
         self.waiting.values().filter(is_asked).count()
     }
 
-    /// Whether nothing waits.
+    /// Whether no proposal is pending.
     pub fn is_empty(&self) -> bool {
         self.waiting.is_empty()
     }
 
-    /// Whether something with this purpose waits.
+    /// Whether a proposal with this purpose is pending.
     pub fn waits_for(&self, purpose: Purpose) -> bool {
         self.waiting.values().any(|waiting| waiting.purpose == purpose)
     }
 
-    /// There is a new leader: whatever was sent may be lost, so all is sent again.
+    /// Marks all proposals for resending, because the previous leader may have lost them.
     pub fn leader_changed(&mut self) {
         for waiting in self.waiting.values_mut() {
             waiting.sent = None;
         }
     }
 
-    /// What was decided as leader of a term that is over is not asked for again: whoever leads now
-    /// decides anew, and numbers its plans anew.
+    /// Drops the decisions that this node made as the DC of a past term. The new DC makes its own, and restarts the
+    /// transition numbers.
     pub fn forget_decisions(&mut self) {
         self.waiting.retain(|_, waiting| match waiting.purpose {
             Purpose::View
@@ -143,7 +143,7 @@ impl Proposals {
         });
     }
 
-    /// Asks no longer for those entries of clients that are `over`, given since when they wait. Whose they were.
+    /// Withdraws the client proposals that `over` selects by entry and submission time. Returns their requests.
     pub fn give_up(&mut self, over: impl Fn(&Entry, Moment) -> bool) -> Vec<RequestId> {
         let mut whose = Vec::new();
         self.waiting.retain(|_, waiting| {
@@ -189,11 +189,11 @@ impl Proposals {
         self.waiting.values().any(|waiting| waiting.proposal.result_of().is_some())
     }
 
-    /// Sends what was not sent yet or not shown for long: into our own log when we lead, else to
-    /// the leader. Without a leader it waits. Whether anything went into our own log.
+    /// Sends new and overdue proposals to the leader, or appends them if this node leads. Returns whether anything was
+    /// appended to the local log.
     ///
-    /// What this node did before waits until it `is_introduced`: until the log holds what its program understands, all
-    /// is read as by the oldest. (Somebody's memory was lost; what had cost one host its life cost the next one its.)
+    /// Proposals about this node's past wait until it `is_introduced`: until its feature level is in the log, entries
+    /// are applied by the rules of the oldest level.
     pub fn send<S: LogStore>(
         &mut self,
         now: Now,
@@ -205,8 +205,7 @@ impl Proposals {
         let Some(leader) = replica.leader() else { return false };
         let mut proposed = false;
         let settled_below = self.waiting.keys().next().copied().unwrap_or(self.next);
-        // What ended later must not come into the log before what ended earlier, nor be followed by
-        // it: letters get lost.
+        // The results of one resource must be committed in order, even if messages are lost.
         let mut told_of = BTreeSet::new();
         for waiting in self.waiting.values_mut() {
             let is_due = waiting.sent.is_none_or(|sent| now.moment.since(sent) >= RESEND_PROPOSAL);
@@ -230,11 +229,10 @@ impl Proposals {
                 waiting.times += 1;
                 continue;
             }
-            // An entry that cannot be encoded cannot exist; if it did, it would wait for ever
-            // and be seen in the status.
+            // Encoding cannot fail. If it did, the proposal would stay pending and show in the status.
             let Ok(bytes) = waiting.proposal.encode() else { continue };
             if leader == self.me {
-                // Busy or deposed meanwhile: it is tried again later.
+                // If the leader is busy or deposed, the proposal is retried later.
                 if replica.propose(bytes).is_ok() {
                     waiting.sent = Some(now.moment);
                     waiting.times += 1;

@@ -1,5 +1,5 @@
-//! The target of a migration that broke off is asked when the source has stopped the resource. Until then no plan
-//! knows that it has something to stop, and it must not be let go: it would be fenced for what it left running.
+//! Delays the shutdown of a migration target. After an interrupted migration the target is probed once the source has
+//! stopped the resource. If it left earlier, it would be fenced for the resource that it left running.
 
 use std::collections::BTreeSet;
 
@@ -10,20 +10,20 @@ use super::Controller;
 use crate::state::{ClusterState, Migration};
 use rota_executor::order::OrderTask;
 
-/// Nodes that are about to be asked.
+/// Migration targets that are about to be probed.
 #[derive(Default)]
 pub(super) struct Targets(BTreeSet<NodeName>);
 
 impl Targets {
-    /// Whether an action would let one of them go.
+    /// Whether an action would shut down one of them.
     pub fn hold(&self, action: &Action) -> bool {
         action.task == Task::Shutdown && action.node.iter().any(|node| self.0.contains(node))
     }
 }
 
 impl Controller {
-    /// Targets that are about to be asked, by what is ordered or by this plan. Not those of a resource that nobody
-    /// touches: they could never leave.
+    /// The targets that are about to be probed because of issued requests or this transition. Those of a resource
+    /// without any action are excluded, because they could never leave.
     pub(super) fn to_be_asked(&self, plan: &Executor, state: &ClusterState) -> Targets {
         if state.legacy.open_migrations().next().is_none() {
             let requests = self.given.values().filter_map(|given| given.order.operation());

@@ -1,8 +1,7 @@
-//! The cluster ends: all members want to leave, and do it together.
+//! Cluster shutdown: all members leave together.
 //!
-//! One after the other, the last two would have nobody who could write down that they went in peace. After
-//! the next start they would be waited for, held for lost, fenced and switched on, perhaps under the hands of
-//! whoever has them open.
+//! If they left one by one, the last would have no quorum to record their clean shutdown. After the next start they
+//! would be considered lost, fenced and powered on, possibly during hardware maintenance.
 
 use rota_transition::{Action, Graph, Task};
 
@@ -10,8 +9,8 @@ use crate::state::ClusterState;
 
 use super::Controller;
 
-/// Whether a plan lets all members go, and there are several. Where something does not stop, its node stays, and
-/// the others go without it.
+/// Whether a transition shuts down all of several members. A node with a failed stop stays, and the others leave
+/// without it.
 pub(super) fn lets_all_go(graph: &Graph, state: &ClusterState) -> bool {
     let goes = |name| {
         let mut actions = graph.actions.iter();
@@ -22,9 +21,9 @@ pub(super) fn lets_all_go(graph: &Graph, state: &ClusterState) -> bool {
 }
 
 impl Controller {
-    /// Whether all members leave and nothing else is left to do: what was to be stopped is, and the log holds it.
+    /// Whether all members are leaving and the results of all stops are committed.
     pub fn may_end_together(&self) -> bool {
-        // One that will not come, for a stop has failed, waits no more.
+        // A shutdown that a failed stop has blocked is no longer waiting.
         let only_leave =
             self.executor.as_ref().filter(|_| self.all_leave).is_some_and(|executor| {
                 let leaves = |action: &&Action| action.task == Task::Shutdown;

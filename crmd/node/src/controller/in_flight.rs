@@ -1,5 +1,5 @@
-//! What older plans have begun and the present one must live with: known by the ids of its orders,
-//! awaited by what depends on it, never ordered twice.
+//! Actions in flight from earlier transitions. They are tracked by request ID and never requested twice, and dependent
+//! actions wait for them.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -21,10 +21,10 @@ use super::throttle::{QuorumGuard, is_shot};
 use super::{Controller, Desk, Given, Place};
 use crate::planner::relations::Doing;
 
-/// What is left of a plan that was replaced.
+/// The unfinished part of a replaced transition.
 pub(super) struct Remainder {
     transition: u64,
-    /// Walks it.
+    /// Executes the remaining actions.
     pub executor: Executor,
     now: BTreeMap<ActionId, ActionId>,
     then: BTreeMap<ActionId, ActionId>,
@@ -36,28 +36,28 @@ impl Remainder {
         Self { transition, executor: carried.executor, now: carried.ids, then }
     }
 
-    /// Which plan it is of.
+    /// The number of its transition.
     pub fn transition(&self) -> u64 {
         self.transition
     }
 
-    /// Whether it is of this plan.
+    /// Whether it belongs to this transition.
     pub fn is_of(&self, transition: u64) -> bool {
         self.transition == transition
     }
 
-    /// The present number of an action of the whole plan.
+    /// Maps an action ID of the original graph to the remainder.
     pub fn id_now(&self, then: ActionId) -> Option<ActionId> {
         self.now.get(&then).copied()
     }
 
-    /// The number that an action had in the whole plan.
+    /// Maps an action ID of the remainder to the original graph.
     pub fn id_then(&self, now: ActionId) -> Option<ActionId> {
         self.then.get(&now).copied()
     }
 }
 
-/// Whether an action of the present plan must wait for something outside of it.
+/// Decides whether an action must wait for something outside its transition.
 pub(super) struct Holds<'a> {
     controller: &'a Controller,
     state: &'a ClusterState,
@@ -113,16 +113,16 @@ impl Holds<'_> {
         }
     }
 
-    /// What only time, or the return of a node, lets go on.
+    /// The actions held until time passes or a node returns.
     pub fn held_by_brake(&self) -> BTreeSet<Text> {
         self.held_by_brake.borrow().clone()
     }
 }
 
 impl Controller {
-    /// What an action of plan `transition` must wait for: what the first so many older plans have begun
-    /// and will do, what is of nobody's plan, and what later plans have under way at this moment (that
-    /// ends by itself; what they have yet to begin waits for the older ones).
+    /// What the actions of `transition` must wait for: the remaining work of the first `older` remainders, requests
+    /// without a transition, and the in-flight actions of later transitions. Later actions that have not begun wait for
+    /// the older ones instead.
     pub(super) fn holds<'a>(
         &'a self,
         guard: QuorumGuard,
@@ -151,7 +151,7 @@ impl Controller {
         }
     }
 
-    /// What is in flight beside the present plan.
+    /// The load of in-flight actions outside the current transition.
     pub(super) fn burden(&self, state: &ClusterState) -> Burden {
         let mut burden = Burden::default();
         let is_beside =
@@ -170,10 +170,10 @@ impl Controller {
         burden
     }
 
-    /// Keeps of the present plan what has begun; it is no longer the present one.
+    /// Retires the current transition, keeping the work that has begun.
     pub(super) fn put_aside(&mut self) {
         let Some(executor) = self.executor.take() else { return };
-        // Looks are anybody's.
+        // Any transition may adopt a probe.
         for given in self.given.values_mut() {
             let is_of_it = given.place.is_some_and(|place| place.transition == self.transition);
             if is_of_it && matches!(&given.order.task, OrderTask::Run(op) if is_probe(op)) {
@@ -185,7 +185,7 @@ impl Controller {
         }
     }
 
-    /// Who walks the present plan, or what is left of an older one.
+    /// The executor of the current transition or of a remainder.
     pub(super) fn executor_of(&self, transition: u64) -> Option<&Executor> {
         if transition == self.transition {
             return self.executor.as_ref();
@@ -193,7 +193,7 @@ impl Controller {
         self.carried.iter().find(|rest| rest.is_of(transition)).map(|rest| &rest.executor)
     }
 
-    /// An action by the number that its executor has for it, and its place in its plan.
+    /// Looks up an action by its executor's ID, and returns it with its place in the original transition.
     pub(super) fn action_in(&self, transition: u64, now: ActionId) -> Option<(Action, Place)> {
         let found = self.executor_of(transition)?.graph().action(now)?.clone();
         let rest = self.carried.iter().find(|rest| rest.is_of(transition));
@@ -201,21 +201,20 @@ impl Controller {
         Some((found, Place { transition, action }))
     }
 
-    /// An action by its place.
     pub(super) fn action_at(&self, place: Place) -> Option<Action> {
         let rest = self.carried.iter().find(|rest| rest.is_of(place.transition));
         let now = rest.map_or(Some(place.action), |rest| rest.id_now(place.action))?;
         self.executor_of(place.transition)?.graph().action(now).cloned()
     }
 
-    /// Whether an executor waits for the end of an action, by the number that it has there now.
+    /// Whether an action, given by its executor's ID, is in flight.
     pub(super) fn is_in_flight(&self, transition: u64, now: ActionId) -> bool {
         let progress = self.executor_of(transition).and_then(|executor| executor.progress(now));
         progress == Some(Progress::InFlight)
     }
 
-    /// Takes back what was announced and has not begun, when somebody has changed what is to be left alone:
-    /// nobody would start in maintenance what is stopped now.
+    /// Withdraws announced actions that have not begun, after management settings have changed. A resource that was
+    /// stopped now would stay stopped during maintenance.
     pub(super) fn hold_off(&mut self, desk: &mut Desk<'_>) {
         let now = &desk.state.cib;
         let Some(then) = self.made_of.as_ref().filter(|then| !Arc::ptr_eq(then, now)) else {
@@ -236,7 +235,7 @@ impl Controller {
         self.carried.retain(|rest| !rest.executor.is_finished());
     }
 
-    /// What is under way, or will be whatever is planned, and how it will end if it ends well.
+    /// The actions that are in flight or certain to run, with their expected results.
     pub(super) fn expected(&self, state: &ClusterState) -> Vec<Expected> {
         let executors = self.carried.iter().map(|rest| &rest.executor).chain(&self.executor);
         let overtaken = self.overtaken();
@@ -254,8 +253,8 @@ impl Controller {
                 _ => None,
             })
             .collect();
-        // Whatever a look will say that goes on beside a stop: the stop ends it, also one that has only been
-        // announced. (A service that was restarted was taken for running, and stayed down.)
+        // A stop, even one that is only announced, ends a concurrent monitor. If the monitor counted, a restarting
+        // resource would be considered running and stay stopped.
         let mut stops: BTreeSet<(NodeId, Text)> = self.given.values().filter_map(stopped).collect();
         stops.extend(expected.iter().filter_map(|one| match &one.what {
             ExpectedEnd::Did(op) if op.operation == "stop" => {
@@ -263,7 +262,7 @@ impl Controller {
             }
             _ => None,
         }));
-        // Of what is to be repeated and what is to be repeated no more the latest word counts.
+        // Of several requests to start or cancel a recurring monitor, the latest counts.
         let mut repeated = BTreeMap::new();
         for given in self.given.values() {
             let Some(node) = state.name_of(given.node) else { continue };
@@ -296,8 +295,8 @@ impl Controller {
         expected
     }
 
-    /// Orders of this DC whose node has stopped the same resource by itself, for want of a quorum. They came before
-    /// that, unless their letter was late: the log will tell. (A service was started on an address that was gone.)
+    /// This DC's requests for resources that their node has stopped by itself after losing quorum. They preceded that
+    /// stop unless the message was delayed, which the log will show.
     pub(super) fn overtaken(&self) -> Vec<&Given> {
         let own = self.given.values().filter(|given| given.order.id.is_own());
         let stops: BTreeSet<(NodeId, Text)> = own.filter_map(stopped).collect();
@@ -308,8 +307,7 @@ impl Controller {
         self.given.values().filter(is_it).collect()
     }
 
-    /// Looks under way are shared: the present plan waits for the same look instead of ordering it
-    /// again.
+    /// Lets the new transition adopt identical probes in flight instead of repeating them.
     pub(super) fn share_probes(&mut self, executor: &mut Executor, state: &ClusterState) {
         let mut nothing = Vec::new();
         let mut probes: BTreeMap<(Text, Option<NodeName>), ActionId> = BTreeMap::new();
@@ -338,12 +336,11 @@ impl Controller {
         }
     }
 
-    /// A node answers no more: what it was to begin it will not. When it `is_off` nothing of it is
-    /// under way any more.
+    /// Handles a lost node, which starts no more actions. If it `is_off`, none of its actions is in flight either.
     pub(super) fn lose(&mut self, node: &NodeName, is_off: bool, desk: &mut Desk<'_>) {
         let mut is_stale = false;
         for rest in &mut self.carried {
-            // The present plan takes it for done.
+            // The current transition assumes that this work completes.
             is_stale |= rest.executor.lose(node, is_off).is_broken;
         }
         let present = self.executor.as_mut().map(|executor| executor.lose(node, is_off));
@@ -353,8 +350,7 @@ impl Controller {
         self.go_on(desk);
     }
 
-    /// Whether a node has yet to answer anything: what it answers may be that something still
-    /// runs there, so that it cannot leave.
+    /// Whether a node has outstanding results. It cannot leave yet, because a result may show an active resource.
     pub(super) fn is_busy(&self, node: NodeId, name: &NodeName) -> bool {
         let mut rest = self.carried.iter().map(|rest| &rest.executor);
         self.given.values().any(|given| given.node == node)
@@ -362,7 +358,7 @@ impl Controller {
     }
 }
 
-/// Whether an operation looks once how a resource is.
+/// Whether an operation is a one-time monitor.
 pub(super) fn is_probe(op: &ResourceOp) -> bool {
     op.is_look() && op.interval == 0
 }
@@ -379,7 +375,7 @@ pub(super) fn doing(action: &Action) -> Option<Doing> {
     }
 }
 
-/// What this order stops, and where.
+/// The node and resource of a stop request.
 fn stopped(given: &Given) -> Option<(NodeId, Text)> {
     match &given.order.task {
         OrderTask::Run(op) if op.operation == "stop" => Some((given.node, op.key.resource.clone())),

@@ -1,6 +1,6 @@
-//! Members that the DC has lost while the log still has them. As a rule that lasts for a millisecond; but there is
-//! no next view while too few are heard steadily, and raft may have its majority all the same. What ran there may be
-//! gone, and no plan knows it: what is ordered behind it does not come up meanwhile. All else goes on.
+//! Members that the DC has lost, but that are still in the committed membership. This usually lasts a millisecond, but
+//! no new membership is installed while too few nodes have steady heartbeats, even if Raft has a majority. The
+//! resources of such a member may be down, so those ordered after them are not activated meanwhile.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,21 +11,21 @@ use super::Controller;
 use crate::planner::relations::comes_up;
 use crate::state::ClusterState;
 
-/// Resources that are ordered behind something on such a member, and which that is.
+/// Maps each resource that is ordered after a resource on such a member to that member.
 pub(super) struct Missed<'a>(BTreeMap<&'a str, &'a NodeName>);
 
 impl Missed<'_> {
-    /// For word of whom an action has to wait.
+    /// The member that an action has to wait for.
     pub fn waits_for(&self, action: &Action) -> Option<&NodeName> {
         let Task::Resource(op) = &action.task else { return None };
-        // What has arrived is there, whoever says so.
+        // A migrated resource is already on its target.
         let is_new = comes_up(&op.operation) && op.operation != "migrate_from";
         self.0.get(op.leaf()).copied().filter(|_| is_new)
     }
 }
 
 impl Controller {
-    /// These members of the present view are lost to this node.
+    /// Sets the current members that this node has lost.
     pub fn misses(&mut self, members: BTreeSet<NodeId>) {
         self.missed = members;
     }

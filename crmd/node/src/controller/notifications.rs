@@ -1,4 +1,4 @@
-//! What the instances of a clone are to hear of its steps, whoever is the DC when these end.
+//! Delivers the post-notifications of clones, even across a change of DC.
 
 use rota_ids::NodeId;
 use rota_transition::{Action, Executor, InUnit, Part, Progress, ResourceOp, Task};
@@ -9,7 +9,7 @@ use rota_executor::order::OrderTask;
 use super::{Controller, Desk, Place};
 
 impl Controller {
-    /// What others are to hear when this action has ended.
+    /// The notifications to send after this action.
     pub(super) fn afterwards(&self, action: &Action, place: Place) -> Option<Box<Notices>> {
         let (Task::Resource(step), Some(at)) = (&action.task, action.unit) else { return None };
         if at.part != Part::Main {
@@ -18,7 +18,7 @@ impl Controller {
         let executor = self.executor_of(place.transition)?;
         let after = Some(InUnit { unit: at.unit, part: Part::After });
         let is_to_hear = |other: &Action| match executor.progress(other.id) {
-            // Nobody waits for one that is lost, but it may be back in a moment, in the same life.
+            // A lost node is not waited for, but it may return soon in the same incarnation.
             Some(Progress::Done) => other.node.as_ref().is_some_and(|node| {
                 self.gone_in.get(node).is_none_or(|plan| *plan < place.transition)
             }),
@@ -36,14 +36,14 @@ impl Controller {
         Notices::new(unit, step, told).map(Box::new)
     }
 
-    /// What the log shows to be done is told to those who have not heard of it, and to whom no plan would tell it:
-    /// earlier DCs began it, or they were away. (Replicas went on following the primary before.)
+    /// Sends the post-notifications that no transition will send, because an earlier DC began the action or the
+    /// recipient was offline. Replicas would otherwise keep following the old primary.
     pub(super) fn send_missed_notifications(&mut self, desk: &mut Desk<'_>) {
         let state = desk.state;
         if !self.sync.in_charge || state.unheard.is_empty() {
             return;
         }
-        // Of this term's steps only who was away when they ended has not heard.
+        // For actions of this term, only nodes that were offline at their end lack the notification.
         let is_over = |notices: &&Notices| {
             let unit = notices.unit;
             let walked = self.executor_of(unit.transition).filter(|_| unit.term == self.term);
@@ -56,7 +56,7 @@ impl Controller {
             .flat_map(Notices::each)
             .filter_map(|(node, op)| Some((state.node_named(node)?, op)))
             .filter(|(member, op)| {
-                // Who has just come back may be hearing of it still, and says so in a moment.
+                // A node that has just returned may still be running the notification, and will report it.
                 let has_answered = member.id == self.me
                     || self.sync.answered.contains(&member.id)
                     || state.remote(member.id).is_some();
@@ -70,13 +70,13 @@ impl Controller {
         }
     }
 
-    /// Whether a node has yet to answer an order of this unit of work: all of it is told at once.
+    /// Whether a request of this unit of work is outstanding. One notification covers the whole unit.
     fn goes_on(&self, unit: UnitName) -> bool {
         let mut units = self.given.values().filter_map(|given| given.order.afterwards.as_ref());
         units.any(|notices| notices.unit == unit)
     }
 
-    /// Whether this notification is on its way, from whichever DC.
+    /// Whether this notification is in flight, from any DC.
     fn is_told(&self, node: NodeId, op: &ResourceOp) -> bool {
         self.given.values().any(|given| {
             given.node == node

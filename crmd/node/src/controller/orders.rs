@@ -1,4 +1,4 @@
-//! Orders: who has what in flight, what an action becomes, and when an order must wait.
+//! Action requests: issuing, tracking and resending them.
 
 use std::collections::BTreeSet;
 
@@ -20,13 +20,12 @@ use rota_executor::order::{Order, OrderId, OrderTask, Token};
 use super::{Controller, Desk, Given, Place, Want};
 
 impl Controller {
-    /// A member said what it has in flight: asked at the beginning of a term, or because it was alone
-    /// for a while and has begun something by itself.
+    /// Takes a member's in-flight actions. It reports them when asked in a new term, or after acting without quorum.
     pub fn synced(&mut self, from: NodeId, term: Term, in_flight: Vec<Order>, desk: &mut Desk<'_>) {
         if term != self.term {
             return;
         }
-        // Of what this node has itself it knows without asking, so that its word is always a later one.
+        // The DC never asks itself, so its own report is always unsolicited.
         let was_asked = self.sync.answered.insert(from) && from != self.me;
         self.sync.waiting.remove(&from);
         let is_news = in_flight.iter().any(|order| !self.given.contains_key(&order.id));
@@ -37,7 +36,7 @@ impl Controller {
         }
     }
 
-    /// What a node has in flight from older DCs is ours now.
+    /// Adopts a node's in-flight requests from earlier DCs.
     pub fn take_over(&mut self, node: NodeId, in_flight: impl IntoIterator<Item = Order>) {
         for order in in_flight {
             let id = order.id;
@@ -48,15 +47,15 @@ impl Controller {
         }
     }
 
-    /// The order has arrived at its node.
+    /// The node has acknowledged the request.
     pub fn taken(&mut self, order: OrderId) {
         if let Some(given) = self.given.get_mut(&order) {
             given.taken = true;
         }
     }
 
-    /// A node refuses an order: it has seen a newer token. Either there is a newer DC, or a later
-    /// plan of ours overtook it on the way; as it is still wanted, it is brought again.
+    /// A node has refused a request because it has seen a newer token. The request is resent if that token is from a
+    /// later transition of this DC, rather than from a newer DC.
     pub fn refused(&mut self, order: OrderId, newest: Token) {
         if newest.term <= self.term
             && let Some(given) = self.given.get_mut(&order)
@@ -65,9 +64,8 @@ impl Controller {
         }
     }
 
-    /// The daemon of a node was restarted: what it did not keep of its orders it must hear again. It was the
-    /// life before that was to leave. (The next one left for it while a service was on its way there, which
-    /// was started once more elsewhere.)
+    /// Resends the requests of a node whose daemon has restarted. A shutdown request is dropped: it was for the
+    /// previous incarnation, and the new one might obey it while a resource is starting there.
     pub fn node_restarted(&mut self, node: NodeId) {
         let is_over = |given: &Given| given.node == node && given.order.task == OrderTask::Leave;
         self.given.retain(|_, given| !is_over(given));
@@ -77,9 +75,8 @@ impl Controller {
         }
     }
 
-    /// A node was lost. What it was ordered may be under way there until it is proven off, but it
-    /// begins nothing more, and nobody waits for what it says of a notification or of looks that were
-    /// to end.
+    /// Handles a lost node. Its actions may be in flight until it is fenced, but it starts no more. Its notifications
+    /// and monitor cancellations are no longer awaited.
     pub fn node_lost(&mut self, node: NodeId, desk: &mut Desk<'_>) {
         let matters = |given: &Given| match &given.order.task {
             OrderTask::Run(op) => !op.is_notification(),
@@ -87,7 +84,7 @@ impl Controller {
             OrderTask::Leave => true,
         };
         self.given.retain(|_, given| given.node != node || matters(given));
-        // It may come back in a moment, with a notification under way that would be ordered once more.
+        // It may return with a notification in flight, which must not be requested again.
         self.sync.answered.remove(&node);
         if let Some(name) = desk.state.name_of(node).cloned() {
             self.lose(&name, false, desk);
@@ -95,7 +92,7 @@ impl Controller {
         self.spare_who_is_needed_now(desk);
     }
 
-    /// Orders of a node whose life is over will never be answered.
+    /// Drops the requests of a node whose incarnation has ended.
     pub fn node_gone(&mut self, node: NodeId, desk: &mut Desk<'_>) {
         self.given.retain(|_, given| given.node != node);
         self.sync.answered.remove(&node);
@@ -115,17 +112,16 @@ impl Controller {
         }
     }
 
-    /// This node has stood still for so long that members may have lost their quorum, and stopped what they ran:
-    /// nothing is planned until each has answered again, or is lost. No plan of before goes on, be it one in the
-    /// making.
+    /// Aborts the transition after this node has stalled. Members may have lost quorum and stopped their resources, so
+    /// nothing is scheduled until each has answered again or is lost.
     pub fn has_overslept(&mut self, desk: &mut Desk<'_>) {
         self.sync.answered.retain(|node| *node == self.me);
-        // What they answer makes no plan by itself.
+        // Their answers alone would not trigger the scheduler.
         self.stale(AbortReason::Membership, desk);
     }
 
-    /// Every member is asked once a term, also one that comes back in the middle of it: orders of
-    /// an older DC that it took are part of the plan, and it takes no others.
+    /// Asks each member for its in-flight actions once per term, including members that return during the term. A
+    /// member that has answered accepts no more requests from earlier DCs.
     pub(super) fn have_all_answered(&mut self, desk: &mut Desk<'_>) -> bool {
         let (now, state) = (desk.now, desk.state);
         let members = state.view.members.keys().copied();
@@ -197,7 +193,7 @@ impl Controller {
                 let node = action.node.as_ref().and_then(|name| desk.state.node_named(name));
                 let node = node.map(|member| member.id);
                 let mut changes = cib::changes_of_task(&action.task, node, &desk.state.cib);
-                // With the last one it is done.
+                // The last change completes the action.
                 let last = changes.pop().map(|change| (change, purpose));
                 let before = changes.into_iter().map(|change| (change, Purpose::Plain));
                 for (change, purpose) in before.chain(last) {
@@ -218,13 +214,12 @@ impl Controller {
     ) {
         let state = desk.state;
         let Some(member) = action.performer().and_then(|name| state.node_named(name)) else {
-            // Its node was removed meanwhile: it will never be done.
+            // The node has been removed.
             return self.give_up(place, desk);
         };
         if let OrderTask::Run(op) = &task {
             if self.is_under_way_elsewhere(op, member.id, desk.state) {
-                // What the configuration puts in an order waits before it comes here. This is for
-                // what it says nothing of: better late than twice.
+                // A safeguard against a double start, for cases that ordering constraints do not cover.
                 return self.give_up(place, desk);
             }
             self.throttle.ordered(&op.key, &member.name, desk.now.moment);
@@ -239,8 +234,8 @@ impl Controller {
         overtaken.into_iter().for_each(|order| self.end_is_void(order, desk));
     }
 
-    /// Orders about the very monitor that this begins, which its node has not taken yet: said once more, they
-    /// would end the new one, or put older parameters in its place.
+    /// Unacknowledged requests for the monitor that this task starts. If resent, they would cancel the new monitor or
+    /// restore old parameters.
     fn orders_overtaken_by(&self, task: &OrderTask, node: NodeId) -> Vec<OrderId> {
         let OrderTask::Run(op) = task else { return Vec::new() };
         if op.interval == 0 {
@@ -255,7 +250,7 @@ impl Controller {
         open.filter(|given| is_it(&given.order.task)).map(|given| given.order.id).collect()
     }
 
-    /// Gives an order; for which action, if it is one of a plan of this term.
+    /// Issues a request. `of` is its action, if it belongs to a transition of this term.
     pub(super) fn hand_over(
         &mut self,
         member: &Member,
@@ -282,7 +277,7 @@ impl Controller {
         if taken {
             desk.wants.push(Want::OrderHere(Box::new(order.clone())));
         }
-        // A node that leaves answers by leaving, and hears of it until then.
+        // A shutdown request is resent until the node leaves.
         if order.task != OrderTask::Leave || !taken {
             let (id, place) = (order.id, of.map(|(_, place)| place));
             let (sent, answered_by) = (None, None);
@@ -291,14 +286,13 @@ impl Controller {
         }
     }
 
-    /// An action that was handed out cannot be ordered.
+    /// Abandons an action that cannot be requested, and aborts the transition.
     pub(super) fn give_up(&mut self, place: Place, desk: &mut Desk<'_>) {
         self.stale(AbortReason::Membership, desk);
         self.walk_at(place, StepInput::WriteOff, desk);
     }
 
-    /// Whether another node has yet to answer an order about a resource of which there may be one
-    /// instance only: whatever the plan says, it must not be started meanwhile.
+    /// Whether this starts a unique resource while another node has an outstanding request for it.
     fn is_under_way_elsewhere(&self, op: &ResourceOp, node: NodeId, state: &ClusterState) -> bool {
         let is_about_it = |given: &Given| {
             given.node != node
@@ -310,8 +304,7 @@ impl Controller {
             && cib::is_unique(&state.cib, &op.key.resource)
     }
 
-    /// Whom fence devices have to let in before the present plan goes on there, and what the log's word for
-    /// it is for.
+    /// The nodes that the current transition needs unfenced, each with the purpose of the entry that records it.
     pub fn to_be_let_in(&self) -> Vec<(NodeName, Purpose)> {
         let transition = self.transition;
         let in_flight = self.executor.iter().flat_map(rota_transition::Executor::fencing_in_flight);
@@ -331,7 +324,7 @@ impl Controller {
             let is_sent = desk.state.instances.is_none() || given.order.task == OrderTask::Leave;
             if !given.taken && is_due && is_sent {
                 given.sent = Some(now.moment);
-                // It is as much of the present plan as of the one that gave it.
+                // The current transition relies on the request too.
                 given.order.token = token;
                 let message = Message::Order(Box::new(given.order.clone()));
                 desk.todo.push(Effect::Peer { to: given.node, message });
@@ -339,8 +332,8 @@ impl Controller {
         }
     }
 
-    /// What the log must hold before this operation begins: should the source of a migration be lost
-    /// in the middle of it, the target's own history would not say that it may be active there.
+    /// The entry to commit before a migration begins. If the source is lost midway, the target's own history would not
+    /// show that the resource may be active there.
     fn migrating(
         &self,
         op: &ResourceOp,

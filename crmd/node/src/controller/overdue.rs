@@ -1,4 +1,4 @@
-//! Orders that a node has taken and never answers.
+//! Action requests that a node acknowledges but never answers.
 
 use std::time::Duration;
 
@@ -13,8 +13,7 @@ use rota_executor::order::{OrderId, OrderTask};
 use super::{Controller, Desk, Given, Want};
 
 impl Controller {
-    /// What should have been answered long ago never will be: it is looked what became of it. Of a node that
-    /// is lost that is not asked, but whether it is off.
+    /// Abandons overdue requests and has their resources probed. Those of lost nodes wait for fencing instead.
     pub(super) fn abandon_overdue_requests(&mut self, desk: &mut Desk<'_>) {
         let now = desk.now.moment;
         let mut overdue = Vec::new();
@@ -35,8 +34,8 @@ impl Controller {
         }
     }
 
-    /// A service that was to be started, stopped … may be in any state: the log forgets what it knows of it
-    /// there, so that every plan looks first. Only then it is waited for no more.
+    /// Abandons a request. If it may have changed the resource's state, the history on that node is deleted first,
+    /// which forces a probe.
     fn look_after(&mut self, order: OrderId, desk: &mut Desk<'_>) {
         let Some(given) = self.given.get(&order) else { return };
         match &given.order.task {
@@ -60,7 +59,7 @@ fn is_there(given: &Given, state: &ClusterState) -> bool {
     state.is_online(given.node)
 }
 
-/// When the answer to an order that has just been taken must have come.
+/// The deadline for the result of a request that was just acknowledged.
 fn latest_answer(task: &OrderTask, now: Moment) -> Moment {
     let takes = match task {
         OrderTask::Run(op) => u64::from(op.timeout_ms).saturating_add(op.start_delay_ms),

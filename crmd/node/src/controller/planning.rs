@@ -1,4 +1,4 @@
-//! Asking for a plan, and what becomes of it when it comes.
+//! Starts scheduler runs and handles their results.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -20,29 +20,29 @@ use super::cluster_shutdown::lets_all_go;
 use super::throttle::QuorumGuard;
 use super::{Controller, Desk, Want};
 
-/// A plan that is being made.
+/// A scheduler run in progress.
 pub(super) struct Planning {
     ticket: Ticket,
     why: AbortReason,
     since: Moment,
     reported: bool,
     outdated: Outdated,
-    /// What it is made of.
+    /// Its input.
     cib: Arc<Cib>,
 }
 
-/// What happened since a plan was asked for.
+/// How the input has changed since the run began.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Outdated {
     Not,
-    /// Somebody wants something else now: the plan is right for what was wanted before.
+    /// The desired state has changed; the result is still valid for the previous one.
     Overtaken,
-    /// The world is not as the plan takes it to be.
+    /// The actual state differs from what the run assumes.
     Wrong,
 }
 
 impl Planning {
-    /// Whether it has taken so long that people were told.
+    /// Whether the run has been reported as slow.
     pub fn is_slow(&self) -> bool {
         self.reported
     }
@@ -69,18 +69,18 @@ impl Planning {
 }
 
 impl Controller {
-    /// Whether time alone calls for another plan.
+    /// Whether a time-based recheck is due.
     pub(super) fn is_outdated_by_time(&self, now: Now) -> bool {
         let since = now.moment.since(self.planned_at.moment);
         self.recheck_at.is_some_and(|at| now.wall >= at)
             || self.recheck_every.is_some_and(|every| since >= every)
-            // A ban that was over may hold again.
+            // The clock went back, so an expired ban may apply again.
             || now.wall < self.planned_at.wall
     }
 
     pub(super) fn ask_for_plan(&mut self, desk: &mut Desk<'_>) {
-        // However the present plan was found to be stale, and be it younger than what made it so: what it
-        // began from here on the next one would know nothing of. (A service was started by both.)
+        // Always drain: the next transition would not know of actions begun from now on, and both could start the same
+        // resource.
         self.walk(StepInput::Drain, desk);
         let Some(why) = self.stale.take() else { return };
         self.next_ticket += 1;
@@ -99,7 +99,7 @@ impl Controller {
         desk.todo.push(Effect::Plan(Box::new(job)));
     }
 
-    /// Whether the present plan knows all that has happened.
+    /// Whether the current transition reflects all events.
     pub fn has_fresh_plan(&self) -> bool {
         self.planning.is_none() && self.stale.is_none()
     }
@@ -116,7 +116,7 @@ impl Controller {
         }
     }
 
-    /// Says so once when a plan takes long.
+    /// Reports a slow scheduler run once.
     pub(super) fn report_slow_planning(&mut self, desk: &mut Desk<'_>) {
         if let Some(planning) = &mut self.planning
             && !planning.reported
@@ -127,15 +127,15 @@ impl Controller {
         }
     }
 
-    /// A plan was made. It is carried out unless the world has changed meanwhile.
+    /// Takes a scheduler result, and executes it unless it is outdated.
     pub fn planned(&mut self, made: PlanMade, may_act: bool, desk: &mut Desk<'_>) {
         let Some(planning) = self.planning.take_if(|p| p.ticket == made.ticket) else { return };
         self.lately = made.lately.clone();
         self.cancelled_runs = 0;
         let is_good = match planning.outdated {
             Outdated::Not => true,
-            // Whoever keeps changing his mind must not keep everybody from working. What somebody wants left
-            // alone since nobody would put right, though: a service that is stopped by such a plan stays so.
+            // Constant edits must not starve the cluster. A change of management settings always discards the result,
+            // though: a resource that it stopped would stay stopped.
             Outdated::Overtaken => {
                 std::mem::replace(&mut self.thrown_away, true)
                     && cib::management_change(&planning.cib, &desk.state.cib).is_none()
@@ -152,10 +152,8 @@ impl Controller {
         self.begin(made, planning.why, desk);
     }
 
-    /// Whether the present plan took something out of the histories: what they say without it only another plan
-    /// can tell. What has failed by an older definition is forgotten when it runs by the new one. And what was
-    /// only stopped may have a place now that it had not while it ran: it stopped because something could not
-    /// come to it, say, and can go there. (A group stayed stopped.)
+    /// Whether the scheduler must run again after the current transition. That is so if the transition removed history
+    /// or failures, or only stopped a resource, which may be placeable once it is stopped.
     pub(super) fn leaves_something(&self, cib: &Cib) -> bool {
         let actions = || self.executor.iter().flat_map(|executor| &executor.graph().actions);
         let begins = |op: &ResourceOp| matches!(op.operation.as_str(), "start" | "migrate_from");
@@ -171,7 +169,7 @@ impl Controller {
                 _ => None,
             })
             .collect();
-        // Nobody is promoted while the start of another instance cannot be done; once nothing else starts, one is.
+        // A blocked start of another instance prevents promotion, so a promotion may follow the last start.
         let may_rise = |op: &ResourceOp| op.is_promotable() && !promoted.contains(op.leaf());
         let failed: BTreeSet<_> = cib::recorded_failures(cib).collect();
         actions().any(|action| match (&action.task, &action.node) {
@@ -180,14 +178,14 @@ impl Controller {
             }
             (Task::Resource(op), Some(node)) => match op.operation.as_str() {
                 "start" => may_rise(op) || failed.contains(&(&node.0, &op.resource)),
-                // Whose promotion has failed may try again once it is demoted, if nobody else can.
+                // After its demotion, an instance may retry a failed promotion if no other is eligible.
                 "demote" => may_rise(op) && failed.contains(&(&node.0, &op.resource)),
                 // A probed orphan is deleted from the history next. A probe can also end a failure
                 // that has blocked other actions.
                 "monitor" if op.is_probe => {
                     op.digests.start.is_empty() || failed.contains(&(&node.0, &op.resource))
                 }
-                // It has come with a parameter that it has yet to take up.
+                // The migrated resource has yet to apply a changed parameter.
                 "migrate_from" => op.digests.all != op.digests.start,
                 // A failure that waited for this stop may expire now.
                 "stop" => {
@@ -202,14 +200,14 @@ impl Controller {
     fn begin(&mut self, mut made: PlanMade, why: AbortReason, desk: &mut Desk<'_>) {
         self.put_aside();
         self.fenced_for_it = None;
-        // Who was to be fenced while others were there may be needed now.
+        // A fencing target may have become necessary for quorum.
         let guard = QuorumGuard::of(self, desk.state);
         made.fences.retain(|target| !guard.is_needed(target));
         self.transition += 1;
         self.relations = made.relations;
         self.reasons = made.reasons;
         self.settling = made.settling;
-        // Who was looked at while this was planned is held for the best in it for nothing.
+        // An instance whose monitor completed during the run no longer needs the raised score.
         let held = self.settling.len();
         self.settling.retain(|(node, id)| !desk.state.is_promotion_confirmed(node, id));
         if self.settling.len() < held {
@@ -227,7 +225,7 @@ impl Controller {
         let actions = graph.actions.iter().filter_map(cib::action_key).collect();
         let transition = self.transition;
         desk.todo.push(Effect::Tale(Story::Planned { transition, why, actions }));
-        // Whoever is to leave is told so by each plan anew, or no more.
+        // Each transition issues its own shutdown requests.
         self.given.retain(|_, given| given.order.task != OrderTask::Leave);
         let mut executor = Executor::new(graph, made.limits);
         self.share_probes(&mut executor, desk.state);

@@ -1,4 +1,4 @@
-//! What the log says about what is under way.
+//! Handles committed results.
 
 use rota_ids::{NodeId, NodeName, Text};
 use rota_transition::executor::Input as StepInput;
@@ -14,7 +14,7 @@ use super::{Controller, Desk, Given, Place};
 use crate::planner::relations::comes_up;
 
 impl Controller {
-    /// The log holds the end of an operation.
+    /// An operation result is committed.
     pub fn operation_ended(
         &mut self,
         order: Option<OrderId>,
@@ -22,15 +22,15 @@ impl Controller {
         ended: Ended,
         desk: &mut Desk<'_>,
     ) {
-        // What was taken for the later one has ended first: a start that follows must not be planned once more.
+        // The local stop ended first, contrary to the assumption, so the start must not be scheduled again.
         let is_sooner = order.is_some_and(OrderId::is_own) && !self.overtaken().is_empty();
         let given = order.and_then(|order| self.given.remove(&order));
         let Some(given) = given else {
-            // A repeated look found something else, or an order of an older DC ended.
+            // A recurring monitor changed its result, or a request of an earlier DC ended.
             return self.stale(AbortReason::UnexpectedResult { key: key.clone() }, desk);
         };
         let unexpected = ended == Ended::Unexpectedly;
-        // The next plan was to take for done what was asked for.
+        // The next transition assumes that the request was executed.
         let is_undone = ended == Ended::Cancelled && matches!(given.order.task, OrderTask::Run(_));
         if unexpected {
             let why = match &given.order.task {
@@ -54,8 +54,8 @@ impl Controller {
         }
     }
 
-    /// Other plans have taken it for done, and may have announced what comes up behind it. Within its own plan the
-    /// graph sees to that.
+    /// Withdraws the activations in other transitions that depend on a failed request. Within its own transition, the
+    /// graph does that.
     pub(super) fn give_up_what_waited_for(&mut self, given: &Given, desk: &Desk<'_>) {
         let Some(failed) = doing_of(given, desk.state) else { return };
         if matches!(&given.order.task, OrderTask::Run(op) if op.is_notification()) {
@@ -74,8 +74,8 @@ impl Controller {
         }
     }
 
-    /// There will be no end of this order in the log: it was told by a life of its node that is no member
-    /// yet, or never. What became of it only another look can say; for a notification nobody looks.
+    /// Abandons a request whose result will never be committed, because it came from an incarnation that is not a
+    /// member. Only a probe can determine the outcome; a notification counts as delivered.
     pub fn end_is_void(&mut self, order: OrderId, desk: &mut Desk<'_>) {
         let Some(given) = self.given.remove(&order) else { return };
         self.invalidate(desk);
@@ -88,7 +88,7 @@ impl Controller {
         }
     }
 
-    /// Whether this was the first look at something that had just been promoted: now its score counts.
+    /// Whether this was the first monitor after a promotion, from which on the agent's score counts.
     fn has_settled(&mut self, given: &Given, desk: &Desk<'_>) -> bool {
         let (OrderTask::Run(op), Some(name)) = (&given.order.task, desk.state.name_of(given.node))
         else {
@@ -97,8 +97,8 @@ impl Controller {
         op.interval > 0 && self.settling.remove(&(name.clone(), op.resource.clone()))
     }
 
-    /// Whether a later plan has taken this change of role for one with the present parameters, and it was done with those
-    /// that the instance runs with. (Its restart was forgotten half way.)
+    /// Whether a role change ran with the instance's old parameters while a later transition assumed the current ones.
+    /// The pending restart would be lost.
     fn has_kept_old_parameters(&self, given: &Given, desk: &Desk<'_>) -> bool {
         let (OrderTask::Run(op), Some(name)) = (&given.order.task, desk.state.name_of(given.node))
         else {
@@ -110,7 +110,7 @@ impl Controller {
             && cib::is_recorded_otherwise(&desk.state.cib, name, op)
     }
 
-    /// The log holds a change that an action of a plan asked for.
+    /// The CIB change of an action is committed.
     pub fn change_made(
         &mut self,
         transition: u64,
@@ -122,7 +122,7 @@ impl Controller {
         }
     }
 
-    /// The log holds what had to be written down before an action of a plan.
+    /// The entry that must precede an action is committed.
     pub fn may_begin(
         &mut self,
         transition: u64,
@@ -130,7 +130,7 @@ impl Controller {
         desk: &mut Desk<'_>,
     ) {
         let place = Place { transition, action };
-        // Its node may have gone while the log wrote it down.
+        // The node may have left in the meantime.
         if let Some(action) = self.action_at(place)
             && self.is_in_flight(transition, action.id)
             && let Task::Resource(op) = &action.task
@@ -139,10 +139,10 @@ impl Controller {
         }
     }
 
-    /// The log holds the proof that a node is off.
+    /// The fencing of a node is committed.
     pub fn node_ended(&mut self, target: &NodeName, id: Option<NodeId>, desk: &mut Desk<'_>) {
         if self.fencing_in_flight().any(|(fenced, _)| fenced == target) {
-            // Before anything goes on: the next one would be shot for the same stop.
+            // Set this first, or the next node could be fenced for the same failed stop.
             self.fenced_for_it = id;
         }
         self.fencing.remove(target);
@@ -155,7 +155,7 @@ impl Controller {
             .map(|(_, action)| action.id);
         match waiting {
             Some(action) => {
-                // A plan that is being made would have it fenced once more.
+                // The scheduler run in progress would fence the node again.
                 if let (Some(planning), Some(id)) = (&mut self.planning, id) {
                     planning.outdated_by(&AbortReason::Fenced(id));
                 }
@@ -169,7 +169,7 @@ impl Controller {
         }
     }
 
-    /// The fencing under way that the present plan asked for.
+    /// The in-flight fencing actions of the current transition.
     pub(super) fn fencing_in_flight(&self) -> impl Iterator<Item = (&NodeName, &Action)> {
         let in_flight = self.executor.iter().flat_map(Executor::fencing_in_flight);
         in_flight.filter_map(|action| match &action.task {
@@ -179,7 +179,7 @@ impl Controller {
     }
 }
 
-/// What a look finds that belongs to no plan, nobody has expected.
+/// Whether this is a probe outside any transition, whose result is therefore unexpected.
 fn is_unplanned_probe(given: &Given) -> bool {
     let OrderTask::Run(op) = &given.order.task else { return false };
     given.place.is_none() && is_probe(op)

@@ -1,4 +1,4 @@
-//! What people are told of the controller's work.
+//! Status reports of the controller.
 
 use std::collections::BTreeMap;
 
@@ -16,7 +16,7 @@ use crate::state::ClusterState;
 use super::{Controller, Desk, Given};
 
 impl Controller {
-    /// What is still going on; the fencer knows how far fencing is.
+    /// The pending work, except for fencing, which the fencer reports.
     pub fn doings(&self, state: &ClusterState) -> Doings {
         let mut others: Vec<Text> = Vec::new();
         for node in &self.sync.waiting {
@@ -33,7 +33,7 @@ impl Controller {
         for action in self.executor.iter().flat_map(Executor::waiting) {
             others.extend(self.waiting(action, missed.waits_for(action), self.reasons.of(action)));
         }
-        // The reasons are those of the present plan: an action of an older one would get that of a stranger.
+        // Reasons belong to the current transition, so an older action would get the wrong one.
         for action in self.carried.iter().flat_map(|rest| rest.executor.waiting()) {
             others.extend(self.waiting(action, missed.waits_for(action), None));
         }
@@ -42,7 +42,7 @@ impl Controller {
         Doings { orders, others, fencing: Vec::new(), refused: self.refused.clone() }
     }
 
-    /// Tells the members of a plan in which there is something to do: each keeps a history.
+    /// Sends a non-empty transition to the members, for their histories.
     pub(super) fn tell_plan(&self, graph: &Graph, why: &AbortReason, desk: &mut Desk<'_>) {
         let known = |action: &Action| Some((cib::action_key(action)?, self.reasons.of(action)));
         let actions = graph.actions.iter().filter_map(known);
@@ -84,12 +84,12 @@ impl Controller {
         Some(because(what, why))
     }
 
-    /// Whether the present plan stands for one that its checker refused.
+    /// Whether the current transition replaces one that the checker rejected.
     pub const fn was_refused(&self) -> bool {
         self.refused.is_some()
     }
 
-    /// What holds each resource that does not run, or must not be touched.
+    /// Why each stopped or blocked resource is in that state.
     pub fn stuck(&self) -> &BTreeMap<Text, Text> {
         self.reasons.stuck()
     }

@@ -1,5 +1,5 @@
-//! Brakes: what goes wrong again and again is not repeated ever faster, and what a plan wants
-//! fenced although it is alive does not cost the cluster its quorum.
+//! Back-off for repeated starts and promotions, and the guard that keeps the fencing of live members from costing
+//! quorum.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -36,34 +36,34 @@ impl Row {
     }
 }
 
-/// What was started how often, and what waits for that reason.
+/// The state of the back-off, and the inputs of the quorum guard.
 #[derive(Debug, Default)]
 pub(super) struct Throttle {
     /// By resource, operation and node.
     rows: BTreeMap<(Text, Text, NodeName), Row>,
     holding: BTreeSet<Text>,
-    /// Members that are not heard, though the log still has them.
+    /// Members that are unreachable, but still in the committed membership.
     silent: BTreeSet<NodeId>,
-    /// Members that have yet to learn the log, or do not answer it: they are there, and help nobody to a majority.
+    /// Members that lag behind the log or do not acknowledge it, and so count towards no majority.
     behind: BTreeSet<NodeId>,
-    /// Who votes.
+    /// The Raft configuration.
     members: Arc<Members>,
-    /// Whom no fence device has reached so far; they are tried again and again.
+    /// Nodes that all fence devices have failed for so far. Their fencing is retried.
     stuck: BTreeSet<NodeName>,
-    /// Whose fencing was called off of late, and when.
+    /// Nodes whose fencing was cancelled recently, and when.
     called_off: BTreeMap<NodeName, Moment>,
     /// The targets of the manual requests that are being executed.
     manual: BTreeSet<NodeName>,
 }
 
 impl Throttle {
-    /// These members are not heard now: they are nobody whom quorum could count on.
+    /// Sets the members that cannot be counted on for quorum.
     pub fn count_without(&mut self, silent: BTreeSet<NodeId>, behind: BTreeSet<NodeId>) {
         self.silent = silent;
         self.behind = behind;
     }
 
-    /// An operation is ordered. Instances that are told apart count each by itself: a node may have many.
+    /// Counts a requested operation. Instances of a unique clone count separately, because a node may run many.
     pub fn ordered(&mut self, op: &OpKey, node: &NodeName, now: Moment) {
         if !matches!(op.operation.as_str(), "start" | "promote") {
             return;
@@ -86,22 +86,22 @@ impl Throttle {
         self.rows.get(&(op.resource.clone(), op.operation.clone(), node.clone()))
     }
 
-    /// This is held, too.
+    /// Adds to the set of held actions.
     pub fn note(&mut self, held: BTreeSet<Text>) {
         self.holding.extend(held);
     }
 
-    /// Who is still a member so long after its fencing was called off was not hit.
+    /// Forgets cancelled fencing that is too old to take effect.
     pub fn forget_old_shots(&mut self, now: Moment) {
         self.called_off.retain(|_, at| now.since(*at) < MAY_HAVE_HIT);
     }
 
-    /// What is held is looked at anew.
+    /// Clears the set of held actions before it is evaluated again.
     pub fn forget_what_is_held(&mut self) {
         self.holding.clear();
     }
 
-    /// Whether anything is held that time lets go on.
+    /// Whether any action is held.
     pub fn is_holding(&self) -> bool {
         !self.holding.is_empty()
     }
@@ -127,13 +127,13 @@ impl Throttle {
     }
 }
 
-/// Whether an action takes a node's life; to let one in is called fencing as well.
+/// Whether an action fences a node, as opposed to unfencing it.
 pub(super) fn is_shot(action: &Action) -> bool {
     matches!(action.task, Task::Fence { action, .. } if action != FenceAction::On)
 }
 
 impl Controller {
-    /// Who votes now, and whom no fence device has reached so far.
+    /// Sets the Raft configuration, and the nodes that all fence devices have failed for.
     pub fn count_on(&mut self, members: Arc<Members>, stuck: BTreeSet<NodeName>) {
         self.throttle.members = members;
         self.throttle.stuck = stuck;
@@ -173,7 +173,7 @@ impl Controller {
     /// is lost: till then it is not fenced for what failed there.
     pub fn needed(&self, state: &ClusterState) -> BTreeSet<Text> {
         let mut guard = QuorumGuard::of(self, state);
-        // Who is being shot is nobody to count on. (A plan held all for doomed, and told nobody of the primary's end.)
+        // A node that is being fenced does not count towards quorum.
         let doomed = guard.fencing.iter().filter_map(|name| guard.alive.get(name));
         guard.of_no_help.extend(doomed);
         let members = state.view.members.keys().filter(|id| !state.is_lost(**id));
@@ -183,8 +183,7 @@ impl Controller {
         names.filter(is_needed).map(|name| name.0.clone()).collect()
     }
 
-    /// What failed on a node that was needed or spared when the last plan was made may call for fencing now. (A
-    /// replica came up as planned, and waited for ever behind a primary that could not be stopped.)
+    /// Aborts the transition if a node is no longer needed or spared, because a failure there may now require fencing.
     pub(super) fn look_who_is_needed_no_more(&mut self, desk: &mut Desk<'_>) {
         let Restraint { spared, needed, .. } = &self.restraint_then;
         let is_needed_no_more =
@@ -195,7 +194,7 @@ impl Controller {
         }
     }
 
-    /// These are to be fenced no longer. Their devices may have been told already.
+    /// Cancels the fencing of the selected nodes. Their devices may already have the command.
     pub(super) fn call_off(&mut self, is_meant: impl Fn(&NodeName) -> bool, now: Moment) {
         let told =
             self.fencing.iter().filter(|one| is_meant(one) && !self.throttle.stuck.contains(*one));
@@ -203,8 +202,7 @@ impl Controller {
         self.fencing.retain(|one| !is_meant(one));
     }
 
-    /// This one is fenced beside others that no device has reached so far, and may yet reach. Where both
-    /// would cost the quorum, the others are left alone for now.
+    /// Cancels the failing, still retried fencing of other nodes if losing both them and `target` would cost quorum.
     pub(super) fn spare_others_for(&mut self, target: &NodeName, desk: &mut Desk<'_>) {
         let mut guard = QuorumGuard::of(self, desk.state);
         guard.alive.remove(target);
@@ -216,8 +214,8 @@ impl Controller {
         }
     }
 
-    /// A live member that was to be fenced while there were others may be needed for the quorum now that
-    /// one of these is lost: the next plan comes too late for that.
+    /// Cancels the fencing of live members that the loss of another node has made necessary for quorum. The next
+    /// transition would be too late.
     pub(super) fn spare_who_is_needed_now(&mut self, desk: &mut Desk<'_>) {
         let guard = QuorumGuard::of(self, desk.state);
         let before = self.fencing.len();
@@ -228,29 +226,29 @@ impl Controller {
     }
 }
 
-/// Whether a plan may have live members fenced, and whom first.
+/// Decides whether live members may be fenced, and in which order.
 pub(super) struct QuorumGuard {
     /// The nodes that are being fenced after a failure or on request, unless all their devices have failed.
     fencing: BTreeSet<NodeName>,
-    /// Members whose fencing was called off, perhaps too late.
+    /// Members whose fencing was cancelled, perhaps too late.
     called_off: BTreeSet<NodeName>,
-    /// Live members that are to be fenced and are not yet.
+    /// Live members whose scheduled fencing has not begun.
     waiting: BTreeSet<NodeName>,
     alive: BTreeMap<NodeName, NodeId>,
-    /// Of these, who helps nobody to a majority, as one that has yet to learn the log.
+    /// Live members that count towards no majority, for example because they lag behind the log.
     of_no_help: BTreeSet<NodeId>,
-    /// Of these, who was asked to leave: it is about to be gone.
+    /// Live members with a shutdown request.
     leaving: BTreeSet<NodeId>,
-    /// Who votes: beyond the seventh, members only learn.
+    /// The Raft configuration. Members beyond the seventh are learners.
     members: Arc<Members>,
     dc: Option<NodeName>,
-    /// The present plan has cost a node. What could not be stopped there is not to cost the next one,
-    /// and only another plan knows of that.
+    /// The current transition has fenced a node. The same failed stop must not cost another node, and only a new
+    /// transition takes that into account.
     has_shot: bool,
 }
 
 impl QuorumGuard {
-    /// As things are now.
+    /// The guard for the current state.
     pub fn of(controller: &Controller, state: &ClusterState) -> Self {
         let is_there = |(id, _): &(&NodeId, _)| state.node_state(**id).live().is_some();
         let members = state.view.members.iter().filter(is_there);
@@ -275,7 +273,7 @@ impl QuorumGuard {
         let Throttle { members, stuck, called_off, manual, .. } = &controller.throttle;
         // It is silent as soon as it is off, and its end is not in the log yet.
         let is_at_it = |target: &&NodeName| there.contains_key(*target) && !stuck.contains(*target);
-        // The DC before may have shot it, for the very stop that would cost the next one.
+        // The previous DC may have fenced it for the same failed stop.
         let unproven = state.lost_with_a_failed_stop().filter(|lost| !stuck.contains(*lost));
         let is_leaving = |id: &&NodeId| cib::is_asked_to_leave(&state.cib, **id);
         let waiting =
@@ -295,28 +293,27 @@ impl QuorumGuard {
         }
     }
 
-    /// Whether to lose this live member would cost the quorum.
+    /// Whether losing this live member would cost quorum.
     pub fn is_needed(&self, target: &NodeName) -> bool {
         let Some(lost) = self.alive.get(target).filter(|it| **it < FIRST_REMOTE) else {
             return false;
         };
         let is_there = |node| self.alive.values().any(|alive| *alive == node);
-        // Who leaves as well costs the quorum nothing more: the whole cluster may be about to stop.
+        // If the target is leaving too, leaving nodes still count: the whole cluster may be shutting down.
         let stays = |node| self.leaving.contains(lost) || !self.leaving.contains(&node);
         let is_left = |node| {
             node != *lost && is_there(node) && stays(node) && !self.of_no_help.contains(&node)
         };
         let voters = &self.members.voters;
-        // Of two the one that is left goes on alone. A third one that learns is about to vote.
+        // One of two voters can continue alone, unless a learner is about to become the third.
         let is_pair = voters.len() == 2
             && !self.members.learners.iter().any(|node| is_there(*node))
             && voters.iter().any(|node| is_left(*node));
         !voters.is_empty() && !is_pair && !self.members.is_quorum(is_left)
     }
 
-    /// Whether this member must be left alive for now: to lose it would cost the quorum, another
-    /// live one is being fenced or was for this plan, or it decides and there are others to be fenced. Who is lost is
-    /// fenced in any case.
+    /// Whether the fencing of a live member must wait: it is needed for quorum, another live member is being fenced or
+    /// was in this transition, or it is the DC and other targets remain. A lost node is never spared.
     pub fn spares(&mut self, target: &NodeName) -> bool {
         if !self.alive.contains_key(target) {
             return false;
@@ -341,7 +338,7 @@ mod tests {
         NodeName(format!("n{id}").into())
     }
 
-    /// These of nine members are alive, of which seven vote.
+    /// A guard for nine members, seven of them voters, of which these are alive.
     fn nine(alive: impl IntoIterator<Item = u32>) -> QuorumGuard {
         let members = Members {
             voters: (1..=7).map(NodeId).collect(),
@@ -362,7 +359,7 @@ mod tests {
     }
 
     #[test]
-    fn who_is_about_to_leave_is_nobody_to_count_on() {
+    fn a_leaving_member_does_not_count_towards_quorum() {
         let leaving = |ids: &[u32]| QuorumGuard {
             leaving: ids.iter().copied().map(NodeId).collect(),
             ..nine([1, 2, 3, 4, 5])
@@ -373,8 +370,8 @@ mod tests {
     }
 
     #[test]
-    fn who_only_learns_is_no_vote() {
-        // Six of nine, and the last four of seven votes.
+    fn a_learner_does_not_count_towards_quorum() {
+        // Six of nine members, but only four of seven voters.
         let mut guard = nine([1, 2, 3, 4, 8, 9]);
         assert!(guard.spares(&name(4)));
         assert!(!guard.spares(&name(9)), "nobody needs it for the quorum");
@@ -382,14 +379,14 @@ mod tests {
     }
 
     #[test]
-    fn who_was_shot_for_a_plan_is_the_last_one_for_it() {
+    fn a_transition_fences_at_most_one_live_member() {
         let guard = || nine([1, 2, 3, 4, 5, 6]);
         assert!(!guard().spares(&name(6)));
         assert!(QuorumGuard { has_shot: true, ..guard() }.spares(&name(6)));
     }
 
     #[test]
-    fn pauses_between_restarts_grow_and_end() {
+    fn restart_back_off_grows_to_a_limit_and_resets() {
         let (mut brake, node) = (Throttle::default(), name(1));
         let start = OpKey { resource: "vip".into(), operation: "start".into(), interval: 0 };
         let step = Duration::from_millis(50);

@@ -1,4 +1,4 @@
-//! Steps in the present plan, and in what is left of older ones.
+//! Advances the current transition and the remainders of earlier ones.
 
 use rota_transition::executor::{Effect as Step, Input as StepInput};
 use rota_transition::{AbortReason, ActionId};
@@ -11,7 +11,7 @@ use super::throttle::QuorumGuard;
 use super::{Controller, Desk, Place};
 
 impl Controller {
-    /// Takes a step in the present plan.
+    /// Advances the current transition.
     pub(super) fn walk(&mut self, input: StepInput, desk: &mut Desk<'_>) {
         let guard = QuorumGuard::of(self, desk.state);
         let Some(mut executor) = self.executor.take() else { return };
@@ -27,7 +27,7 @@ impl Controller {
         self.carry_out(self.transition, &steps, desk);
     }
 
-    /// Takes a step in the plan that an action is of.
+    /// Advances the transition that an action belongs to.
     pub(super) fn walk_at(
         &mut self,
         place: Place,
@@ -36,7 +36,7 @@ impl Controller {
     ) {
         if place.transition == self.transition && self.executor.is_some() {
             self.walk(input(place.action), desk);
-            // What is left of older plans may have waited for this.
+            // A remainder may have waited for this.
             if !self.carried.is_empty() {
                 self.go_on(desk);
             }
@@ -46,8 +46,7 @@ impl Controller {
         self.go_on(desk);
     }
 
-    /// Takes a step in what is left of an older plan. What it has in common with still older ones
-    /// waits for these.
+    /// Advances a remainder. Actions that conflict with older remainders wait for them.
     pub(super) fn walk_rest(
         &mut self,
         transition: u64,
@@ -68,7 +67,7 @@ impl Controller {
         self.carry_out(transition, &steps, desk);
     }
 
-    /// Whatever waited for something that has ended may begin.
+    /// Starts all actions that are no longer held.
     pub(super) fn go_on(&mut self, desk: &mut Desk<'_>) {
         self.throttle.forget_what_is_held();
         self.send_missed_notifications(desk);
@@ -95,7 +94,7 @@ impl Controller {
                         self.dispatcher.forget_refusals();
                     }
                     let fenced = self.fenced_for_it.take();
-                    // The plan that is being made knows of both.
+                    // The scheduler run in progress covers both cases.
                     if self.planning.is_some() {
                         continue;
                     }

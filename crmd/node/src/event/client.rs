@@ -16,96 +16,96 @@ pub enum Ask {
     Change(Change),
     /// A write of a private attribute.
     Private {
-        /// Whose.
+        /// The node.
         node: NodeName,
         /// Its name.
         name: Text,
-        /// What it becomes.
+        /// The new value.
         value: NewValue,
     },
     /// A write with a delay.
     Dampened(Dampening),
     /// Fencing of a node.
     Fence {
-        /// Which.
+        /// The node.
         target: NodeName,
         /// off, reboot or on.
         wish: Wish,
-        /// Who asks.
+        /// The requester.
         by: Text,
     },
-    /// That is wanted no longer.
+    /// Withdraw a fencing request.
     TakeBack {
         /// Which node.
         target: NodeName,
-        /// Who says so.
+        /// The requester.
         by: Text,
     },
-    /// The administrator vouches that a node is off.
+    /// An administrator confirms that a node is off.
     Confirm {
-        /// Which.
+        /// The node.
         target: NodeName,
-        /// Who vouches.
+        /// The administrator.
         by: Text,
     },
-    /// A join line was made: let one newcomer with it in.
+    /// Register a single-use join token.
     Token {
         /// Digest of its secret.
         digest: [u8; 32],
-        /// How long it is good.
+        /// When it expires.
         expires: WallTime,
     },
-    /// A newcomer knocks.
+    /// A new node asks to join.
     Admit {
-        /// Digest of the secret it brought.
+        /// Digest of its join secret.
         digest: [u8; 32],
         /// Its name.
         name: NodeName,
         /// Its addresses.
         links: Vec<std::net::SocketAddr>,
-        /// Whether it is to run no service ever.
+        /// Whether it is a witness, which runs no resources.
         witness: bool,
     },
-    /// A node is taken out for good.
+    /// Remove a node permanently.
     Remove {
-        /// Which.
+        /// The node.
         node: NodeName,
         /// New keys for the remaining nodes; none in the simulator.
         keys: Option<Box<KeySet>>,
     },
-    /// All nodes are to go over to these keys.
+    /// Rotate the cluster keys.
     Rekey(Box<KeySet>),
-    /// Other networks between the nodes.
+    /// Change the links between the nodes.
     Links(LinkWish),
-    /// Another detection time for all nodes; none: that of each host's settings.
+    /// Set the failure detection time of all nodes; none selects each host's setting.
     LostAfter(Option<std::time::Duration>),
-    /// Something that all nodes are to go by.
+    /// Change a cluster-wide setting.
     Agree(crate::protocol::common::Common),
     /// Make a join token for a remote node, or use one.
     Remote(crate::protocol::remote::RemoteEvent),
     /// Raise the cluster to this node's feature level.
     Finalize,
-    /// Say when there is nothing left to do.
+    /// Answer when the cluster is idle.
     WaitIdle,
-    /// Move everything away from here, then leave.
+    /// Move all resources off this node, then shut down.
     Leave,
 }
 
-/// What a client is told.
+/// The answer to a client.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Told {
     /// Done and committed; the Cib has this version.
     Done(Version),
-    /// The newcomer has this number; these are the members, itself included.
+    /// A new node was admitted.
     Admitted {
-        /// The newcomer.
+        /// The new node.
         newcomer: Member,
-        /// Everybody.
+        /// All nodes, including the new one.
         members: Vec<Member>,
     },
     /// Not done; nothing was changed. The text says why and what to do.
     Refused(Text),
-    /// There is nothing left to do.
+    /// The cluster is idle.
     Idle,
 }
 

@@ -1,4 +1,4 @@
-//! The log as it goes on, for whoever keeps watch beside the loop: alerts, the history.
+//! Log events for observers outside the event loop: alerts and the history.
 
 use std::collections::BTreeSet;
 
@@ -9,31 +9,31 @@ use crate::protocol::entry::Proposal;
 pub use crate::protocol::message::PlanTold;
 use crate::state::ClusterState;
 
-/// A step of the log. Whoever folds all of them has the same state as the node.
+/// A log event. Applying all of them reproduces the node's state.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Logged {
-    /// The log up to here was replaced by what it had made.
+    /// A snapshot has replaced the state.
     Restored {
         /// The last entry that the state holds.
         at: LogIndex,
-        /// What they made.
+        /// The state.
         state: Box<ClusterState>,
     },
     /// An entry was applied.
     Applied {
-        /// Which.
+        /// Its index.
         at: LogIndex,
-        /// What it says.
+        /// Its content.
         proposal: Box<Proposal>,
     },
-    /// The DC has made a plan: beside the log, and for the history only.
+    /// The DC has computed a transition. This is only for the history, and is not in the log.
     Planned {
         /// The DC.
         dc: NodeName,
-        /// Its plan.
+        /// The transition.
         plan: Box<PlanTold>,
     },
-    /// The quorum went or came back: members that are not heard now in the life that the view has of them.
-    /// Beside the log, since nothing can be written there without a quorum.
+    /// The members whose incarnation is unreachable, when quorum is lost or regained. This is not in the log, which
+    /// cannot be written without quorum.
     Missing(BTreeSet<NodeId>),
 }

@@ -1,9 +1,8 @@
-//! Without quorum: this node does what `no-quorum-policy` says, by itself and without the log.
+//! Applies `no-quorum-policy` locally, without the log.
 //!
-//! The policy engine is asked as ever, with the quorum gone and nobody else there; of its plan
-//! only what concerns this node is carried out. Starting is not among it: without quorum the
-//! engine plans no start, and the checker sees to it. A stop that fails is tried again: those who
-//! would fence this node for it are not there.
+//! The scheduler runs with this node alone and without quorum, and only the local actions are executed. It schedules no
+//! starts without quorum, which the checker enforces. A failed stop is retried, because no other node can react to it
+//! by fencing.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -22,33 +21,33 @@ use crate::state::ClusterState;
 use crate::story::Story;
 
 enum Phase {
-    /// Never quorate in this life: nothing was begun that would have to be stopped.
+    /// This incarnation has never had quorum, so it has started nothing.
     Unarmed,
     Quorate,
-    /// Quorum is gone since then; perhaps only the leader is.
+    /// Quorum was lost at this time, possibly only for an election.
     Waiting(Moment),
-    /// Carrying out what the policy says.
+    /// Applying the policy.
     Acting(Box<Acting>),
 }
 
 struct Acting {
-    /// Whether it empties the node.
+    /// Whether all resources are stopped for a shutdown.
     leaving: bool,
-    /// The epochs of the configuration that it was planned by.
+    /// The configuration epochs that the transition was computed from.
     planned_by: (u64, u64),
     executor: Executor,
     runs: BTreeMap<RunId, Attempt>,
-    /// Handed out by the executor, not yet carried out.
+    /// Steps from the executor that are not executed yet.
     due: Vec<Step>,
     /// What failed, and when.
     failed: Vec<(Moment, Attempt)>,
-    /// What is being sent here. It may arrive after its stop, so that none is the last one.
+    /// Resources migrating here. They may arrive after their stop, so it is repeated.
     awaited: BTreeSet<Text>,
-    /// What cannot be here, as its agent has said.
+    /// Resources that cannot be on this node, according to their agents.
     absent: BTreeSet<Text>,
 }
 
-/// A stop or the like, begun or failed.
+/// A running or failed stop or demotion.
 struct Attempt {
     action: ActionId,
     op: ResourceOp,
@@ -57,30 +56,30 @@ struct Attempt {
 }
 
 impl Attempt {
-    /// How long after it failed it is tried again.
+    /// The delay before the retry.
     fn pause(&self) -> Duration {
         RETRY_STOP.saturating_mul(1 << self.before.min(8)).min(RETRY_STOP_MAX)
     }
 }
 
-/// What this node does alone.
+/// This node's handling of quorum loss.
 pub struct Minority {
     phase: Phase,
 }
 
-/// Where the stops of a node alone go.
+/// The context for acting without quorum.
 pub struct Context<'a> {
     /// The node's resources.
     pub execution: &'a mut Execution,
-    /// For the log, when it can be reached again.
+    /// Entries to propose when quorum returns.
     pub entries: &'a mut Vec<Entry>,
-    /// What is to be done.
+    /// Collects effects.
     pub todo: &'a mut Vec<Effect>,
-    /// What dates without a zone mean in rules.
+    /// The time zone for dates in rules.
     pub zone: &'a Zone,
-    /// Whether heartbeats of a majority arrive, and nobody takes over what runs here before this node is proven off.
+    /// Whether a majority's heartbeats arrive, and this node would be fenced before its resources are recovered.
     pub is_among_many: bool,
-    /// Whether this node is to leave: then nothing goes on here, whatever the policy says.
+    /// Whether this node is shutting down, and so stops everything regardless of the policy.
     pub leaving: bool,
 }
 
@@ -95,21 +94,20 @@ impl Minority {
         !matches!(self.phase, Phase::Unarmed)
     }
 
-    /// A node at its start; `has_past` when an earlier life of this boot may have begun something.
+    /// The initial state. `has_past` says that an earlier incarnation of this boot may have started resources.
     pub fn new(now: Now, has_past: bool) -> Self {
         let phase = if has_past { Phase::Waiting(now.moment) } else { Phase::Unarmed };
         Self { phase }
     }
 
-    /// A run ended; if it was ours, what waits for it may go on at the next [`Self::advance`]. `execution` has not heard
-    /// of that end yet.
+    /// Takes an agent's result, before `execution` does. Dependent actions begin at the next [`Self::advance`].
     pub fn ended(&mut self, now: Now, run: RunId, outcome: &AgentOutcome, execution: &Execution) {
         if let Phase::Acting(acting) = &mut self.phase
             && let Some(attempt) = acting.runs.remove(&run)
         {
             if attempt.before == 0 {
-                // Failed or not: there is nobody to fence us but the others, and the next stop
-                // of the chain is better tried than not.
+                // Continue even after a failure: only other nodes can fence this one, and the remaining stops are still
+                // worth trying.
                 acting.executor.step(StepInput::Confirmed(attempt.action), &mut acting.due);
             }
             if execution.legacy.local.finds_a_guess_wrong(run, outcome) {
@@ -124,7 +122,7 @@ impl Minority {
         }
     }
 
-    /// Whether a node that is to leave has nothing more to stop.
+    /// Whether a node that is shutting down has nothing left to stop.
     pub fn has_emptied_node(&self) -> bool {
         match &self.phase {
             Phase::Unarmed => true,
@@ -133,7 +131,7 @@ impl Minority {
         }
     }
 
-    /// Moves on.
+    /// Updates the phase and runs the stops that are due.
     pub fn advance(
         &mut self,
         now: Now,
@@ -143,11 +141,11 @@ impl Minority {
         hands: &mut Context<'_>,
     ) {
         let grace = if hands.is_among_many { SLOW_DISKS_GRACE } else { QUORUM_GRACE };
-        // The others have not given this node up before; and of two neither knows before that the other one is lost.
+        // Neither the other nodes nor a two-node race react before the detection time has passed.
         let grace = if hands.leaving { grace } else { grace + state.more_patience() };
         match &mut self.phase {
             Phase::Unarmed if quorate => self.phase = Phase::Quorate,
-            // By an order of a leader that it has not counted as heard yet.
+            // A leader's request may arrive before this node counts itself as quorate.
             Phase::Unarmed if hands.execution.has_begun_something() => {
                 self.phase = Phase::Waiting(now.moment);
             }
@@ -168,7 +166,7 @@ impl Minority {
                 hands.todo.push(Effect::Tale(Story::QuorumBack));
                 self.phase = Phase::Quorate;
             }
-            // Not only when all is well: the new plan holds whatever is still up.
+            // Even after failures: the new transition covers everything that is still active.
             Phase::Acting(acting) if acting.is_outdated(state, hands) && acting.is_idle() => {
                 **acting = Acting::new(state, name, now, hands);
             }
@@ -192,14 +190,14 @@ impl Acting {
         let mut due = Vec::new();
         executor.step(StepInput::Begin, &mut due);
         let (leaving, runs, failed) = (hands.leaving, BTreeMap::new(), Vec::new());
-        // Who leaves does not wait for that: the others know what it may have.
+        // A leaving node does not wait for migrations; the others know what may be active here.
         let awaited = if leaving { BTreeSet::new() } else { state.migrating_to(name) };
         let planned_by = epochs(state);
         Self { leaving, planned_by, executor, runs, due, failed, awaited, absent: BTreeSet::new() }
     }
 
-    /// Whether more may have to be stopped than was planned. The log can go on for a moment that is too short to count
-    /// as a quorum. (Maintenance ended in such a one, and the services of a node alone ran on.)
+    /// Whether more may have to be stopped than was scheduled. The log can advance, and end maintenance for example,
+    /// during a contact that is too short to count as quorum.
     fn is_outdated(&self, state: &ClusterState, hands: &Context<'_>) -> bool {
         hands.leaving && !self.leaving || self.planned_by != epochs(state)
     }
@@ -208,13 +206,13 @@ impl Acting {
         self.is_idle() && self.failed.is_empty()
     }
 
-    /// Whether nothing runs, whatever is to be tried again.
+    /// Whether nothing is running or due, apart from retries.
     fn is_idle(&self) -> bool {
         self.runs.is_empty() && self.due.is_empty()
     }
 
-    /// Whether a demotion is followed by a stop, which does more. Agents fail to demote what is stopped:
-    /// tried again, that went on for ever, and the host could not be switched off.
+    /// Whether a stop follows this demotion. The demotion is then not retried: agents fail to demote a stopped
+    /// resource, so the retries would block the shutdown forever.
     fn stops_what_was_demoted(&self, attempt: &Attempt) -> bool {
         let graph = self.executor.graph();
         let node = graph.action(attempt.action).and_then(|action| action.node.as_ref());
@@ -229,7 +227,7 @@ impl Acting {
                 .any(|action| action.node.as_ref() == node && stops(&action.task))
     }
 
-    /// Tries again what failed long enough ago.
+    /// Retries the failed operations that are due.
     fn try_again(&mut self, now: Now, hands: &mut Context<'_>) {
         let is_due =
             |(at, attempt): &mut (Moment, Attempt)| now.moment.since(*at) >= attempt.pause();
@@ -252,7 +250,7 @@ impl Acting {
         }
     }
 
-    /// Carries an action out, if it is ours to do. Whether it is complete at once.
+    /// Executes an action if it is local. Returns whether it is already complete.
     fn perform(
         &mut self,
         now: Now,

@@ -102,7 +102,7 @@ mod tests {
           </lrm_resource></lrm_resources></lrm></node_state></status></cib>";
 
     #[test]
-    fn hours_in_rules_are_those_of_the_clocks_here() {
+    fn rules_use_the_local_time_zone() {
         let cib = rota_cib::xml::read(CIB.as_bytes()).expect("a good document");
         let stops = |zone: Zone| {
             let graph = schedule_alone(&mut cib.clone(), WallTime(21 * 3_600), &zone);

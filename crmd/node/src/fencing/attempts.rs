@@ -1,8 +1,7 @@
-//! Attempts at fence devices on their way between the DC and whoever drives the device: asked again
-//! until answered, carried out once, answered as often as asked.
+//! Fence device requests from the DC to the executing node. They are resent until answered, executed once, and answered
+//! each time.
 //!
-//! A message that is lost, or a driver whose daemon is restarted, would otherwise cost the whole
-//! timeout of the device, and everything waits for the proof.
+//! A lost message or a restarted daemon would otherwise delay recovery by the device's whole timeout.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -14,7 +13,7 @@ use crate::limits::{REMEMBERED_ATTEMPTS, RESEND_ORDER};
 use crate::protocol::message::{DeviceOrder, Message};
 use rota_executor::order::Token;
 
-/// The DC's side: what other nodes were asked and have not answered.
+/// The DC's unanswered requests.
 #[derive(Default)]
 pub struct Asked(BTreeMap<AttemptId, Waiting>);
 
@@ -22,12 +21,12 @@ struct Waiting {
     driver: NodeId,
     order: Box<DeviceOrder>,
     sent: Moment,
-    /// The answer is worthless from then on.
+    /// The deadline for the reply.
     until: Moment,
 }
 
 impl Asked {
-    /// Asks a node.
+    /// Sends a request.
     pub fn ask(&mut self, now: Now, driver: NodeId, order: Box<DeviceOrder>) -> Effect {
         let until = now.moment + std::time::Duration::from_millis(order.timeout_ms);
         let waiting = Waiting { driver, order: order.clone(), sent: now.moment, until };
@@ -35,23 +34,23 @@ impl Asked {
         Effect::Peer { to: driver, message: Message::RunDevice(order) }
     }
 
-    /// It is answered, or nobody wants the answer any more.
+    /// Drops a request that was answered or cancelled.
     pub fn forget(&mut self, attempt: AttemptId) {
         self.0.remove(&attempt);
     }
 
-    /// Somebody wants a node off for good. A driver whose daemon was restarted knows only what it is asked again.
+    /// Removes the power-on from the requests for a target, because a restarted executor knows only what is resent.
     pub fn stays_off(&mut self, target: &NodeName) {
         let about_it = self.0.values_mut().filter(|waiting| waiting.order.target == *target);
         about_it.for_each(|waiting| waiting.order.then_on = false);
     }
 
-    /// A node belongs to the cluster no more: others are asked.
+    /// Drops the requests to a node that has left the membership.
     pub fn node_gone(&mut self, node: NodeId) {
         self.0.retain(|_, waiting| waiting.driver != node);
     }
 
-    /// Asks again who has not answered for long, with the time that is left.
+    /// Resends overdue requests with their remaining timeout.
     pub fn repeat(&mut self, now: Now, token: Token, todo: &mut Vec<Effect>) {
         self.0.retain(|_, waiting| now.moment < waiting.until);
         for waiting in self.0.values_mut() {
@@ -68,26 +67,25 @@ impl Asked {
     }
 }
 
-/// The driver's side: what this node was asked in this life.
+/// The requests that this incarnation has received.
 #[derive(Default)]
 pub struct Driven {
     runs: BTreeMap<AttemptId, Run>,
-    /// The same in the order in which something became of them, newest last. Their numbers say nothing of
-    /// that: several count them.
+    /// The attempts by time of last change, newest last. Their IDs come from several counters and give no order.
     order: VecDeque<AttemptId>,
 }
 
 enum Run {
-    /// It runs, for this node.
+    /// Running for this requester.
     For(NodeId, Box<DeviceOrder>),
-    /// It has ended so.
+    /// Ended with this reply.
     Ended(Reply),
-    /// It was taken back: whoever still asks does it by a message that was under way for long.
+    /// Cancelled. Any further request is a delayed message.
     TakenBack,
 }
 
 impl Driven {
-    /// Runs a device for a node, unless that was done before.
+    /// Executes a request, unless it is a duplicate.
     pub fn take(&mut self, asker: NodeId, order: Box<DeviceOrder>, todo: &mut Vec<Effect>) {
         let attempt = order.attempt;
         match self.runs.get(&attempt) {
@@ -103,7 +101,7 @@ impl Driven {
         }
     }
 
-    /// The answer is no longer wanted. What was asked is given back if it had begun.
+    /// Cancels an attempt. Returns its request if it was running.
     pub fn take_back(
         &mut self,
         attempt: AttemptId,
@@ -118,7 +116,7 @@ impl Driven {
         }
     }
 
-    /// A device has answered: who wants to know it, and what was asked.
+    /// Records a device's reply. Returns the requester and the request.
     pub fn ended(
         &mut self,
         attempt: AttemptId,
@@ -130,7 +128,7 @@ impl Driven {
         Some(known)
     }
 
-    /// The orders to switch a host off that have no answer yet.
+    /// The power-off requests in progress.
     pub fn shots(&self) -> impl Iterator<Item = &DeviceOrder> {
         self.runs.values().filter_map(|run| match run {
             Run::For(_, order) if order.action == rota_fencing::Action::Off => Some(&**order),
@@ -138,7 +136,7 @@ impl Driven {
         })
     }
 
-    /// Somebody wants a node off for good: whoever is at it owes no "on" for it.
+    /// Removes the power-on from the running requests for a target.
     pub fn stays_off(&mut self, target: &NodeName) {
         for run in self.runs.values_mut() {
             if let Run::For(_, order) = run
@@ -158,8 +156,8 @@ impl Driven {
         }
     }
 
-    /// What has ended goes first: an answer to what was forgotten would be nobody's, and the device would be
-    /// asked once more each time that somebody asks for it.
+    /// Evicts a finished attempt if there is one. Evicting a running one would lose its reply, and each resent request
+    /// would run the device again.
     fn forget_one(&mut self) {
         let is_over = |id: &AttemptId| !matches!(self.runs.get(id), Some(Run::For(..)));
         let oldest = self.order.iter().position(is_over).unwrap_or(0);
@@ -189,10 +187,9 @@ mod tests {
         })
     }
 
-    /// A device that lets nodes in had failed for half an hour. Then a node was lost, and the answer of its
-    /// device went nowhere.
+    /// An unfencing device that keeps failing fills the table with attempts that have higher IDs.
     #[test]
-    fn many_attempts_of_another_kind_do_not_cost_the_next_one_its_answer() {
+    fn many_unfencing_attempts_do_not_evict_a_running_fencing_attempt() {
         let mut driven = Driven::default();
         let (asker, no) = (NodeId(1), Reply::Refused { why: "no such disk".into() });
         for number in 0..=REMEMBERED_ATTEMPTS as u64 {

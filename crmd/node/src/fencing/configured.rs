@@ -1,4 +1,4 @@
-//! Fencing as the node sees it: the Cib's devices in the fencer's words, who may run them.
+//! Reads fence devices, their topology and their executors from the CIB.
 
 use std::collections::BTreeSet;
 
@@ -17,7 +17,7 @@ use super::names;
 pub use super::names::unmatched;
 use crate::state::ClusterState;
 
-/// The devices of the cluster, with the hosts that they have listed, and marked where they are for several.
+/// The cluster's devices with their dynamic host lists. Devices that fence several nodes are marked.
 pub fn devices(state: &ClusterState, now: WallTime, zone: &Zone) -> Vec<Device> {
     let nodes = names::of_cluster(state);
     let mut devices = for_nodes(&state.cib.config, &nodes, now, zone);
@@ -30,8 +30,7 @@ pub fn devices(state: &ClusterState, now: WallTime, zone: &Zone) -> Vec<Device> 
     devices
 }
 
-/// The devices that a configuration has, switched-off ones left out. Dates in rules that name no zone are
-/// meant in this one.
+/// The enabled devices of a configuration. `zone` applies to dates without a time zone in rules.
 pub fn of(config: &Config, now: WallTime, zone: &Zone) -> Vec<Device> {
     for_nodes(config, &names::of_config(config), now, zone)
 }
@@ -53,8 +52,8 @@ fn template<'a>(config: &'a Config, primitive: &Primitive) -> Option<&'a Primiti
     config.templates.iter().find(|template| template.id == *wanted)
 }
 
-/// A device as all that stands for it says: its own sets and those of its template, with references
-/// and rules, as for every resource. What has no time of its own has that of the cluster.
+/// Resolves a device from its own attribute sets and its template's, with references and rules. The cluster's timeout
+/// is the default.
 fn device<'a>(
     config: &'a Config,
     primitive: &'a Primitive,
@@ -78,8 +77,7 @@ fn device<'a>(
     let params = params.map(|(name, value)| (name.as_str(), value.as_str()));
     let params =
         timeout.map(|time| (rota_fencing::TIMEOUT, time.as_str())).into_iter().chain(params);
-    // Findings were shown when the device was configured; the device works without the part
-    // that is not understood.
+    // Findings were reported at configuration time; the device works without the invalid part.
     let (mut device, _findings) =
         Device::for_nodes(DeviceId(primitive.id.clone()), agent, params, nodes);
     let provides = own_meta.get("provides").or_else(|| theirs_meta.as_ref()?.get("provides"));
@@ -92,10 +90,10 @@ fn primitives(config: &Config) -> impl Iterator<Item = &Primitive> {
     outside.flat_map(Resource::primitives)
 }
 
-/// The fencing topology, resolved for the nodes that there are.
+/// The fencing topology, resolved for the current nodes.
 ///
-/// Levels are not added up over several targets: those of a node's own name count, or else those of the first
-/// pattern or attribute that fits.
+/// Levels of different targets are not merged: those for the node's name apply, else those of the first matching
+/// pattern or attribute.
 pub fn topology(state: &ClusterState) -> Topology {
     let mut topology = Topology::new();
     let (config, nodes) = (&state.cib.config, names::of_cluster(state));
@@ -109,7 +107,7 @@ pub fn topology(state: &ClusterState) -> Topology {
             chosen.extend(others.iter().copied().filter(|level| level.target == first.target));
         }
         for level in chosen {
-            // Beyond the highest level there is none (schema: 1 to 9); validation says so.
+            // Validation reports levels outside the schema's range of 1 to 9.
             if let Ok(index) = u8::try_from(level.index) {
                 let devices = level.devices.iter().map(|id| DeviceId(id.clone()));
                 topology.add(member.name.clone(), index, devices);
@@ -119,7 +117,7 @@ pub fn topology(state: &ClusterState) -> Topology {
     topology
 }
 
-/// The members that may run devices: with what each has shown to reach, and what is barred there.
+/// The members that may run devices, each with its verified and its banned devices.
 pub fn executors(state: &ClusterState) -> Vec<Executor> {
     let nodes = names::of_cluster(state);
     let members = state.view.members.keys().filter_map(|id| state.roster.get(id));
@@ -133,7 +131,7 @@ pub fn executors(state: &ClusterState) -> Vec<Executor> {
         .collect()
 }
 
-/// Devices whose last start or monitor on the node went well: it has a session to them.
+/// Devices whose last start or monitor on the node succeeded.
 fn verified(cib: &Cib, node: &NodeName) -> BTreeSet<DeviceId> {
     let Some(status) = cib.status.nodes.iter().find(|state| state.uname == node.0) else {
         return BTreeSet::new();
@@ -172,8 +170,8 @@ fn barred(cib: &Cib, nodes: &[&str], node: &NodeName) -> BTreeSet<DeviceId> {
         .collect()
 }
 
-/// After how many rounds that failed the devices of a node are left alone, and for how long: `stonith-max-attempts`
-/// where it is set, and `cluster-recheck-interval` ("Pacemaker Explained", cluster options).
+/// After how many failed rounds fencing pauses (`stonith-max-attempts`, if set), and for how long
+/// (`cluster-recheck-interval`).
 pub fn pause(cib: &Cib, now: WallTime, zone: &Zone) -> Option<Pause> {
     let names = ["fencing-max-attempts", "stonith-max-attempts"];
     let after = crate::cib::rare_property(cib, &names, now, zone)?.trim().parse().ok();
@@ -181,7 +179,7 @@ pub fn pause(cib: &Cib, now: WallTime, zone: &Zone) -> Option<Pause> {
     Some(Pause { after, lasts: rota_policy::recheck_interval(cib, now, zone)? })
 }
 
-/// The planner's word for it in the fencer's.
+/// Converts the scheduler's fence action to the fencer's.
 pub const fn wish(action: FenceAction) -> Wish {
     match action {
         FenceAction::Reboot => Wish::Reboot,
@@ -223,7 +221,7 @@ mod tests {
     }
 
     #[test]
-    fn a_template_a_reference_and_the_device_itself_say_together_what_it_is() {
+    fn a_device_merges_its_template_references_and_own_attributes() {
         let state = state(
             r#"<template id="bmc" class="stonith" type="fence_x"><instance_attributes id="b">
                  <nvpair id="b-ip" name="ip" value="10.0.0.1"/><nvpair id="b-u" name="user" value="a"/>
@@ -244,7 +242,7 @@ mod tests {
     }
 
     #[test]
-    fn the_clusters_time_is_that_of_devices_without_their_own() {
+    fn the_cluster_timeout_is_the_default_for_devices() {
         let mut state = state(
             r#"<primitive id="f1" class="stonith" type="fence_x"/>
                <primitive id="f2" class="stonith" type="fence_x"><instance_attributes id="f">
@@ -264,7 +262,7 @@ mod tests {
     }
 
     #[test]
-    fn a_device_that_was_told_of_no_nodes_reaches_those_that_it_lists() {
+    fn a_device_with_a_dynamic_list_fences_the_hosts_that_it_lists() {
         let mut state = state(
             r#"<primitive id="f" class="stonith" type="fence_x"><instance_attributes id="f-p">
                  <nvpair id="f-c" name="pcmk_host_check" value="dynamic-list"/>
@@ -281,7 +279,7 @@ mod tests {
     }
 
     #[test]
-    fn hours_in_rules_are_those_of_the_clocks_here() {
+    fn rules_use_the_local_time_zone() {
         let state = state(
             r#"<primitive id="f" class="stonith" type="fence_x"><instance_attributes id="f-p">
                  <rule id="f-r" score="INFINITY"><date_expression id="f-d" operation="date_spec">
@@ -296,9 +294,9 @@ mod tests {
         assert!(reaches(Zone::fixed(3_600)));
     }
 
-    /// The strip is for all, and does not have n3: n3 has a level of its own.
+    /// The PDU's level matches all nodes, but n3 is not connected to it and has its own levels.
     #[test]
-    fn levels_of_a_nodes_name_count_alone_and_else_those_of_one_pattern() {
+    fn levels_by_name_override_patterns_and_only_the_first_pattern_applies() {
         let text = r#"<cib><configuration><crm_config/><nodes/><resources/><constraints/>
             <fencing-topology>
               <fencing-level id="a" target-pattern=".*" index="1" devices="strip"/>

@@ -1,5 +1,4 @@
-//! Fencing as the node does it: what the configuration says of devices, what is asked of whom, and
-//! what is owed afterwards.
+//! A node's part in fencing: device configuration, device requests and pending power-ons.
 
 mod attempts;
 pub mod configured;

@@ -1,9 +1,8 @@
-//! Who switched a node off for a reboot owes it the "on".
+//! Ensures that a host that was powered off for a reboot is powered on again.
 //!
-//! The leader that asked for the reboot does it as part of its fencing. What if there is no leader
-//! any more, because the death of that very node cost the cluster its majority? Then whoever drove
-//! the device does it, without being told. So it does when the fencing was called off with the device
-//! at work: the card may have had its order. And what the log holds as owed every new leader does.
+//! The DC normally does that as part of the fencing. The node that ran the device does it on its own if the fencing
+//! cost the cluster its leader, or was cancelled after the device may have received the command. A new DC completes the
+//! power-ons that the log records as pending.
 
 mod kept;
 #[cfg(test)]
@@ -24,20 +23,20 @@ use crate::limits::{
 };
 use crate::protocol::message::DeviceOrder;
 
-/// The "on" that this node, or the leader, still has to see to.
+/// The pending power-ons.
 #[derive(Default)]
 pub struct Owed {
-    /// By the device that switched a node off: a host with two supplies wants both back.
+    /// By target and device, because both power supplies of a host must be restored.
     driven: BTreeMap<(NodeName, Text), Debt>,
     asked: BTreeMap<NodeName, (Moment, u32)>,
     next: u64,
-    /// Since when nobody leads.
+    /// Since when there has been no leader.
     unled: Option<Moment>,
-    /// Since when this node would have left.
+    /// Since when this node has delayed its shutdown.
     stays_since: Option<Moment>,
-    /// What a restarted daemon would find.
+    /// The state saved for a restarted daemon.
     kept: Kept,
-    /// That is of an earlier life, and not taken up yet; when this one began.
+    /// When this incarnation began, while the state saved by an earlier one is not adopted yet.
     recalled_at: Option<Moment>,
 }
 
@@ -46,37 +45,36 @@ struct Debt {
     due: Moment,
     tried: u32,
     under_way: Option<AttemptId>,
-    /// The card was told to switch the host off, and nobody waits for it any more: till then it may yet
-    /// do so, and no leader sees to what comes of it.
+    /// Until when an abandoned power-off may still take effect. No leader tracks it.
     may_act_until: Option<Moment>,
     stage: Stage,
-    /// The log has had word of it, or the host was heard again: it is not only this node that knows.
+    /// The log has recorded the power-off, or the host has been reachable since.
     is_seen_to: bool,
 }
 
-/// How far the reboot is that a debt belongs to.
+/// The progress of a reboot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 enum Stage {
-    /// A host that is heard may be about to go off by its other supply.
+    /// In progress. A reachable host may be about to lose its other power supply.
     Fencing,
-    /// A leader has asked for "on".
+    /// A leader has requested the power-on.
     Over,
-    /// The host has been there since. If it is silent now, that is another story: somebody may want it off.
+    /// The host has returned. If it is unreachable again, it may have been powered off on purpose.
     Back,
 }
 
-/// How a node is to which an "on" is owed by a device.
+/// The state of the target of a pending power-on.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Seen {
     /// Its heartbeats arrive.
     pub is_heard: bool,
-    /// A leader has it proven off, or will as soon as the log knows that it is silent.
+    /// A leader is fencing it, or will once its loss is committed.
     pub is_to_be_off: bool,
-    /// The log has it as lost, and no proof.
+    /// The log has it as lost and not fenced.
     pub is_unclean: bool,
-    /// The log knows that it was switched off, and what is to follow.
+    /// The log records the power-off and what is to follow.
     pub is_noted: bool,
-    /// The device is one of several that have to be off together: that the host is heard does not say that it is on.
+    /// The device controls one of several power supplies, so it may be off although the host is reachable.
     pub is_supply: bool,
     /// This node waits for another device to switch the host off.
     pub is_being_shot: bool,
@@ -87,7 +85,7 @@ fn pause(tried: u32) -> Duration {
 }
 
 impl Owed {
-    /// A device that this node drove has switched a node off; its order says whether it owes "on".
+    /// Records a power-off by this node, if its request asks for a power-on afterwards.
     pub fn switched_off(&mut self, order: Box<DeviceOrder>, now: Moment) {
         if !order.then_on {
             return;
@@ -106,7 +104,7 @@ impl Owed {
         self.driven.insert(key, debt);
     }
 
-    /// The fencing was called off while a device was at it, or the device has not answered in time.
+    /// Records a power-off that was cancelled in progress or timed out.
     pub fn called_off(&mut self, order: Box<DeviceOrder>, now: Moment) {
         if order.action == Action::Off {
             let key = (order.target.clone(), order.device.clone());
@@ -116,8 +114,8 @@ impl Owed {
         }
     }
 
-    /// A leader asks for the device, and sees to what it does by that. An "on" is paid when it has worked: the
-    /// leader may be none any more when it has to be tried again.
+    /// Records a leader's request to a device. A power-on stays pending until it succeeds, because the leader may be
+    /// deposed before a retry.
     pub fn led(&mut self, order: &DeviceOrder, now: Moment) {
         let key = (order.target.clone(), order.device.clone());
         if order.action == Action::On {
@@ -126,13 +124,13 @@ impl Owed {
             });
             return;
         }
-        // A look at the power, as before each race, changes nothing.
+        // A status query, as before each fence race, changes nothing.
         if order.action != Action::Off {
             return;
         }
         self.driven.entry(key.clone()).and_modify(|debt| debt.stage = Stage::Fencing);
         match self.driven.get_mut(&key).filter(|debt| debt.may_act_until.is_none()) {
-            // An order that is said again, or that fails, brings no new debt for the one that it would end.
+            // Keep the pending power-on: a repeated or failed request would not record a new one.
             Some(debt) if order.then_on => {
                 debt.due = now + Duration::from_millis(order.timeout_ms) + OWED_ON_PATIENCE;
             }
@@ -141,19 +139,19 @@ impl Owed {
         self.asked.remove(&order.target);
     }
 
-    /// What a leader has asked for has switched it on.
+    /// A power-on that a leader requested has succeeded.
     pub fn is_on(&mut self, order: &DeviceOrder) {
         self.forget_unless_slow(&order.target, |device| *device == order.device);
     }
 
-    /// Forgets what devices have done to a node, but for what a slow card may do yet.
+    /// Drops the pending power-ons of the selected devices, unless a delayed power-off may still take effect.
     fn forget_unless_slow(&mut self, target: &NodeName, is_meant: impl Fn(&Text) -> bool) {
         self.driven.retain(|(known, device), debt| {
             known != target || !is_meant(device) || debt.may_act_until.is_some()
         });
     }
 
-    /// The node is back, perhaps by one of its supplies. What a slow card was told may yet come.
+    /// The node has returned, perhaps on one power supply. A delayed power-off may still take effect.
     pub fn is_back(&mut self, target: &NodeName, is_supply: impl Fn(&Text) -> bool) {
         self.forget_unless_slow(target, |device| !is_supply(device));
         for debt in self.driven.values_mut().filter(|debt| debt.order.target == *target) {
@@ -162,13 +160,13 @@ impl Owed {
         self.asked.remove(target);
     }
 
-    /// It is on, or shall not be.
+    /// Drops all pending power-ons of a target that is on, or is to stay off.
     pub fn settled(&mut self, target: &NodeName) {
         self.driven.retain(|(known, _), _| known != target);
         self.asked.remove(target);
     }
 
-    /// Whether this node owes nobody anything.
+    /// Whether no power-on is pending on this node.
     pub fn is_empty(&self) -> bool {
         self.driven.is_empty()
     }
@@ -197,13 +195,13 @@ impl Owed {
         (now.since(since) < SLOW_CARD_MAX).then(|| (target.clone(), has_stayed))
     }
 
-    /// Has each order brought up to date, and forgets those of which `renew` says that they are of no use any more.
+    /// Updates each request with `renew`, and drops those for which it returns false.
     pub fn keep(&mut self, renew: impl Fn(&mut DeviceOrder) -> bool) {
         self.driven.retain(|_, debt| renew(&mut debt.order));
     }
 
-    /// What this node does by itself: all of it when nobody leads, else what no leader knows of, while
-    /// the target is not heard. `first` names its attempts.
+    /// Starts the power-ons that fall to this node: all if there is no leader, else those that no leader knows of while
+    /// the target is unreachable. Attempt IDs derive from `first`.
     pub fn alone(
         &mut self,
         now: Moment,
@@ -213,7 +211,7 @@ impl Owed {
         todo: &mut Vec<Effect>,
     ) {
         self.unled = if is_led { None } else { self.unled.or(Some(now)) };
-        // Between two leaders nobody leads for a moment.
+        // Allow time for an election.
         let is_led = self.unled.is_none_or(|since| now.since(since) < OWED_ON_PATIENCE);
         self.driven.retain(|_, debt| {
             let has_acted = debt.may_act_until.is_some_and(|until| now >= until);
@@ -229,13 +227,13 @@ impl Owed {
             debt.is_seen_to |= seen.is_noted || seen.is_heard && now >= debt.due;
             let is_given_up = !seen.is_to_be_off && !seen.is_heard;
             let is_left_to_us = match debt.may_act_until {
-                // Switched on now, it would not be off by all its supplies when the last one is seen off.
+                // A power-on during fencing could keep the supplies from being off at the same time.
                 Some(_) => !(seen.is_heard || is_led && seen.is_to_be_off),
-                // A supply that stays off would be missed only when the other one fails.
+                // A supply that stays off would go unnoticed until the other one fails.
                 None if debt.stage == Stage::Back => seen.is_heard,
                 None if seen.is_supply && seen.is_heard => debt.stage == Stage::Over || !is_led,
-                // The DC that asked is gone, and the next one fences nobody: maintenance has begun. Or the proof
-                // was needed no more before it arrived: the host had said that it has stopped everything.
+                // The fencing was abandoned: a new DC is in maintenance mode, or the host reported that it had stopped
+                // everything before the confirmation arrived.
                 None => !is_led || is_given_up && (seen.is_unclean || !debt.is_seen_to),
             };
             if debt.under_way.is_some() || now < debt.due || !is_left_to_us || seen.is_being_shot {
@@ -247,11 +245,11 @@ impl Owed {
         }
     }
 
-    /// A device has answered an "on" of [`Self::alone`]. Whether it was one.
+    /// Takes a device's reply. Returns whether it belongs to a power-on from [`Self::alone`].
     pub fn answered(&mut self, attempt: AttemptId, reply: &Reply, now: Moment) -> bool {
         let found = self.driven.iter_mut().find(|(_, debt)| debt.under_way == Some(attempt));
         let Some((key, debt)) = found else { return false };
-        // What a slow card was told may yet come, also after this: one that is heard has got over it.
+        // A delayed power-off may still follow this power-on.
         let may_go_off = debt.may_act_until.is_some() && debt.tried < OWED_ON_AGAIN;
         if *reply == Reply::On && !may_go_off {
             let key = key.clone();
@@ -265,11 +263,10 @@ impl Owed {
         true
     }
 
-    /// Whether the leader shall ask (again) for the "on" that the log holds as owed to this node. One that
-    /// `was_done` is asked for some few times more, until the node is heard: a slow card may have switched it off
-    /// since. (Nobody owed it anything then, and it stayed off.)
+    /// Whether the leader should request a power-on that the log records as pending. One that `was_done` is repeated a
+    /// few times until the node is reachable, because a delayed power-off may have followed it.
     pub fn is_due(&mut self, target: &NodeName, was_done: bool, now: Moment) -> bool {
-        // What was done a moment ago may be on its way into the log, and what was switched on boots.
+        // A recent result may not be committed yet, and a host needs time to boot.
         let first = (now + if was_done { BOOTS_WITHIN } else { OWED_ON_PAUSE }, 0);
         let (at, tried) = self.asked.entry(target.clone()).or_insert(first);
         if now < *at || was_done && *tried >= OWED_ON_AGAIN {
@@ -282,10 +279,10 @@ impl Owed {
 }
 
 impl Debt {
-    /// The order that switches it on, and the attempt that it is.
+    /// A new attempt ID and its power-on request.
     fn switches_on(&self, first: AttemptId, next: &mut u64) -> (AttemptId, Effect) {
         *next += 1;
-        // The upper half is of no term: there is no leader that could mean the same.
+        // The top bit keeps the ID distinct from those of any leader.
         let attempt = AttemptId(first.0 | (1 << 63) | *next);
         let order = DeviceOrder { attempt, action: Action::On, ..(*self.order).clone() };
         (attempt, Effect::RunDevice(Box::new(order)))

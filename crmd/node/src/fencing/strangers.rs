@@ -1,8 +1,8 @@
-//! Fence devices that have switched another host than the one that they are for, as the log keeps them:
-//! whoever leads next must not find that out at the cost of a healthy host.
+//! Records in the log which fence devices control the wrong host, so that the next DC does not power off a healthy host
+//! to find out.
 //!
-//! In a private attribute of the node that the device is for. That ends with the life of the node, and the
-//! DC writes it anew.
+//! The record is a private attribute of the intended target. It is cleared when that node's incarnation ends, and the
+//! DC then writes it again.
 
 use std::collections::BTreeSet;
 
@@ -14,11 +14,11 @@ use rota_ids::{NodeName, Text, WallTime};
 use super::configured;
 use crate::state::ClusterState;
 
-/// The private attribute: device and mark, `:` between them, and blanks between several. Of those that were only
-/// looked at there follows, after another `:`, who was silent then.
+/// The private attribute: space-separated `device:fingerprint` pairs. A device that was found by a status query has a
+/// third field with the nodes that were unreachable then.
 pub const ATTRIBUTE: &str = "#fences-another";
 
-/// What the log is to hold of these devices of a node; empty for none.
+/// The attribute value for these devices; empty for none.
 pub fn words(known: impl Iterator<Item = Mistaken>) -> Text {
     let words: BTreeSet<String> = known
         .map(|Mistaken { target, device, silent }| {
@@ -36,13 +36,13 @@ fn word(target: &NodeName, device: &Device) -> String {
     format!("{}:{:016x}", device.id, mark(target, device))
 }
 
-/// What the log holds of a node's devices.
+/// The committed attribute value of a node.
 pub fn noted<'a>(state: &'a ClusterState, target: &NodeName) -> &'a str {
     let known = state.private.get(target).and_then(|known| known.get(ATTRIBUTE));
     known.map_or("", |words| words.as_str())
 }
 
-/// Devices that are still what they were when they were found to switch another host.
+/// The recorded devices whose configuration has not changed since.
 pub fn known(state: &ClusterState, now: WallTime, zone: &Zone) -> Vec<Mistaken> {
     let names = state.hosts().map(|member| &member.name);
     let noted: Vec<(&NodeName, &str)> = names
@@ -70,13 +70,13 @@ pub fn known(state: &ClusterState, now: WallTime, zone: &Zone) -> Vec<Mistaken> 
     noted.into_iter().flat_map(of).collect()
 }
 
-/// Tells a device from what it is after a correction. Without its password: others than root may read this.
+/// A fingerprint of a device's configuration. It omits secrets, because unprivileged users can read it.
 fn mark(target: &NodeName, device: &Device) -> u64 {
     let plug = device.targets.plug(target).unwrap_or_default();
     let mut parts = vec![&device.agent, &plug];
     let open = device.params.iter().filter(|(name, _)| !is_secret(name));
     parts.extend(open.flat_map(|(name, value)| [name, value]));
-    // FNV-1a: the same in every version. No text holds the byte between two of them.
+    // FNV-1a is stable across releases. The separator 0xff never occurs in UTF-8.
     let bytes = parts.into_iter().flat_map(|part| part.bytes().chain([0xff]));
     bytes.fold(0xcbf2_9ce4_8422_2325, |hash, byte| {
         (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3)
@@ -93,7 +93,7 @@ mod tests {
     }
 
     #[test]
-    fn another_address_is_another_device_and_another_password_is_not() {
+    fn the_fingerprint_covers_the_address_but_not_the_password() {
         let of = |device| Mistaken { target: "n2".into(), device, silent: None };
         let words = |params: &[(&str, &str)]| words(std::iter::once(of(bmc(params))));
         let wrong = words(&[("ip", "10.0.0.3"), ("password", "a")]);

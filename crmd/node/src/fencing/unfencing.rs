@@ -1,8 +1,7 @@
-//! Nodes that fence devices let in before anything starts there (`provides=unfencing`): devices that shut
-//! a lost node out of disks or networks know each node only from then on.
+//! Unfences a node before resources start on it (`provides=unfencing`).
 //!
-//! One device after the other does it, asked again until it has; the node itself drives it, for some can
-//! do it from there alone.
+//! The devices run one after the other, and each is retried until it succeeds. They run on the target itself, because
+//! some work only there.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,7 +10,7 @@ use rota_ids::{Moment, NodeName, Term, Text};
 
 use crate::limits::LET_IN_PAUSE;
 
-/// How far each node is that the present plan wants let in.
+/// The progress of each unfencing in the current transition.
 #[derive(Default)]
 pub struct Doors {
     doors: BTreeMap<NodeName, Door>,
@@ -20,27 +19,27 @@ pub struct Doors {
 
 #[derive(Default)]
 struct Door {
-    /// These have let it in.
+    /// The devices that have succeeded.
     passed: BTreeSet<DeviceId>,
-    /// One is at it; its answer is worthless from then on.
+    /// The running attempt and its deadline.
     under_way: Option<(AttemptId, DeviceId, Moment)>,
-    /// Nothing is done before.
+    /// The earliest time of the next attempt.
     due: Option<Moment>,
-    /// That it fails was said.
+    /// Whether a failure has been reported.
     is_told: bool,
 }
 
 /// What comes next for a node.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Step<'a> {
-    /// This device is to let it in.
+    /// Run this device.
     Ask(AttemptId, &'a rota_fencing::Device),
-    /// All have.
+    /// All devices have succeeded.
     Passed,
 }
 
 impl Doors {
-    /// Forgets who is not to be let in (any more).
+    /// Drops the nodes that no longer need unfencing.
     pub fn keep(&mut self, is_wanted: impl Fn(&NodeName) -> bool) {
         self.doors.retain(|target, _| is_wanted(target));
     }
@@ -52,7 +51,7 @@ impl Doors {
         door.under_way.as_ref().is_none_or(is_over) && door.due.is_none_or(|due| now >= due)
     }
 
-    /// Does it: `devices` are those that have to let this node in. The attempt is one of this term.
+    /// Returns the next step. `devices` are those that must unfence the node.
     pub fn go_on<'a>(
         &mut self,
         target: &NodeName,
@@ -62,19 +61,19 @@ impl Doors {
     ) -> Step<'a> {
         let door = self.doors.entry(target.clone()).or_default();
         let Some(device) = devices.iter().find(|device| !door.passed.contains(&device.id)) else {
-            // The log's word for it may be lost.
+            // Repeat later, in case the proposal is lost.
             door.due = Some(now + LET_IN_PAUSE);
             return Step::Passed;
         };
         self.next += 1;
-        // Apart from the attempts of the fencer and from those of nobody's term.
+        // Bit 62 keeps the ID distinct from those of the fencer and of local power-ons.
         let attempt = AttemptId((1 << 62) | (term.0 << 32) | self.next);
         let until = now + device.timeouts.on;
         door.under_way = Some((attempt, device.id.clone(), until));
         Step::Ask(attempt, device)
     }
 
-    /// A device has answered. Whom it let in, or why not if that is news.
+    /// Takes a device's reply. Returns the target and the error of a failure that is not reported yet.
     pub fn answered(
         &mut self,
         attempt: AttemptId,
@@ -93,7 +92,7 @@ impl Doors {
         self.failed(&target, now).then(|| (target, why.into()))
     }
 
-    /// It is tried again after a while. Whether nobody was told yet.
+    /// Schedules a retry. Returns whether this is the first failure.
     pub fn failed(&mut self, target: &NodeName, now: Moment) -> bool {
         let door = self.doors.entry(target.clone()).or_default();
         door.due = Some(now + LET_IN_PAUSE);
@@ -121,7 +120,7 @@ mod tests {
     }
 
     #[test]
-    fn every_device_lets_a_node_in_and_is_asked_until_it_has() {
+    fn each_device_is_retried_until_it_has_unfenced_the_node() {
         let target = NodeName::from("n3");
         let devices = ["a", "b"].map(|id| Device::new(id, "fence_scsi"));
         let mut doors = Doors::default();

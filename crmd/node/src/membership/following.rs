@@ -1,12 +1,10 @@
-//! Who follows: a leader's knowledge of whether those that are heard take part (architecture, D15).
+//! The leader's check that reachable nodes also respond to messages.
 //!
-//! A heartbeat says that a host lives. It says nothing of letters: a firewall, a wrong MTU or a hung
-//! stream lets datagrams pass and stops the log. Such a member runs nothing new, answers nothing,
-//! and everybody would wait for it. So whoever owes an answer (to the log, an order, a `Sync`) and
-//! gives none for [`STANDS_STILL`] counts as lost, and comes in again when it follows.
+//! A firewall, a wrong MTU or a hung stream can pass heartbeats and block the log, and the cluster would wait for such
+//! a member forever. A node that leaves Raft, an action request or a `Sync` unanswered for [`STANDS_STILL`] therefore
+//! counts as lost until it responds again.
 //!
-//! Time counts only while this node itself is awake: after a pause of its own the answers of the
-//! others are still in its queue.
+//! Time counts only while the leader itself runs: after a local stall, the answers are still in its queue.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -23,35 +21,34 @@ use crate::limits::{
 use crate::protocol::message::Message;
 use rota_executor::order::{OrderId, OrderTask};
 
-/// Something that was asked and must be answered at once.
+/// A message that requires an immediate answer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Question {
     Order(OrderId),
     Sync(Term),
 }
 
-/// Since when an answer is owed, and when it was last asked for: what is not asked any more is not
-/// owed any more.
+/// When an unanswered message was first and last sent. It expires once it is no longer resent.
 #[derive(Clone, Copy, Debug)]
 struct Debt {
     since: Duration,
     asked: Duration,
 }
 
-/// What is known of one that is heard.
+/// The state of a reachable peer.
 #[derive(Clone, Debug)]
 struct Peer {
     life: Incarnation,
-    /// Whether this life began a moment ago: its heart beats before its log is open.
+    /// Whether this incarnation has just started. It sends heartbeats before its log is open.
     is_new: bool,
-    /// Whether it has a seat in the log.
+    /// Whether it is a Raft voter or learner.
     has_seat: bool,
-    /// When it was last heard through raft, and by which tick of the leader's.
+    /// When it last answered Raft, and at which tick of the leader.
     answered_at: Duration,
     answered: Option<u64>,
     /// Whether it has answered since this node leads.
     has_answered: bool,
-    /// Its place in the log when that last moved, and when that was; also when nothing was owed.
+    /// Its log index, and when that last advanced or was up to date.
     has: LogIndex,
     moved_at: Duration,
     takes_snapshot: bool,
@@ -63,39 +60,39 @@ struct Peer {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Standing {
     Follows,
-    /// It owed an answer for too long; since when it has followed again.
+    /// It missed a deadline. `well_since` is since when it has kept up again.
     Fell {
         well_since: Option<Duration>,
     },
 }
 
-/// How the log stands on the leader.
+/// The state of the leader's log.
 #[derive(Clone, Copy, Debug)]
 pub struct Log {
     /// The last entry.
     pub last: LogIndex,
     /// The last entry that is committed.
     pub committed: LogIndex,
-    /// How much longer than usual a silent node is waited for: it answers nothing meanwhile.
+    /// The extension of all deadlines by a longer failure detection time.
     pub more_patience: Duration,
 }
 
-/// Who follows this leader.
+/// Tracks which nodes respond to this leader.
 #[derive(Debug, Default)]
 pub struct Following {
-    /// Time that this node was awake while it led.
+    /// The time that this node has led, excluding stalls.
     clock: Duration,
     seen: Option<Moment>,
     peers: BTreeMap<NodeId, Peer>,
-    /// The last life that was heard of each.
+    /// The last known incarnation of each peer.
     lives: BTreeMap<NodeId, Incarnation>,
-    /// How often each fell behind: who does so again and again waits longer each time.
+    /// How often each peer has fallen behind, which lengthens its probation.
     falls: BTreeMap<NodeId, u32>,
 }
 
 impl Following {
-    /// Takes in what the leader knows now: who is heard, with which lives the view has them, and how far each has
-    /// the log. Who has fallen behind just now, and why.
+    /// Takes the reachable nodes, the membership and the replication progress. Returns the nodes that have just fallen
+    /// behind, with the reasons.
     pub fn observe(
         &mut self,
         now: Now,
@@ -112,8 +109,7 @@ impl Following {
         let mut fallen = Vec::new();
         for (node, life) in heard {
             let last = self.lives.insert(node, life);
-            // A DC that was started again has begun that life before the next one led. (It was shot while it read its
-            // log.)
+            // A restarted DC began its incarnation before this node led, and still needs time to read its log.
             let is_restarted = members.get(&node).is_some_and(|known| *known != life);
             let is_new = last.map_or(is_restarted || clock > STANDS_STILL, |last| last != life);
             let follower = followers.iter().find(|follower| follower.node == node);
@@ -132,10 +128,10 @@ impl Following {
         fallen
     }
 
-    /// A message goes out: if it wants an answer, that is owed from now on.
+    /// Records an outgoing message, if it requires an answer.
     pub fn sent(&mut self, to: NodeId, message: &Message) {
         let question = match message {
-            // Who is to leave answers by leaving.
+            // A shutdown request has no answer.
             Message::Order(order) if order.task != OrderTask::Leave => Question::Order(order.id),
             Message::Sync { token } => Question::Sync(token.term),
             _ => return,
@@ -147,8 +143,8 @@ impl Following {
         }
     }
 
-    /// An answer has come. One that refuses because of a token from beyond our own term is none:
-    /// no order would ever be taken.
+    /// Records an answer. A refusal with a token from a later term does not count, because that node would never accept
+    /// a request.
     pub fn answered(&mut self, from: NodeId, message: &Message, term: Term) {
         let question = match message {
             Message::OrderTaken(order) => Question::Order(*order),
@@ -163,8 +159,8 @@ impl Following {
         }
     }
 
-    /// Whether a node that is heard may belong to the next view: a member until it falls behind, a
-    /// newcomer when it has a seat and the log.
+    /// Whether a reachable node may be in the next membership: a member until it falls behind, and a new node once it
+    /// is in Raft and has caught up.
     pub fn may_belong(&self, node: NodeId, is_member: bool) -> bool {
         self.peers.get(&node).is_some_and(|peer| match peer.standing {
             Standing::Follows => is_member || peer.follows(),
@@ -172,13 +168,13 @@ impl Following {
         })
     }
 
-    /// Those that are heard and have not answered the log of late.
+    /// The reachable nodes that have not answered Raft recently.
     pub fn faltering(&self) -> impl Iterator<Item = NodeId> {
         let falters = |peer: &Peer| self.clock.saturating_sub(peer.answered_at) >= FALTERS;
         self.peers.iter().filter(move |(_, peer)| falters(peer)).map(|(node, _)| *node)
     }
 
-    /// Those that are heard and have fallen behind.
+    /// The reachable nodes that have fallen behind.
     pub fn fallen(&self) -> BTreeSet<NodeId> {
         let fell = |peer: &Peer| matches!(peer.standing, Standing::Fell { .. });
         self.peers.iter().filter(|(_, peer)| fell(peer)).map(|(node, _)| *node).collect()
@@ -214,7 +210,7 @@ impl Peer {
             self.answered = follower.answered;
             self.answered_at = clock;
             if !std::mem::replace(&mut self.has_answered, true) {
-                // Its log is open: from now on it is expected to follow.
+                // Its log is open, so its deadlines start now.
                 self.moved_at = clock;
                 self.debts.values_mut().for_each(|debt| debt.since = clock);
             }
@@ -228,12 +224,12 @@ impl Peer {
             self.has.0 > 0 && self.has.0.saturating_add(CAUGHT_UP_ENTRIES) >= log.committed.0;
     }
 
-    /// Whether it takes part, as far as a newcomer can.
+    /// Whether it is in Raft, responds and has caught up.
     fn follows(&self) -> bool {
         self.has_seat && self.has_answered && self.caught_up
     }
 
-    /// What it owes for too long.
+    /// Describes the overdue answer, if there is one.
     fn owes(&self, clock: Duration, more: Duration) -> Option<&'static str> {
         let opens = self.is_new && !self.has_answered;
         let patience =
@@ -244,7 +240,7 @@ impl Peer {
         let debt =
             self.debts.iter().find(|(_, debt)| clock.saturating_sub(debt.since) >= answers_within);
         match debt {
-            // Without a seat nothing of the log is owed, and nothing is given either.
+            // A node outside Raft gets no entries to acknowledge.
             _ if !self.has_seat && silent => Some("the node is not a Raft member"),
             _ if silent => Some("the node does not answer Raft messages"),
             _ if self.has_seat && stands => Some("the node does not acknowledge Raft log entries"),
@@ -289,7 +285,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_dc_that_was_started_again_has_the_time_to_read_its_log() {
+    fn a_restarted_dc_has_time_to_read_its_log() {
         let life = |start| Incarnation { boot: BootId(1), start: StartId(start) };
         let falls_after = |heard: Incarnation| {
             let (node, mut following) = (NodeId(2), Following::default());

@@ -1,4 +1,4 @@
-//! Who is heard, and which view should come next.
+//! Tracks reachable peers and chooses the next membership.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -18,7 +18,7 @@ mod standing;
 #[cfg(test)]
 mod tests;
 
-/// What this life knows of a peer.
+/// The reachability of a peer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Standing {
     Heard(Incarnation),
@@ -32,7 +32,7 @@ enum Standing {
 pub enum Next {
     /// Propose this view.
     Propose(View),
-    /// The best group is without us: somebody in it should lead.
+    /// The best group excludes this node, so this member of it should lead.
     HandOver(NodeId),
 }
 
@@ -41,28 +41,28 @@ pub struct Neighbours {
     me: NodeId,
     hearing: Hearing,
     standing: BTreeMap<NodeId, Standing>,
-    /// Peers that are lost and whose heartbeats arrive all the same.
+    /// Peers that count as lost although their heartbeats arrive.
     talking: BTreeMap<NodeId, Incarnation>,
-    /// Since when each peer is heard.
+    /// Since when each peer has been reachable.
     heard_since: BTreeMap<NodeId, Moment>,
     /// Peers that are not lost yet and whose heartbeats do not arrive.
     quiet: BTreeSet<NodeId>,
-    /// When a peer that was lost was heard again in the same life, the first of several.
+    /// When the first of the recently lost peers returned in the same incarnation.
     returned: Option<Moment>,
-    /// When a peer was lost last, and when the last one of them all was: it is us who were deaf then.
+    /// When a peer was last lost, and when all were, which indicates a local fault.
     lost_one: Option<Moment>,
     was_deaf: Option<Moment>,
-    /// Since when a survivor would be given up who does not trust newcomers yet.
+    /// Since when the removal of a member has been delayed, because it may soon accept its peers.
     distrusted: Option<Moment>,
-    /// When this node last did something, and when it last did so after a pause.
+    /// When the event loop last ran, and when it last resumed after a stall.
     awake: Moment,
     woke: Option<Moment>,
-    /// When it last came back from a pause in which the others may have given it up.
+    /// When it last resumed after a stall long enough for peers to declare it lost.
     came_back: Option<Moment>,
 }
 
 impl Neighbours {
-    /// Nobody has been heard yet.
+    /// Starts with no reachable peers.
     pub fn new(me: NodeId, life: Incarnation) -> Self {
         let own = Row::deaf(life);
         let hearing = Hearing { rows: BTreeMap::from([(me, own)]) };
@@ -83,7 +83,7 @@ impl Neighbours {
         }
     }
 
-    /// This node does something; how long it has done nothing before.
+    /// Records that the event loop runs. Returns the time since the last call.
     pub fn is_awake(&mut self, now: Moment) -> Duration {
         let is_first = self.awake == Moment::default();
         let slept = now.since(std::mem::replace(&mut self.awake, now));
@@ -96,7 +96,7 @@ impl Neighbours {
         slept
     }
 
-    /// Whether what this node reads now may have waited for it while the others gave it up.
+    /// Whether current messages may have been queued during a stall in which peers declared this node lost.
     pub fn reads_its_backlog(&self, now: Moment) -> bool {
         self.came_back.is_some_and(|at| now.since(at) < BACKLOG)
     }
@@ -136,12 +136,12 @@ impl Neighbours {
         }
     }
 
-    /// Who hears whom.
+    /// The reachability matrix.
     pub fn hearing(&self) -> &Hearing {
         &self.hearing
     }
 
-    /// The lives of peers whose last word was a goodbye.
+    /// The incarnations of peers that have announced their shutdown.
     pub fn goodbyes(&self) -> impl Iterator<Item = (NodeId, Incarnation)> {
         self.standing.iter().filter_map(|(peer, standing)| match standing {
             Standing::Left(life) => Some((*peer, *life)),
@@ -149,7 +149,7 @@ impl Neighbours {
         })
     }
 
-    /// Whether this node hears the peer now.
+    /// Whether the peer counts as reachable.
     pub fn hears(&self, peer: NodeId) -> bool {
         matches!(self.standing.get(&peer), Some(Standing::Heard(_)))
     }
@@ -160,34 +160,34 @@ impl Neighbours {
             && self.hearing.rows.get(&peer).is_some_and(|row| row.hears.contains_key(&self.me))
     }
 
-    /// Whether the peer has fallen silent and is not lost yet, since the detection time is long. It may be off.
+    /// Whether the peer's heartbeats have stopped, but a long detection time has not expired yet. It may be off.
     pub fn is_quiet(&self, peer: NodeId) -> bool {
         self.quiet.contains(&peer)
     }
 
-    /// Whether the peer counts as heard, and its heartbeats do arrive.
+    /// Whether the peer counts as reachable and its heartbeats arrive.
     pub fn talks(&self, peer: NodeId) -> bool {
         self.hears(peer) && !self.is_quiet(peer)
     }
 
-    /// Whether the peer has said goodbye in this boot.
+    /// Whether the peer has announced its shutdown in this boot.
     pub fn has_left(&self, peer: NodeId, life: Incarnation) -> bool {
         matches!(self.standing.get(&peer), Some(Standing::Left(left)) if left.boot == life.boot)
     }
 
-    /// Members of the present view that are not heard.
+    /// The current members whose heartbeats do not arrive.
     pub fn silent(&self, state: &ClusterState) -> BTreeSet<NodeId> {
         let others = state.view.members.keys().filter(|id| **id != self.me);
         others.copied().filter(|id| !self.talks(*id)).collect()
     }
 
-    /// Members of the present view that have been given up here.
+    /// The current members that this node considers lost.
     pub fn lost(&self, state: &ClusterState) -> BTreeSet<NodeId> {
         let is_lost = |id: &NodeId| self.standing.get(id) == Some(&Standing::Lost);
         state.view.members.keys().copied().filter(is_lost).collect()
     }
 
-    /// Which life of the peer is heard now.
+    /// The peer's incarnation, if it is reachable.
     pub fn life_of(&self, peer: NodeId) -> Option<Incarnation> {
         match self.standing.get(&peer) {
             Some(Standing::Heard(life)) => Some(*life),
@@ -195,7 +195,7 @@ impl Neighbours {
         }
     }
 
-    /// Peers that are heard now.
+    /// The reachable peers.
     pub fn heard(&self) -> impl Iterator<Item = NodeId> + '_ {
         self.standing
             .iter()
@@ -203,7 +203,7 @@ impl Neighbours {
             .map(|(peer, _)| *peer)
     }
 
-    /// Peers that are heard now, and which life of each.
+    /// The reachable peers and their incarnations.
     pub fn lives(&self) -> impl Iterator<Item = (NodeId, Incarnation)> + '_ {
         self.standing.iter().filter_map(|(peer, standing)| match standing {
             Standing::Heard(life) => Some((*peer, *life)),
@@ -211,14 +211,14 @@ impl Neighbours {
         })
     }
 
-    /// Peers that are not off, whatever a device says: also those whose main loop stands still, or that were lost
-    /// a moment ago and are watched. Not those that are merely waited for: a device that shows them off is right.
+    /// The peers whose heartbeats arrive, and that are therefore on whatever a device reports. This includes stalled
+    /// peers and those on probation, but not quiet ones.
     pub fn audible(&self) -> impl Iterator<Item = (NodeId, Incarnation)> + '_ {
         let lives = self.lives().filter(|(peer, _)| !self.is_quiet(*peer));
         lives.chain(self.talking.iter().map(|(peer, life)| (*peer, *life)))
     }
 
-    /// Which life of the peer is heard, be it trusted or not.
+    /// The incarnation whose heartbeats arrive, even if the peer counts as lost.
     pub fn audible_life_of(&self, peer: NodeId) -> Option<Incarnation> {
         let heard = self.life_of(peer).filter(|_| !self.is_quiet(peer));
         heard.or_else(|| self.talking.get(&peer).copied())
@@ -233,7 +233,7 @@ impl Neighbours {
             && members.is_quorum(is_deaf)
     }
 
-    /// Our place among the voters that we hear when `gone` is lost: the first campaigns first.
+    /// This node's rank among the reachable voters other than `gone`. Rank 0 campaigns first.
     pub fn rank_without(&self, gone: NodeId, members: &Members) -> u32 {
         let before = members
             .voters
@@ -243,12 +243,12 @@ impl Neighbours {
         u32::try_from(before).unwrap_or(u32::MAX)
     }
 
-    /// Who belongs together, of those that are heard.
+    /// The best group of mutually reachable nodes.
     fn group(&self, hearing: &Hearing, state: &ClusterState, members: &Members) -> Option<Group> {
         let choose = |hearing: &Hearing| {
             let of =
                 |hearing| choose_warily(hearing, &members.voters, &state.view.members, self.me);
-            // When a witness and a host that serves are deaf to each other, the witness goes.
+            // If a witness and a full node cannot reach each other, the witness is excluded.
             let serving = |group: &Group| {
                 group.members.keys().filter(|node| !state.is_witness(**node)).count()
             };
@@ -261,9 +261,8 @@ impl Neighbours {
             let without = of(&serves).ok().filter(|group| serving(group) > serving(&best));
             Some(without.unwrap_or(best))
         };
-        // Members that speak from another machine may be copies of hosts that are merely frozen. When
-        // there is no majority without them, disks were moved while the cluster was down; it was not if
-        // anybody has been up since. (A majority hung, and the copy of one of them was let in.)
+        // A member on a different machine may be a copy of a frozen host. It is accepted only if there is no majority
+        // without it and every node has rebooted, which means that disks were moved while the cluster was down.
         let mut in_place = hearing.clone();
         in_place.rows.retain(|node, row| state.displaced_by(*node, row.incarnation).is_none());
         let was_down = !hearing.rows.iter().any(|(node, row)| {
@@ -275,10 +274,9 @@ impl Neighbours {
 
     /// What the leader should do about the membership, if anything.
     ///
-    /// Nothing is proposed while a member of the present view is neither heard nor known to be
-    /// gone: after a cold start hosts come up at their own pace, and who is merely slower must
-    /// not be fenced for it. Nor is a node taken back in that is being fenced in that very boot, and
-    /// who is heard and does not follow is as good as not heard (architecture, D15).
+    /// Nothing is proposed while a current member is neither reachable nor known to be gone, so that a host that boots
+    /// slowly after a cold start is not fenced. A node is not readmitted in a boot that is being fenced, and one that
+    /// has fallen behind counts as unreachable.
     pub fn next(
         &mut self,
         state: &ClusterState,
@@ -299,8 +297,8 @@ impl Neighbours {
         let mut hearing = self.hearing.clone();
         hearing.rows.retain(|node, row| {
             let is_member = present.contains(node);
-            // Who was lost just now stays until it is settled who hears whom: the next one may be lost some
-            // milliseconds later, and it is us who are deaf.
+            // A just-lost member stays until reachability has settled: the next may be lost milliseconds later, and the
+            // fault may be local.
             let is_unsettled = is_member && !self.hears(*node);
             let follows =
                 *node == self.me || is_unsettled || following.may_belong(*node, is_member);
@@ -319,13 +317,13 @@ impl Neighbours {
             group = better.filter(is_larger).unwrap_or(group);
         }
         if !group.members.contains_key(&self.me) {
-            // A learner cannot lead, and raft says nothing when it is asked to make one.
+            // A learner cannot lead, and Raft silently ignores a transfer to one.
             let mut heirs = group.members.keys().filter(|node| members.voters.contains(node));
             let heir = heirs.find(|node| self.hears(**node));
             return heir.copied().map(Next::HandOver);
         }
         if group.members == state.view.members {
-            // All hear each other: the next time is another one.
+            // All members reach each other, so the next fault gets a new grace period.
             self.distrusted = None;
             return None;
         }

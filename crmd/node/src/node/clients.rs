@@ -1,4 +1,4 @@
-//! Clients on this host: what they ask, and what they are told.
+//! Handles the requests of local clients.
 
 use rota_cib::Cib;
 use rota_cib::change::{Refused, apply_live};
@@ -56,7 +56,7 @@ impl<S: LogStore> Node<S> {
             Ask::TakeBack { target, by } => Entry::FenceTakenBack { target, by },
             Ask::Confirm { target, by } => return self.confirm_fencing(now, request, &target, by),
             Ask::Token { digest, expires } => Entry::TokenMade { digest, expires },
-            // Anybody on the network may ask this: nothing of it gets further without a good secret.
+            // This request is unauthenticated, so it goes no further without a valid token.
             Ask::Admit { digest, .. } if !self.state.knows_token(&digest) => {
                 return self.refuse(request, NO_SUCH_TOKEN.into());
             }
@@ -77,7 +77,7 @@ impl<S: LogStore> Node<S> {
             },
             Ask::Agree(common) => return self.submit_for_all(now, request, Entry::Agreed(common)),
             Ask::Remove { node, keys } => match self.removal(&node) {
-                // It may follow the log until it is removed: it must not read the new keys there.
+                // The node can read the log until it is removed, so the new keys follow later.
                 Ok(node) => {
                     self.host_asked.keys_without.extend(keys.map(|keys| (node, keys, now.moment)));
                     Entry::Removed { node, keys: None }
@@ -89,7 +89,7 @@ impl<S: LogStore> Node<S> {
             Ask::WaitIdle => return self.wait_for_idle(request),
             Ask::Leave => {
                 self.shutdown.request();
-                // It stops all that runs here, and goes: there is nobody to be told.
+                // Without quorum, the node stops its resources and leaves without a log entry.
                 if self.minority.is_alone() {
                     let told = Told::Done(self.state.cib.header.version);
                     return self.todo.push(Effect::Tell { request, told });
@@ -126,7 +126,7 @@ impl<S: LogStore> Node<S> {
         }
     }
 
-    /// What those who are away have to go by as well.
+    /// Submits an entry that offline nodes must support as well.
     fn submit_for_all(&mut self, now: Now, request: RequestId, entry: Entry) {
         match self.state.why_not_yet(entry.level()) {
             Some(why) => self.refuse(request, why),
@@ -134,7 +134,8 @@ impl<S: LogStore> Node<S> {
         }
     }
 
-    /// Who is cut off keeps its services for the time that it knows, and without fencing nothing else ends them.
+    /// Why the detection time cannot be shortened: an isolated node keeps its resources for the old time, and without
+    /// fencing nothing else stops them.
     fn why_not_sooner(&self, now: Now, time: Option<std::time::Duration>) -> Option<Text> {
         let silent = self.neighbours.silent(&self.state);
         let name = self.state.name_of(*silent.first()?)?;
@@ -150,7 +151,7 @@ impl<S: LogStore> Node<S> {
 
     fn wait_for_idle(&mut self, request: RequestId) {
         if self.waiting_for_idle.len() >= CLIENTS_MAX {
-            // The one that has waited longest is the one that has probably gone.
+            // The oldest client is the most likely to have disconnected.
             let oldest = self.waiting_for_idle.remove(0);
             self.refuse(oldest, "too many clients are waiting for the cluster to be idle".into());
         }
@@ -169,7 +170,7 @@ impl<S: LogStore> Node<S> {
                 "the cluster already has the maximum number of nodes; remove one first".into(),
             );
         }
-        // A newcomer would get the new keys alone, and not understand who still has the old ones.
+        // A new node gets only the new keys, and could not talk to nodes that still use the old ones.
         let changes = self.state.keys.as_ref().is_some_and(|keys| keys.in_use.len() > 1);
         let names = self.state.keys_wait_for();
         let names: Vec<&str> = names.iter().map(|name| name.as_str()).collect();
@@ -209,7 +210,7 @@ impl<S: LogStore> Node<S> {
     }
 
     fn submit_of_client(&mut self, now: Now, request: RequestId, entry: Entry) {
-        // An agent that waits for it in its stop would run out of time, and its host be shot for that.
+        // An agent that waited for this in its stop would time out, and its host would be fenced.
         if self.minority.is_alone() && entry.is_of_this_boot() {
             return self.refuse(request, NOT_WRITTEN_ALONE.into());
         }
@@ -235,7 +236,7 @@ impl<S: LogStore> Node<S> {
             );
             return self.refuse(request, why.into());
         }
-        // Who asked and went away is not heard of: without a quorum there would be no end.
+        // Disconnected clients go unnoticed, so without quorum the queue would grow without bound.
         if self.proposals.of_clients() >= CLIENTS_MAX {
             let why = "too many changes are already waiting for quorum; see 'rota status'";
             return self.refuse(request, why.into());
@@ -245,7 +246,7 @@ impl<S: LogStore> Node<S> {
         }
     }
 
-    /// This node goes without the log, or may: who has asked for that waits for no entry.
+    /// Answers pending shutdown requests, because this node may leave without a log entry.
     pub(super) fn answer_who_has_it_leave(&mut self) {
         let me = self.config.me;
         let is_it = |entry: &Entry, _| matches!(entry, Entry::Change(change) if crate::cib::is_wish_to_leave(change, me));
@@ -254,7 +255,7 @@ impl<S: LogStore> Node<S> {
         }
     }
 
-    /// From now on this node acts alone: who has asked a moment ago is not to wait longer than who asks now.
+    /// Answers the pending requests that a node without quorum would not queue.
     pub(super) fn refuse_what_ends_with_this_boot(&mut self) {
         if self.shutdown.is_requested() && self.minority.is_alone() {
             self.answer_who_has_it_leave();
@@ -264,8 +265,8 @@ impl<S: LogStore> Node<S> {
         }
     }
 
-    /// To a host that is cut off the others look lost, and somebody there asks for them to be fenced. When it is
-    /// back, minutes later, they are well.
+    /// Withdraws expired fencing requests. To an isolated host the others look lost, and a request made there must not
+    /// fence a healthy node when the host returns.
     pub(super) fn refuse_old_wishes_to_fence(&mut self, now: Now) {
         let is_old = |entry: &Entry, since| {
             matches!(entry, Entry::FenceAsked { .. }) && now.moment.since(since) >= FENCE_WISH_HOLDS
@@ -277,10 +278,10 @@ impl<S: LogStore> Node<S> {
         }
     }
 
-    /// Whether a device or its watchdog reaches this node, or one may that has yet to say whom it knows.
+    /// Whether a device or a watchdog can fence this node, or a device has yet to list its hosts.
     fn can_fence(&self, now: Now, target: &NodeName, wish: Wish) -> bool {
         let is_node = self.state.node_named(target).is_some();
-        // That there is no such node the log says.
+        // An unknown node is rejected when the entry is applied.
         !is_node
             || wish.needs_off() && self.state.watchdog_of(target).is_some()
             || configured::devices(&self.state, now.wall, &self.zone)
@@ -288,7 +289,7 @@ impl<S: LogStore> Node<S> {
                 .any(|device| device.fences(target) || device.targets == Targets::Listed(None))
     }
 
-    /// Who runs is not taken out: it would go on with what it runs.
+    /// Checks that a node may be removed. A running node may not, because it would keep its resources.
     fn removal(&self, name: &NodeName) -> Result<NodeId, Text> {
         let Some(member) = self.state.node_named(name) else {
             return Err(format!("{name} is not a node; 'rota status' lists them").into());
@@ -318,8 +319,8 @@ impl<S: LogStore> Node<S> {
         Ok(member.id)
     }
 
-    /// Of the voters that would be left without this node: how many are members as we hear them, and
-    /// how many there are. Who is back with an empty store is none yet.
+    /// How many of the other voters are reachable members, and how many there are. A node that returned with an empty
+    /// store is not a member yet.
     fn voters_without(&self, gone: NodeId) -> (usize, usize) {
         let is_well = |voter: &NodeId| {
             let life = self.neighbours.life_of(*voter);
@@ -345,7 +346,7 @@ impl<S: LogStore> Node<S> {
         }
     }
 
-    /// The question or its answer may have been lost.
+    /// Repeats the idle queries, in case a message was lost.
     pub(super) fn ask_for_idle_again(&mut self, now: Now) {
         let leader = self.replica.leader().filter(|leader| *leader != self.config.me);
         if let Some(leader) = leader.filter(|_| !self.waiting_for_idle.is_empty())
@@ -357,7 +358,7 @@ impl<S: LogStore> Node<S> {
         }
     }
 
-    /// Whoever waits until there is nothing left to do is told so, if it is so now.
+    /// Answers the idle queries if the cluster is idle.
     pub(super) fn answer_who_waits(&mut self) {
         let nothing_else = self.proposals.is_empty() && self.fencing.is_idle();
         let askers = self

@@ -1,4 +1,4 @@
-//! What committed entries made new, and what follows from it here.
+//! Applies committed entries and reacts to their changes.
 
 use crate::cib;
 use crate::consensus::proposals::Purpose;
@@ -18,7 +18,7 @@ use rota_transition::AbortReason;
 use super::Node;
 
 impl<S: LogStore> Node<S> {
-    /// Applies an entry, and tells whoever waits for it.
+    /// Applies an entry, and notifies whatever waits for it.
     pub(super) fn committed(&mut self, now: Now, proposal: &Proposal) {
         let may_redefine = matches!(
             proposal.entry,
@@ -31,7 +31,7 @@ impl<S: LogStore> Node<S> {
             let is_refused = matches!(applied.answer, Some(Answer::Refused(_)));
             self.order_ended(now, order, proposal.id.node, is_refused);
         }
-        // What is written to it from here on waits anew.
+        // The next write starts a new delay.
         if let Entry::Released { name } = &proposal.entry {
             self.waits.remove(name);
         }
@@ -125,10 +125,10 @@ impl<S: LogStore> Node<S> {
         }
     }
 
-    /// The log holds the proof that a life is over.
+    /// The fencing of an incarnation is committed.
     fn incarnation_fenced(&mut self, now: Now, node: &NodeName, proof: Proof) {
         if matches!(proof, Proof::Administrator { .. }) {
-            // Somebody stands beside it, and has perhaps pulled its plug.
+            // The administrator may be working on the host.
             self.leave_off(node);
         }
         self.tell_of_the_log(Story::Proven { target: node.clone(), proof: proof.clone() });
@@ -138,14 +138,14 @@ impl<S: LogStore> Node<S> {
         if matches!(proof, Proof::Watchdog { .. }) {
             self.fencer_step(now, rota_fencing::Event::Waited { target: node.clone(), proof });
         }
-        // A wish that still stands is for another boot, and nobody would take it up before the next DC.
+        // A remaining request is for another boot. If withdrawn, only the next DC would resume it.
         if self.state.fence_request(node).is_none() {
             self.withdraw(now, node);
         }
         self.with_controller(now, |controller, desk| controller.node_ended(node, id, desk));
     }
 
-    /// If it is this node and its own life, that ends now.
+    /// Exits or resets the host if this incarnation has been fenced.
     pub(super) fn end_if_proven_over(&mut self, now: Now, id: Option<NodeId>) {
         const REACTION: [&str; 2] = ["fencing-reaction", "fence-reaction"];
         if !self.was_ended(id) {
@@ -160,7 +160,7 @@ impl<S: LogStore> Node<S> {
         self.todo.push(Effect::Die(why.into()));
     }
 
-    /// The log names who is here now.
+    /// A new membership is committed.
     fn membership_changed(&mut self, now: Now, change: &rota_membership::ViewChange) {
         self.tell_of_the_log(Story::View {
             id: self.state.view.id,
@@ -170,8 +170,7 @@ impl<S: LogStore> Node<S> {
         for (node, _) in change.left.iter().chain(&change.lost) {
             self.fencing.requested.node_gone(*node);
         }
-        // What a lost node was ordered may be under way there until it is proven off; where
-        // nobody is fenced no proof will come, and silence is taken for death.
+        // A lost node's actions may be in flight until it is fenced. Without fencing, it is assumed to be down.
         let awaits_proof = rota_policy::fences(&self.state.cib, now.wall, &self.zone);
         self.with_controller(now, |controller, desk| {
             controller.stale(AbortReason::Membership, desk);
@@ -191,11 +190,11 @@ impl<S: LogStore> Node<S> {
         });
         if self.shutdown.is_requested() && change.left.contains(&(self.config.me, self.config.life))
         {
-            // All leave, and this is their goodbye.
+            // This membership records the shutdown of the whole cluster.
             self.shutdown.hand_over(now, None);
         }
         if !change.joined.is_empty() {
-            // Whoever was away may have lost its vote meanwhile.
+            // A returning node may have lost its vote.
             self.seat_everybody();
         }
         self.begin_as_member(change);
@@ -204,7 +203,7 @@ impl<S: LogStore> Node<S> {
         self.reborn(now, change);
     }
 
-    /// The log holds the end of an order that `node` had, or has refused to hold it.
+    /// The result of a request on `node` is committed, or was rejected.
     pub(super) fn order_ended(&mut self, now: Now, order: OrderId, node: NodeId, is_refused: bool) {
         self.ended_orders.insert(order);
         self.heard.ended(order);
@@ -219,16 +218,14 @@ impl<S: LogStore> Node<S> {
         }
     }
 
-    /// What the log held before it names this life of ours a member is history: told now it would
-    /// look like news.
+    /// Logs an event, unless it precedes this incarnation's join: replayed events would look new.
     pub(super) fn tell_of_the_log(&mut self, story: Story) {
         if self.state.is_member(self.config.me, self.config.life) {
             self.todo.push(Effect::Tale(story));
         }
     }
 
-    /// The end of an agent without what the log holds already: the hosts that a fence device lists again
-    /// and again.
+    /// Removes a fence device's host list from an outcome if the log already has it.
     pub(super) fn fresh(&self, run: RunId, outcome: AgentOutcome) -> AgentOutcome {
         let known =
             self.execution.resource_of(run).and_then(|device| self.state.listed.get(device));
@@ -236,8 +233,8 @@ impl<S: LogStore> Node<S> {
         AgentOutcome { listed, ..outcome }
     }
 
-    /// Somebody has switched fencing off while a node was lost: no proof will come for what was under way
-    /// there, and nothing would ever be done for it again.
+    /// Abandons the actions of lost nodes once fencing is disabled. Their resources would otherwise stay blocked
+    /// forever.
     fn let_go_without_proof(&mut self, now: Now) {
         let lost: Vec<NodeId> = self.state.lost_nodes().map(|(node, _)| node).collect();
         if lost.is_empty() || rota_policy::fences(&self.state.cib, now.wall, &self.zone) {
@@ -248,7 +245,7 @@ impl<S: LogStore> Node<S> {
         });
     }
 
-    /// The log forgets with a view who wanted to leave. This life still does.
+    /// Repeats this incarnation's shutdown request, which its join has cleared.
     fn ask_again_to_leave(&mut self, now: Now, change: &rota_membership::ViewChange) {
         let me = (self.config.me, self.config.life);
         if change.joined.contains(&me) || change.restarted.contains(&me) {
@@ -256,7 +253,7 @@ impl<S: LogStore> Node<S> {
         }
     }
 
-    /// Tells the log, if it is so. What was written without a quorum nobody has heard.
+    /// Proposes the shutdown request, if there is one. A request made without quorum was never committed.
     pub(super) fn say_that_it_leaves(&mut self, now: Now) {
         if self.shutdown.is_requested() {
             let wish = Entry::Change(cib::wants_to_leave(self.config.me, now.wall));
@@ -264,8 +261,8 @@ impl<S: LogStore> Node<S> {
         }
     }
 
-    /// Our own life was proven over, and yet we live: whoever recovered our resources trusts in
-    /// our being off.
+    /// Whether this running incarnation is recorded as fenced. The nodes that recovered its resources rely on it being
+    /// off.
     pub(super) fn was_ended(&self, id: Option<NodeId>) -> bool {
         id == Some(self.config.me)
             && !self.shutdown.is_requested()
@@ -274,28 +271,28 @@ impl<S: LogStore> Node<S> {
             })
     }
 
-    /// Whether the log holds that this node shall leave, whoever asked: it then also goes when the others
-    /// have gone first and took the quorum along.
+    /// Whether the log has a shutdown request for this node, from any source. The node then leaves even if others leave
+    /// first and quorum is lost.
     fn is_asked_to_leave(&self) -> bool {
         self.state.is_member(self.config.me, self.config.life)
             && cib::is_asked_to_leave(&self.state.cib, self.config.me)
     }
 
-    /// Orders of the views before we came in were meant for the life before.
+    /// Handles this incarnation's join. Requests from earlier memberships were for its predecessor.
     pub(super) fn begin_as_member(&mut self, change: &rota_membership::ViewChange) {
         let me = (self.config.me, self.config.life);
-        // A restarted daemon, too: it may have forgotten which DC it had heard last.
+        // Also after a daemon restart, which may have lost the latest token.
         if change.joined.contains(&me) || change.restarted.contains(&me) {
             self.retries.hurry(Retry::TellLevel);
             self.count_on();
         }
-        // A DC that its predecessor had left out of a view: nobody asks it what goes on here, as it asks others.
+        // If this is a DC that its predecessor excluded, nothing else collects its own in-flight actions.
         if change.joined.contains(&me) {
             self.adopt_own_actions();
         }
     }
 
-    /// Takes no order from before this view, and goes on counting where the log ends.
+    /// Refuses requests from before this membership, and continues the call IDs from the log.
     pub(super) fn count_on(&mut self) {
         let (term, view) = (self.replica.term(), self.state.view.id);
         self.execution.see(Token { term, view, transition: 0 });

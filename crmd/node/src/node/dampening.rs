@@ -1,4 +1,4 @@
-//! The leader writes what has waited long enough.
+//! The leader releases dampened attribute writes after their delay.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use crate::protocol::entry::Entry;
 
 use super::Node;
 
-/// Since when this leader knows that something waits of each attribute; none once it is asked for.
+/// Since when this leader has known of pending writes to each attribute; none once their release is proposed.
 pub(super) type Waits = BTreeMap<Text, Option<Moment>>;
 
 impl<S: LogStore> Node<S> {

@@ -1,4 +1,4 @@
-//! What is going on: the DC tells, the others show it too.
+//! Activity reports, which the DC sends to the other members.
 
 use std::collections::BTreeMap;
 
@@ -13,7 +13,7 @@ use crate::protocol::message::Message;
 use super::Node;
 
 impl<S: LogStore> Node<S> {
-    /// What is going on in the cluster, as far as this node knows.
+    /// The cluster's current activity, as far as this node knows.
     pub fn doings(&self) -> Doings {
         let mut doings = match &self.controller {
             Some(controller) => {
@@ -30,12 +30,12 @@ impl<S: LogStore> Node<S> {
         doings
     }
 
-    /// Why resources do not run or are left alone; nothing when this node is not the DC.
+    /// Why resources are stopped or blocked; empty unless this node is the DC.
     pub fn stuck(&self) -> BTreeMap<Text, Text> {
         self.controller.as_ref().map(|controller| controller.stuck().clone()).unwrap_or_default()
     }
 
-    /// What is going on, for people.
+    /// The current activity as text.
     pub fn pending(&self) -> Vec<Text> {
         self.doings().in_words()
     }

@@ -13,15 +13,15 @@ pub enum Error {
         "the Raft log has an entry that this release cannot read; the other nodes may run a newer one"
     )]
     Entry(#[from] crate::protocol::entry::CodecError),
-    /// The cluster does what this version does not know: its state would be another one.
+    /// This release does not support the cluster's feature level, so its state would diverge.
     #[error(
         "the cluster is at feature level {reached}, but this release supports only level {own}; \
          install the Rota release that the other nodes run"
     )]
     Level {
-        /// What all nodes have understood together.
+        /// The cluster's level.
         reached: u32,
-        /// What this one understands.
+        /// The highest level of this release.
         own: u32,
     },
 }

@@ -1,4 +1,4 @@
-//! Fencing: requests of plans and people, the fencer's effects, what devices answer.
+//! Fencing: scheduled and manual requests, the fencer's effects, and device replies.
 
 mod confirmed;
 mod manual;
@@ -30,12 +30,12 @@ use rota_executor::order::Token;
 
 use super::Node;
 
-/// A throw of the dice for `pcmk_delay_max`; the same whenever the same moment is lived again.
+/// A pseudo-random value for `pcmk_delay_max`, determined by the time and the target.
 pub(super) fn thrown(now: Now, target: &NodeName) -> Chance {
     let nanos = now.moment.elapsed().subsec_nanos();
     let seconds = now.wall.0.to_le_bytes();
     let bytes = nanos.to_le_bytes().into_iter().chain(seconds).chain(target.as_str().bytes());
-    // And a last stir: near moments are to be far apart.
+    // Mix once more, so that close times give distant values.
     let hash = fnv(bytes);
     Chance((hash ^ (hash >> 16)).wrapping_mul(0x85eb_ca6b))
 }
@@ -86,8 +86,7 @@ impl Fencing {
 }
 
 impl<S: LogStore> Node<S> {
-    /// Members that plans do not have fenced now, for without one of them there would be no quorum; empty when this
-    /// node is not the DC.
+    /// The members that are not fenced because they are needed for quorum; empty unless this node is the DC.
     pub fn needed(&self) -> BTreeSet<Text> {
         self.controller
             .as_ref()
@@ -95,11 +94,11 @@ impl<S: LogStore> Node<S> {
             .unwrap_or_default()
     }
 
-    /// The life that somebody means who asks now for a node to be fenced: also that of a node
-    /// that is heard and belongs to no view, or stands still. What the log names is taken only where it is up to
-    /// date: a boot of long ago is over, and the wish would be met with nothing done. None leaves it to the log.
+    /// The incarnation that a manual fencing request targets, which may be stalled or not a member. The log's
+    /// incarnation is used only with quorum: a request for an old boot would succeed without any action. With none, it
+    /// is chosen when the entry is applied.
     pub(super) fn life_to_end(&self, target: &NodeName) -> Option<Incarnation> {
-        // By its name: a daemon that has just begun has yet to learn from the log who is who.
+        // Compare names, because a new daemon has not read the node IDs from the log yet.
         let own = (*target == self.config.name).then_some(self.config.life);
         let heard = || self.neighbours.audible_life_of(self.state.node_named(target)?.id);
         let written = || self.life_of(target).filter(|_| self.is_quorate());
@@ -136,7 +135,7 @@ impl<S: LogStore> Node<S> {
         if let Some(verdict) = self.reboot_verdict(&request) {
             return self.proposals.submit(now, Entry::Verdict(verdict), Purpose::Plain);
         }
-        // Whoever reads "is to be fenced" thinks of something else than of switching a host on.
+        // The message "is to be fenced" would be misleading for a power-on.
         if request.wish.needs_off() {
             let (target, why) = (request.target.clone(), request.why.clone());
             self.todo.push(Effect::Tale(Story::Fencing { target, why }));
@@ -147,8 +146,8 @@ impl<S: LogStore> Node<S> {
         self.fencer_step(now, rota_fencing::Event::Asked { request, chance });
     }
 
-    /// Takes back what plans asked for and no longer do: a node that came back in peace must not
-    /// be shot for having been away. What people asked for stands.
+    /// Cancels scheduled fencing that is no longer wanted, so that a node that has returned is not fenced. Manual
+    /// requests remain.
     pub(super) fn fence_only(&mut self, now: Now, wanted: &BTreeSet<NodeName>) {
         let unwanted: Vec<NodeName> = self
             .fencing
@@ -166,7 +165,7 @@ impl<S: LogStore> Node<S> {
         }
     }
 
-    /// Nobody waits for the proof any more. A node that is being switched on again is left to it.
+    /// Cancels the fencing of a node, unless it is already being powered on again.
     pub(super) fn withdraw(&mut self, now: Now, target: &NodeName) {
         let is_searching = self.fencing.fencer.jobs().any(|job| {
             job.target == target && !matches!(job.phase, rota_fencing::Phase::TurningOn)
@@ -177,7 +176,7 @@ impl<S: LogStore> Node<S> {
         }
     }
 
-    /// Devices and executors may have changed: what is stuck may go on with them.
+    /// Passes the current devices and executors to the fencer, which may unblock failed jobs.
     pub(super) fn tell_fencer_the_world(&mut self, now: Now) {
         self.fencing.needs_refresh = false;
         let devices = fences::devices(&self.state, now.wall, &self.zone);
@@ -189,7 +188,7 @@ impl<S: LogStore> Node<S> {
         self.fencer_step(now, rota_fencing::Event::Nodes(executors));
     }
 
-    /// Time has passed, and somebody may have fallen silent.
+    /// Passes the time to the fencer and, if it is busy, the reachable nodes.
     pub(super) fn wake_fencer(&mut self, now: Now) {
         let is_idle =
             self.fencing.fencer.jobs().next().is_none() && !self.fencing.fencer.is_looking();
@@ -211,7 +210,7 @@ impl<S: LogStore> Node<S> {
         self.fencer_step(now, rota_fencing::Event::Heard { nodes, copies });
     }
 
-    /// Nodes that are heard in the life that would be ended, this one among them.
+    /// The nodes, including this one, that send heartbeats from the boot that fencing would target.
     pub(super) fn heard_in_their_lives(&self) -> BTreeSet<NodeName> {
         let own = (self.config.me, self.config.life);
         let lives = self.neighbours.audible().chain([own]);
@@ -275,7 +274,7 @@ impl<S: LogStore> Node<S> {
                 self.adopt_verdict_of_dc(now, &verdict);
                 self.proposals.submit(now, Entry::Verdict(verdict), Purpose::Plain);
             }
-            // Without any device that is the usual way to the watchdog, and no failure.
+            // Without any device, this is the normal path to watchdog fencing and not a failure.
             E::Exhausted { target, .. }
             | E::Note(HistoryEntry { target, outcome: Outcome::Exhausted { .. }, .. })
                 if self.has_watchdog_alone(now, &target) => {}
@@ -289,8 +288,8 @@ impl<S: LogStore> Node<S> {
         }
     }
 
-    /// A DC that does not hear its majority switches nobody off until it does: another one may have seen to it long
-    /// ago. (It woke after a minute, and shot a host that had booted and served since.)
+    /// Releases deferred power-offs once the DC has quorum. A DC that resumes after a stall could otherwise fence a
+    /// host that another DC has long since recovered.
     pub(super) fn release_held_shots(&mut self, now: Now) {
         if self.replica.is_quorate() {
             for shot in std::mem::take(&mut self.fencing.deferred) {
@@ -299,7 +298,7 @@ impl<S: LogStore> Node<S> {
         }
     }
 
-    /// What a fencer wants of a device, as an order; and who is to drive it.
+    /// Converts a fencer effect to a device request and its executor.
     pub(super) fn device_order(
         &self,
         now: Now,
@@ -356,13 +355,13 @@ impl<S: LogStore> Node<S> {
                 self.fencing.power_on.switched_off(order, now.moment)
             }
             rota_fencing::Reply::On => self.fencing.power_on.is_on(&order),
-            // A slow card may yet do what it was told, after another node has switched the host on again.
+            // A slow BMC may still execute the command after another node has powered the host on.
             rota_fencing::Reply::TimedOut { .. } => {
                 self.fencing.power_on.called_off(order, now.moment)
             }
             _ => {}
         }
-        // It may have been edited while it was at work.
+        // The device may have been reconfigured during the operation.
         self.owe_by_the_devices_of_now(now);
         if asker == self.config.me {
             self.device_replied(now, attempt, reply);
@@ -372,7 +371,7 @@ impl<S: LogStore> Node<S> {
         }
     }
 
-    /// Nobody wants to know any more what a device answers.
+    /// Cancels a device operation.
     pub(super) fn take_back_device(&mut self, now: Now, attempt: AttemptId) {
         if let Some(order) = self.fencing.executing.take_back(attempt, &mut self.todo) {
             self.fencing.power_on.called_off(order, now.moment);
@@ -380,9 +379,9 @@ impl<S: LogStore> Node<S> {
         }
     }
 
-    /// Takes an order for a device, ours or that of another leader.
+    /// Executes a device request from this node or another leader.
     pub(super) fn drive(&mut self, now: Now, asker: rota_ids::NodeId, mut order: Box<DeviceOrder>) {
-        // The leader may have sent it for an older request, before it had read this one.
+        // The leader may have sent it before it applied a newer request to stay off.
         let asked = self.state.fence_request(&order.target);
         order.then_on &= asked.is_none_or(|asked| asked.wish != rota_fencing::Wish::Off);
         self.fencing.power_on.take_up();

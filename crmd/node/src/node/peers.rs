@@ -1,4 +1,4 @@
-//! What other members say, and which of it is believed.
+//! Validates and handles messages from peers.
 
 use crate::cib;
 use crate::event::logged::Logged;
@@ -34,7 +34,7 @@ impl<S: LogStore> Node<S> {
                     controller.refused(order, newest);
                 }
             }
-            // It is asked again until there is an answer.
+            // The DC repeats the query until it is answered.
             Message::Sync { .. } if self.is_in_doubt() => {}
             Message::Sync { token } => {
                 self.execution.see(token);
@@ -43,7 +43,7 @@ impl<S: LogStore> Node<S> {
                 self.todo.push(Effect::Peer { to: from, message });
             }
             Message::Synced { term, mut in_flight } => {
-                // What the log already holds the end of will never be answered again.
+                // A request with a committed result is never answered again.
                 in_flight.retain(|order| !self.ended_orders.contains(&order.id));
                 self.with_controller(now, |c, desk| c.synced(from, term, in_flight, desk));
             }
@@ -85,15 +85,14 @@ impl<S: LogStore> Node<S> {
         }
     }
 
-    /// Whether letters of this node are read at all: it is a node, or may have become one since our
-    /// own log ended. Numbers are given once, so that whoever was removed is known for ever.
+    /// Whether messages from this node are accepted. An unknown node may have been added after the end of the local
+    /// log. IDs are never reused, so removed nodes are always recognized.
     pub fn listens_to(&self, from: NodeId) -> bool {
         !self.state.was_removed(from)
     }
 
-    /// Words of nodes that the roster does not name (any more) mean nothing. Nor does a token from
-    /// beyond the term that our own log knows: a leader is known to the log before it orders anything,
-    /// and asks again until then. Believed once, it would refuse every order to come.
+    /// Rejects messages from nodes outside the roster, and tokens from a later term than the local Raft term. Accepting
+    /// such a token would make this node refuse all further requests; a real leader resends.
     pub(super) fn is_believed(&self, from: NodeId, message: &Message) -> bool {
         let roster = &self.state.roster;
         let is_known = roster.is_empty() || roster.contains_key(&from);
@@ -107,8 +106,8 @@ impl<S: LogStore> Node<S> {
     }
 
     pub(super) fn order(&mut self, now: Now, from: NodeId, order: Order) {
-        // Until the log has this very life as a member, orders are meant for the life before;
-        // the DC repeats them, or finds out that it talks to somebody else.
+        // Until this incarnation is a member, requests are for its predecessor. The DC resends them or notices the
+        // restart.
         if !self.state.is_member(self.config.me, self.config.life) {
             return;
         }
@@ -116,12 +115,12 @@ impl<S: LogStore> Node<S> {
         if order.task != OrderTask::Leave && !self.runs_legacy_engine() {
             return;
         }
-        // Others may be counting its seconds; this order may have been on its way for long.
+        // Peers may be waiting for the watchdog timeout, and this request may be old.
         if self.waits_for_lease() && order.brings_up() {
             return self.watchdog.held.extend((from == self.config.me).then_some(order));
         }
-        // What it was ordered behind may be long gone, and this node out of the view. A DC that still
-        // wants it says it again.
+        // Its prerequisites may be gone, and this node may no longer be a member. The DC resends it if it is still
+        // needed.
         if order.brings_up()
             && from != self.config.me
             && self.neighbours.reads_its_backlog(now.moment)
@@ -134,8 +133,8 @@ impl<S: LogStore> Node<S> {
             return self.leave_when_ready(now, order.token);
         }
         self.stay_for(&order);
-        // Whoever is on its way out begins nothing more: it would say goodbye with it running. And nobody waits
-        // for the end of a lost witness: whatever a DC may think, it has begun nothing.
+        // A departing node starts nothing, because it would leave it running. Neither does a witness, because recovery
+        // does not wait for a lost witness to be fenced.
         let is_witness = self.state.is_witness(self.config.me);
         if self.shutdown.is_departing() || is_witness && order.brings_up() {
             let message = Message::OrderRefused { order: id, newest: self.execution.newest() };

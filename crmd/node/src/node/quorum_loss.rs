@@ -1,4 +1,4 @@
-//! What this node does without a quorum, and what the others hear of it afterwards.
+//! Acts on quorum loss, and reports those actions when quorum returns.
 
 use std::collections::BTreeSet;
 
@@ -15,7 +15,7 @@ use rota_executor::order::Order;
 use super::Node;
 
 impl<S: LogStore> Node<S> {
-    /// Whether this node is to leave, or is about to.
+    /// Whether this node's shutdown has been requested.
     pub const fn is_leaving(&self) -> bool {
         self.shutdown.is_requested()
     }
@@ -26,13 +26,13 @@ impl<S: LogStore> Node<S> {
         let leaves = |node| cib::is_asked_to_leave(&self.state.cib, node);
         let stays = |node| node != me && members.contains_key(&node) && !leaves(node);
         let voters = self.replica.members();
-        // The other one of two goes on alone.
+        // One of two voters can continue alone.
         let is_pair = voters.voters.len() == 2 && voters.voters.iter().any(|node| stays(*node));
         self.is_quorate() && (is_pair || voters.is_quorum(stays))
     }
 
-    /// A daemon that was just restarted, as in an upgrade, hears the leader and is in no view yet: it waits
-    /// for that and stops nothing.
+    /// Whether this daemon has just restarted, as in an upgrade, and follows a leader. It then waits to join and stops
+    /// nothing.
     fn is_expected(&self) -> bool {
         let me = self.config.me;
         let of_this_boot = |life: &Incarnation| life.boot == self.config.life.boot;
@@ -81,14 +81,14 @@ impl<S: LogStore> Node<S> {
                      resources may still be running on this node";
                 return self.todo.push(Effect::Die(why.into()));
             }
-            // Nobody can let it go; the others find out when they are back.
+            // No DC can approve the shutdown; the others learn of it when they return.
             self.shutdown.hand_over(now, None);
             self.answer_who_has_it_leave();
         }
         self.propose_all(now, entries);
     }
 
-    /// No view says so while there is no quorum: who is lost then, each time that changes.
+    /// Reports changes of the unreachable members, which no membership records without quorum.
     fn tell_who_is_missing(&mut self) {
         let others = self.state.view.members.iter().filter(|(id, _)| **id != self.config.me);
         let missing = others.filter(|(id, life)| self.neighbours.life_of(**id) != Some(**life));
@@ -99,8 +99,8 @@ impl<S: LogStore> Node<S> {
         self.missing = self.minority.is_alone().then_some(missing);
     }
 
-    /// The quorum is back: what was begun without it may go on still. A DC that has asked this node in
-    /// this term already would not hear of it.
+    /// Reports the actions begun without quorum that are still in flight. A DC that has already queried this node in
+    /// its term would not learn of them otherwise.
     fn tell_own_work(&mut self, now: Now) {
         if !self.execution.open_orders().any(|order| order.id.is_own()) {
             return;

@@ -1,9 +1,8 @@
-//! What clients ask for and is so already: answered without an entry of the log.
+//! Answers no-op changes without a log entry.
 //!
-//! Only the leader can know that: another node may not have applied yet what somebody was told is
-//! done. It proves first that it still leads (ReadIndex); and only a change that was sent once
-//! is answered so. Whoever must ask again wants it in the log, where it is applied once: a copy
-//! that comes late would otherwise undo what came between.
+//! Only the leader can recognize one, because a follower may not have applied an acknowledged change yet. The leader
+//! first confirms its leadership (ReadIndex). A resent change goes through the log, where it is deduplicated: a delayed
+//! copy could otherwise undo later changes.
 
 use std::collections::BTreeMap;
 
@@ -21,15 +20,15 @@ use crate::state::Answer;
 use super::Node;
 use crate::event::Effect;
 
-/// Somebody waits for a word on a change that seems to change nothing.
+/// A request that waits for the leadership check.
 enum Asker {
     Own(RequestId, Entry),
     Peer(NodeId, Proposal),
-    /// Whether it is a member still.
+    /// A request for a watchdog lease.
     Lease(NodeId, Lease),
 }
 
-/// What is asked of this node as the leader, and what the leader told it.
+/// The requests that wait on the leader, and the leader's answers that wait on a follower.
 #[derive(Default)]
 pub(super) struct Unchanged {
     tokens: u64,
@@ -38,7 +37,7 @@ pub(super) struct Unchanged {
 }
 
 impl<S: LogStore> Node<S> {
-    /// A client here asks for this; given back if it belongs into the log.
+    /// Takes a local client's change if it looks like a no-op; otherwise returns it for the log.
     pub(super) fn unless_unchanged(&mut self, request: RequestId, entry: Entry) -> Option<Entry> {
         if !self.proposals.is_empty() || !self.seems_unchanged(&entry) {
             return Some(entry);
@@ -52,7 +51,7 @@ impl<S: LogStore> Node<S> {
         None
     }
 
-    /// A peer asks for this for the first time.
+    /// Takes a peer's change that was sent for the first time.
     pub(super) fn asked_by_peer(&mut self, now: Now, from: NodeId, bytes: Vec<u8>) {
         let Ok(proposal) = Proposal::decode(&bytes) else { return };
         let token = self.unchanged.tokens;
@@ -63,7 +62,7 @@ impl<S: LogStore> Node<S> {
         self.unchanged.asked.insert(token, Asker::Peer(from, proposal));
     }
 
-    /// A node asks whether it may feed its watchdog. Who does not lead says nothing: it asks again.
+    /// Takes a request for a watchdog lease. A node that does not lead ignores it, and the peer retries.
     pub(super) fn asked_for_lease(&mut self, from: NodeId, lease: Lease) {
         let token = self.unchanged.tokens;
         if self.unchanged.asked.len() < UNCHANGED_MAX && self.replica.read_barrier(token).is_ok() {
@@ -81,7 +80,7 @@ impl<S: LogStore> Node<S> {
             && self.state.changes_nothing(entry)
     }
 
-    /// This node still led at `index`; none if it no longer does.
+    /// Takes the result of the leadership check: the read index, or none if this node no longer leads.
     pub(super) fn led(&mut self, now: Now, token: u64, index: Option<LogIndex>) {
         let Some(asker) = self.unchanged.asked.remove(&token) else { return };
         let is_current = index.is_some_and(|index| self.replica.applied() >= index);
@@ -110,8 +109,8 @@ impl<S: LogStore> Node<S> {
         }
     }
 
-    /// The leader says that a change asked here changes nothing. The client is told when this node
-    /// has applied as much as the leader had: what it reads then is what it was told.
+    /// The leader has found a local change to be a no-op. The client is answered once this node has applied the same
+    /// index, so that it reads its own write.
     pub(super) fn told_unchanged(&mut self, id: ProposalId, applied: u64) {
         if self.unchanged.told.len() < UNCHANGED_MAX {
             self.unchanged.told.push((LogIndex(applied), id));

@@ -1,4 +1,4 @@
-//! What others may read of a node.
+//! Read-only accessors of a node.
 
 use rota_ids::{Moment, NodeId, NodeName};
 use rota_membership::Hearing;
@@ -10,7 +10,7 @@ use crate::legacy::local::Local;
 use crate::state::ClusterState;
 
 impl<S: LogStore> Node<S> {
-    /// The state that all entries applied so far have made.
+    /// The state after all applied entries.
     pub fn state(&self) -> &ClusterState {
         &self.state
     }
@@ -30,17 +30,17 @@ impl<S: LogStore> Node<S> {
         &self.execution.legacy.local
     }
 
-    /// Who leads, if known.
+    /// The Raft leader, if known.
     pub fn leader(&self) -> Option<NodeId> {
         self.replica.leader()
     }
 
-    /// Whether this node may act: it belongs to the view and hears the majority through raft.
+    /// Whether this node is a member and in contact with a Raft majority.
     pub fn is_quorate(&self) -> bool {
         self.replica.is_quorate() && self.state.is_member(self.config.me, self.config.life)
     }
 
-    /// Whether this node is the DC and has nothing left to plan, to order or to wait for.
+    /// Whether this node is the DC and has no pending work.
     pub fn is_idle(&self) -> bool {
         self.controller.as_ref().is_some_and(Controller::is_idle)
     }
@@ -50,22 +50,22 @@ impl<S: LogStore> Node<S> {
         self.fencing.fencer.jobs().map(|job| (job.target.clone(), job.phase)).collect()
     }
 
-    /// When this node wants to be woken besides its ticks; monitors are due then.
+    /// When the next monitor is due, for which the node must be woken between ticks.
     pub fn next_wake(&self) -> Option<Moment> {
         self.execution.next_wake()
     }
 
-    /// Whether a node that counts as heard has fallen silent.
+    /// Whether the heartbeats of a node that still counts as reachable have stopped.
     pub fn is_quiet(&self, node: rota_ids::NodeId) -> bool {
         self.neighbours.is_quiet(node)
     }
 
-    /// The lives of peers whose last word was a goodbye.
+    /// The incarnations of peers that have announced their shutdown.
     pub fn goodbyes(&self) -> impl Iterator<Item = (NodeId, rota_ids::Incarnation)> {
         self.neighbours.goodbyes()
     }
 
-    /// Who hears whom, as last told by the membership layer.
+    /// The latest reachability matrix.
     pub fn hearing(&self) -> &Hearing {
         self.neighbours.hearing()
     }

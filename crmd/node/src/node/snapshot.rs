@@ -1,4 +1,4 @@
-//! The log begins with what its first part has made.
+//! Writes and restores snapshots.
 
 use rota_replica::{LogIndex, LogStore};
 
@@ -9,7 +9,7 @@ use crate::state::ClusterState;
 use super::{Error, Node};
 
 impl<S: LogStore> Node<S> {
-    /// Forgets the state and takes this one.
+    /// Replaces the state with a snapshot.
     pub(super) fn restore(&mut self, now: Now, at: LogIndex, snapshot: &[u8]) -> Result<(), Error> {
         let before = self.legacy_state_before_edit();
         self.state = match snapshot {
@@ -26,18 +26,18 @@ impl<S: LogStore> Node<S> {
         self.fencing.power_on.has_read(at, now.moment);
         self.owe_by_the_snapshot(now);
         if self.state.is_member(self.config.me, self.config.life) {
-            // The view that says so is behind the snapshot.
+            // The snapshot covers the entry in which this incarnation joined.
             self.count_on();
             self.say_that_it_leaves(now);
         }
-        // The verdict may be behind it, too.
+        // It may also cover this node's fencing.
         self.end_if_proven_over(now, Some(self.config.me));
         self.follow_level()
     }
 
-    /// Keeps what the log has made, when the log is long.
+    /// Writes a snapshot if one was requested or the log is long.
     pub(super) fn write_snapshot(&mut self) -> Result<(), Error> {
-        // One snapshot answers both.
+        // One snapshot serves both purposes.
         let is_asked = std::mem::take(&mut self.snapshot_wanted);
         // A diverged replica keeps its log, from which the right state may still be rebuilt.
         if (is_asked || self.replica.wants_compaction()) && !self.is_diverged() {

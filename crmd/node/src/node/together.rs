@@ -1,4 +1,4 @@
-//! What all nodes do together, while they run: this one has its host do its part.
+//! Applies cluster-wide changes, such as keys and links, to this host.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -16,29 +16,29 @@ use crate::protocol::links::LinkTrial;
 
 use super::Node;
 
-/// What the host was asked for last, and when.
+/// The latest requests to the host, and their times.
 #[derive(Default)]
 pub(super) struct Asked {
     keys: Option<(u64, Step, Moment)>,
-    /// The newest step of a change of keys that this host has done in this life.
+    /// The latest key rotation step that this incarnation has completed.
     has_followed: Option<(u64, Step)>,
     links: Option<(u64, Moment)>,
-    /// The level of the cluster that the host keeps.
+    /// The feature level that the host has recorded.
     pub(super) kept_level: u32,
-    /// The detection time that its heartbeats were given.
+    /// The applied failure detection time.
     lost_after: Option<Duration>,
-    /// The links that they were told to prefer.
+    /// The applied link priorities.
     priorities: BTreeMap<LinkId, u8>,
-    /// How it uses the links.
+    /// The applied link mode.
     mode: crate::protocol::common::LinkMode,
-    /// The cluster's name, as it was told.
+    /// The applied cluster name.
     name: Text,
-    /// New keys for all but one who is being removed, for each, and since when that could be done.
+    /// For each node being removed: the new keys, and since when the removal could have been committed.
     pub(super) keys_without: Vec<(NodeId, Box<KeySet>, Moment)>,
 }
 
 impl<S: LogStore> Node<S> {
-    /// Who is removed reads the log until it has no seat any more; then the others go over to new keys.
+    /// Rotates the keys once a removed node has left Raft and can no longer read the log.
     pub(super) fn change_keys_without(&mut self, now: Now) {
         if self.host_asked.keys_without.is_empty() {
             return;
@@ -53,7 +53,7 @@ impl<S: LogStore> Node<S> {
                 since = now.moment;
             }
             if is_node && now.moment.since(since) > REMOVED_WITHIN {
-                // It was refused.
+                // The removal was refused.
                 continue;
             }
             if is_node || seats.contains(&node) {
@@ -64,7 +64,7 @@ impl<S: LogStore> Node<S> {
         }
     }
 
-    /// Has the host do its part, again if it has not said that it is done.
+    /// Requests the host's part of each change, and repeats unconfirmed requests.
     pub(super) fn go_together(&mut self, now: Now) {
         self.announce_level(now);
         self.change_keys_without(now);
@@ -80,7 +80,7 @@ impl<S: LogStore> Node<S> {
             self.host_asked.mode = self.state.link_mode;
             self.todo.push(Effect::LinkMode(self.state.link_mode));
         }
-        // A log that is read from its beginning has the older names first.
+        // Skip the old names that a log replay passes through.
         if self.host_asked.name != self.state.name
             && self.state.is_member(self.config.me, self.config.life)
         {
@@ -100,7 +100,7 @@ impl<S: LogStore> Node<S> {
     fn is_due(&self, now: Now, change: &KeyChange) -> bool {
         match self.host_asked.keys {
             Some((number, step, at)) if (number, step) == (change.number, change.step) => {
-                // Nobody waits for the last step. A full disk must not leave the old keys good for ever all the same.
+                // No node waits for the last step, but a full disk must not leave the old keys valid forever.
                 let is_done = match change.is_open() {
                     true => change.done.contains(&self.config.me),
                     false => self.host_asked.has_followed == Some((number, step)),
@@ -119,7 +119,7 @@ impl<S: LogStore> Node<S> {
         !is_done && !was_asked && self.state.is_member(self.config.me, self.config.life)
     }
 
-    /// The host has done its part: the others wait for it.
+    /// Reports to the cluster that the host has completed its part.
     pub(super) fn followed(&mut self, now: Now, followed: Followed) {
         let node = self.config.me;
         let entry = match followed {

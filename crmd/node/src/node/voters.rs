@@ -1,4 +1,4 @@
-//! Who leads, who is a member, who has a seat in the log.
+//! Leadership, membership and the Raft configuration.
 
 use std::collections::BTreeMap;
 
@@ -24,20 +24,19 @@ use crate::story::Story;
 use super::{Error, Node};
 
 impl<S: LogStore> Node<S> {
-    /// A node's entry in the roster by number.
+    /// A node's roster entry.
     pub fn member(&self, node: NodeId) -> Option<&Member> {
         self.state.roster.get(&node)
     }
 
-    /// Tells the edges who the nodes are.
+    /// Publishes the node list.
     pub(super) fn roster_changed(&mut self) {
-        // The newest alone: with an old one, as the log is read again, we are deaf to who joined later.
+        // Publish only the latest: an old list from a log replay would disconnect nodes that joined later.
         self.todo.retain(|effect| !matches!(effect, Effect::Roster(_)));
         self.todo.push(Effect::Roster(self.state.roster.values().cloned().collect()));
     }
 
-    /// A new DC knows what others have in flight when they have answered; what it has itself it
-    /// knows at once. From here on this node takes no order of an older DC either.
+    /// Makes this node the DC. It adopts its own in-flight actions, and refuses requests of earlier DCs from now on.
     pub(super) fn take_charge(&mut self, now: Now, term: rota_ids::Term) {
         let controller = Controller::new(self.config.me, term, now).in_zone(self.zone.clone());
         self.execution.see(controller.token(&self.state));
@@ -46,7 +45,7 @@ impl<S: LogStore> Node<S> {
         self.adopt_own_actions();
     }
 
-    /// Has the controller here know of all orders that this node has taken, and whose end the log does not hold.
+    /// Passes this node's requests without a committed result to the local controller.
     pub(super) fn adopt_own_actions(&mut self) {
         let Some(controller) = &mut self.controller else { return };
         let open = self.execution.open_orders();
@@ -91,7 +90,7 @@ impl<S: LogStore> Node<S> {
             self.fencing.fencer = Fencer::new(self.config.me, AttemptId(0));
             self.fencing.requested = Asked::default();
         }
-        // Also when it is this node: the question was put to the DC before.
+        // Even if this node is the new leader: the query went to the previous DC.
         if let Some(leader) = leader {
             for request in 0..self.waiting_for_idle.len() {
                 self.ask_for_idle(self.waiting_for_idle[request], leader);
@@ -99,8 +98,8 @@ impl<S: LogStore> Node<S> {
         }
     }
 
-    /// This node does something. Raft counts ticks, and after a long sleep it would act by a majority that has
-    /// long since given it up.
+    /// Detects a stall of the event loop. Raft counts ticks, so after a long stall it would rely on a majority that has
+    /// since removed this node.
     pub(super) fn wake(&mut self, now: Now) {
         if self.neighbours.is_awake(now.moment) >= GIVEN_UP {
             self.replica.forget_contacts();
@@ -118,8 +117,8 @@ impl<S: LogStore> Node<S> {
         self.replica.extend_timeouts(more, if keeps_quorum { more } else { Default::default() });
     }
 
-    /// Takes in a letter of raft, but not of somebody whose heartbeats a majority has lost: as a leader it could
-    /// never make a view again, and nobody would be elected while its letters come.
+    /// Takes a Raft message, unless a majority has lost the sender's heartbeats. Such a leader could never install a
+    /// membership, and its messages would prevent an election.
     pub(super) fn raft_letter(&mut self, from: NodeId, message: Vec<u8>) -> Result<(), Error> {
         let is_shunned = matches!(self.replica.role(), Role::Follower | Role::Candidate)
             && self.neighbours.is_lost_to_most(from, &self.replica.members());
@@ -144,7 +143,7 @@ impl<S: LogStore> Node<S> {
             | Report::PeerLeft { peer, .. }
             | Report::PeerAbsent { peer } => self.peer_silent(*peer)?,
             Report::PeerHeard { peer, birth, .. } => {
-                // A restarted leader has forgotten that it leads; nobody else would notice soon.
+                // A restarted leader no longer leads, which Raft would be slow to notice.
                 let is_anew = matches!(
                     birth,
                     rota_membership::Birth::DaemonRestarted | rota_membership::Birth::HostRestarted
@@ -153,7 +152,7 @@ impl<S: LogStore> Node<S> {
                     self.peer_silent(*peer)?;
                 }
             }
-            // After a cold start everybody waits for somebody to campaign.
+            // After a cold start, start the election without waiting for a timeout.
             Report::HearingChanged(_) if leader.is_none() => {
                 let me = self.config.me;
                 let rank = self.neighbours.rank_without(me, &self.replica.members());
@@ -170,7 +169,7 @@ impl<S: LogStore> Node<S> {
         Ok(())
     }
 
-    /// The detector is sure that a peer is gone: if it led, somebody else has to, at once.
+    /// Starts an election at once if the lost peer was the leader.
     pub(super) fn peer_silent(&mut self, peer: NodeId) -> Result<(), Error> {
         if self.replica.leader() != Some(peer) && self.replica.role() == Role::Leader {
             return Ok(());
@@ -180,8 +179,8 @@ impl<S: LogStore> Node<S> {
         Ok(())
     }
 
-    /// A leader looks who follows. One that almost nobody follows is deaf or dumb itself, whatever
-    /// its heartbeats say.
+    /// Checks which nodes respond to this leader. If too few do, the fault is the leader's, whatever the heartbeats
+    /// show.
     pub(super) fn watch_followers(&mut self, now: Now) {
         if !matches!(self.replica.role(), Role::Leader | Role::Elected) || self.is_cluster_stalled()
         {
@@ -218,8 +217,7 @@ impl<S: LogStore> Node<S> {
         }
     }
 
-    /// What goes out now and wants an answer is owed from now on, but by a daemon that is in no view yet:
-    /// it takes nothing before.
+    /// Starts the deadlines for outgoing requests, except to daemons that are not members yet and so accept none.
     pub(super) fn note_questions(&mut self) {
         if self.controller.is_none() {
             return;
@@ -233,8 +231,7 @@ impl<S: LogStore> Node<S> {
         }
     }
 
-    /// The DC moves on; not while who is held for lost may be back in a moment, for then nobody is
-    /// fenced yet.
+    /// Advances the controller. It does not act while lost nodes may be about to return, so that they are not fenced.
     pub(super) fn advance_controller(&mut self, now: Now, quorate: bool) {
         if !self.consistency.is_trusted() {
             return;
@@ -249,7 +246,7 @@ impl<S: LogStore> Node<S> {
             let armed = &self.state.watchdogs.armed;
             let mut silent = self.neighbours.silent(&self.state);
             silent.extend(armed.iter().filter(|(_, armed)| armed.is_doomed).map(|(node, _)| node));
-            // Who has yet to learn the log, or does not answer it, helps nobody to a majority.
+            // A node that is catching up or does not answer Raft counts towards no majority.
             let learns = |one: &rota_replica::Follower| one.has.0 == 0 || one.takes_snapshot;
             let learners = self.replica.followers().into_iter().filter(learns).map(|one| one.node);
             controller.misses(self.neighbours.lost(&self.state));
@@ -257,7 +254,7 @@ impl<S: LogStore> Node<S> {
             controller.count_without(silent, behind.collect());
             let is_stuck = |phase: &Phase| matches!(phase, Phase::Exhausted { .. });
             let stuck = self.fencing.fencer.jobs().filter(|job| is_stuck(&job.phase));
-            // What no device reaches its watchdog does.
+            // A watchdog still fences a node that all devices have failed for.
             let stuck = stuck.filter(|job| self.state.watchdog_of(job.target).is_none());
             controller.count_on(members, stuck.map(|job| job.target.clone()).collect());
         }
@@ -276,8 +273,8 @@ impl<S: LogStore> Node<S> {
             let view = self.state.view.next(BTreeMap::new(), goodbyes);
             return self.proposals.submit(now, Entry::View(view), Purpose::View);
         }
-        // Whom no device could switch off may come back as it is: else a cable that was pulled for
-        // seconds costs a host for good where no device works.
+        // A node whose fencing has failed may rejoin. Otherwise, without a working device, a short outage would exclude
+        // it permanently.
         let is_given_up = |phase: &Phase| matches!(phase, Phase::Exhausted { .. });
         let at_work = self.fencing.fencer.jobs().filter(|job| !is_given_up(&job.phase));
         let fenced_now = at_work.map(|job| job.target.clone()).collect();
@@ -291,14 +288,14 @@ impl<S: LogStore> Node<S> {
             }
             Some(Next::HandOver(_)) if self.neighbours.may_be_trusted_soon(now.moment) => {}
             Some(Next::HandOver(to)) => {
-                // Refused when we no longer lead; then there is nothing to hand over.
+                // It fails only if this node no longer leads.
                 let _ = self.replica.transfer_leadership(to);
             }
             None => {}
         }
     }
 
-    /// A node whose store is empty tells everybody until somebody who leads lets it learn.
+    /// While the store is empty, asks all peers to have this node added to Raft.
     pub(super) fn ask_for_a_seat(&mut self, now: Now) {
         if !self.replica.members().voters.is_empty()
             || !self.retries.take_turn(Retry::AskForSeat, now.moment)
@@ -312,7 +309,7 @@ impl<S: LogStore> Node<S> {
         }
     }
 
-    /// The leader sees to it that every node of the roster has a seat in the log, and no other.
+    /// Makes the Raft configuration match the roster.
     pub(super) fn seat_everybody(&mut self) {
         if self.controller.is_none() {
             return;
@@ -332,11 +329,11 @@ impl<S: LogStore> Node<S> {
         self.fill_voters_seats();
     }
 
-    /// A node with an empty store asks to be let learn. It votes when there is a voter's seat left.
+    /// Adds a node with an empty store to Raft, as a voter if the limit allows.
     pub(super) fn seat_again(&mut self, from: NodeId, store: u64) {
         let Some(without) = self.state.name_of(from).cloned() else { return };
         let store = replica::StoreId(store);
-        // After a boot nobody knows whether the other one has gone on alone, and lost what it knew since.
+        // After a reboot, this node cannot know whether the peer continued alone before it lost its log.
         let was_together = self.state.is_member(self.config.me, self.config.life)
             && !self.state.is_witness(self.config.me);
         if was_together {
@@ -351,11 +348,11 @@ impl<S: LogStore> Node<S> {
         }
         match self.replica.add_member(from, store, Seat::Voter) {
             Err(Refused::TooMany) => {
-                // Refused when all seats are taken: the status shows a node that is pending.
+                // Refused when the learners are full too; the status then shows the node as pending.
                 let _ = self.replica.add_member(from, store, Seat::Learner);
             }
             Err(Refused::StaleStore) => self.tell_least_store(from),
-            // Refused when that would cost the majority: it asks again.
+            // The node retries after a refusal.
             Ok(()) | Err(Refused::WouldLoseQuorum | Refused::LeaderItself) => {}
             Err(Refused::NotLeader(_)) => {}
         }
@@ -366,8 +363,7 @@ impl<S: LogStore> Node<S> {
         self.todo.push(Effect::Peer { to, message: Message::StoreIsStale { least } });
     }
 
-    /// The number that our empty store was given by our clock is too small: the clock is behind, or
-    /// was ahead once.
+    /// Raises the ID of the empty store. It derives from the clock, which is behind or was once ahead.
     pub(super) fn renumber_store(&mut self, from: NodeId, least: u64) {
         if !self.neighbours.hears(from) {
             return;
@@ -380,7 +376,7 @@ impl<S: LogStore> Node<S> {
         self.retries.hurry(Retry::AskForSeat);
     }
 
-    /// Gives a vote to whoever was let in when all voters' seats were taken, when one is free again.
+    /// Promotes learners while there are fewer voters than the limit.
     fn fill_voters_seats(&mut self) {
         let members = self.replica.members();
         let free = VOTERS_MAX.saturating_sub(members.meant_to_vote.len());
@@ -395,7 +391,7 @@ impl<S: LogStore> Node<S> {
             .collect();
         for node in waiting {
             if let Some(store) = members.stores.get(&node) {
-                // Refused when its store is another one meanwhile: tried again with the next change.
+                // Refused if the node's store has changed; retried with the next change.
                 let _ = self.replica.add_member(node, *store, Seat::Voter);
             }
         }

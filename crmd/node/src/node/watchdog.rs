@@ -1,5 +1,5 @@
-//! This node's watchdog: when it is fed; and as the DC, when that of another has had its time. Why that is a proof
-//! stands in [`crate::protocol::watchdog`].
+//! Feeds the local watchdog and, on the DC, waits out those of other nodes. [`crate::protocol::watchdog`] explains why
+//! that is safe.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -23,21 +23,21 @@ use rota_executor::order::Order;
 
 use super::Node;
 
-/// What this life of the daemon knows of watchdogs beside the log.
+/// This incarnation's local watchdog state.
 pub(super) struct Guard {
-    /// The timeout in seconds with which this life has fed its own last; none while it has not armed it.
+    /// The timeout in seconds of the last feed; none until this incarnation arms the watchdog.
     fed_with: Option<u32>,
-    /// When that was, or when this life began.
+    /// The time of the last feed, or the start of this incarnation.
     fed_at: Moment,
-    /// What the device has said last.
+    /// The device's last result.
     shows: Option<Result<u32, Text>>,
-    /// It was fed without a lease, since nothing runs here: nothing may begin before there is one again.
+    /// It was fed without a lease because nothing runs here. Nothing may start before the next lease.
     rests: bool,
-    /// What it has ordered itself meanwhile, as the DC; others repeat their orders.
+    /// The DC's requests to itself that wait for a lease. Requests from other nodes are resent.
     pub(super) held: Vec<Order>,
-    /// How long the cluster waits for watchdogs, as looked up last.
+    /// The cluster's watchdog fencing timeout, as last read.
     wait: Option<Duration>,
-    /// When the log here first showed that a node gets no lease since that view.
+    /// For each node without leases: the membership that ended them, and when this node applied it.
     starving: BTreeMap<NodeId, (ViewId, Moment)>,
 }
 
@@ -53,8 +53,8 @@ impl Guard {
 }
 
 impl<S: LogStore> Node<S> {
-    /// Whether the host should have been reset by now. The loop is to show no progress then: the others take no
-    /// wait for a proof from somebody who is heard and stands still.
+    /// Whether the watchdog should have reset this host by now. The loop must then report no progress: peers do not
+    /// consider a stalled node fenced while its heartbeats arrive.
     pub fn is_overdue(&self, now: Moment) -> bool {
         self.own_watchdog().is_some_and(|armed| {
             let timeout = Duration::from_secs(armed.timeout_s.into());
@@ -63,8 +63,8 @@ impl<S: LogStore> Node<S> {
         })
     }
 
-    /// Whether nothing may begin here before there is a lease: others count on the watchdog, and it was fed without
-    /// one, or may have been stopped by an earlier life.
+    /// Whether starts must wait for a lease. Peers rely on the watchdog, but it was fed without a lease, or an earlier
+    /// incarnation may have disarmed it.
     pub(super) fn waits_for_lease(&self) -> bool {
         self.watchdog.rests
             || self.own_watchdog().is_some() && !matches!(self.watchdog.shows, Some(Ok(_)))
@@ -97,8 +97,8 @@ impl<S: LogStore> Node<S> {
         is_of_use.then(|| watchdog::timeout_for(wait))
     }
 
-    /// Whether there is a quorum when all have left who want to. The last node has nobody to tell that it stops its
-    /// watchdog, so that is done before.
+    /// Whether quorum remains after all pending shutdowns. Otherwise the watchdog is disarmed now, while that can still
+    /// be committed.
     fn quorum_stays(&self) -> bool {
         let members = &self.state.view.members;
         let stays =
@@ -126,15 +126,15 @@ impl<S: LogStore> Node<S> {
         }
     }
 
-    /// A leader has proven that this node was a member after it asked.
+    /// Takes a lease: the leader has confirmed that this node was a member after its request.
     pub(super) fn leased(&mut self, now: Now, lease: Lease) {
-        // A log that is being read again does not show yet what was said of the watchdog.
+        // During a log replay, the watchdog's recorded state is not known yet.
         let is_current = self.state.is_member(self.config.me, self.config.life);
         let is_gone = self.shutdown.is_done();
         if lease.boot != self.config.life.boot || !is_current || is_gone {
             return;
         }
-        // Never longer than the log says, or is about to say.
+        // Never exceed the committed or proposed timeout.
         let said = self.own_watchdog().map(|armed| armed.timeout_s);
         let saying = self.watchdog.fed_with.filter(|_| self.proposals.waits_for(Purpose::Watchdog));
         let timeouts = [self.wanted_timeout(), said, saying];
@@ -162,13 +162,13 @@ impl<S: LogStore> Node<S> {
         self.todo.push(Effect::FeedWatchdog { timeout_s, until });
     }
 
-    /// A host that has stopped everything need not be reset: all hosts would be, whenever a switch restarts.
+    /// Feeds the watchdog without a lease if nothing runs here. Otherwise a switch restart would reset all hosts.
     fn feed_if_empty(&mut self, now: Now) {
         let armed = self.own_watchdog();
         let Some(timeout_s) = self.watchdog.fed_with.or(armed.map(|armed| armed.timeout_s)) else {
             return;
         };
-        // Not by the time that was asked for: the device may have a shorter one, and say so late or to another life.
+        // The device's timeout may be shorter than requested, and reported late or to another incarnation.
         let has = self.watchdog.shows.clone().and_then(Result::ok).unwrap_or(timeout_s);
         let shortest = watchdog::timeout_for(watchdog::WAIT_MIN).min(timeout_s).min(has);
         let is_hungry = now.moment.since(self.watchdog.fed_at) > 2 * lease_holds(shortest);
@@ -189,20 +189,20 @@ impl<S: LogStore> Node<S> {
             && self.state.unprobed_on(self.config.me).next().is_none()
     }
 
-    /// The device has been fed, or could not be.
+    /// Takes the result of feeding the device.
     pub(super) fn watchdog_shows(&mut self, shown: Result<u32, Text>) {
         self.watchdog.shows = Some(shown);
         self.retries.hurry(Retry::FeedWatchdog);
     }
 
-    /// Tells the log what can be counted on, where it holds something else. A life that has not had the device in
-    /// its hands says nothing: it could not stop it afterwards.
+    /// Proposes the watchdog's state if the log differs. An incarnation that has not opened the device proposes
+    /// nothing, because it could not disarm it.
     fn say_what_holds(&mut self, now: Now) {
         let (node, boot) = (self.config.me, self.config.life.boot);
         let Some(shows) = &self.watchdog.shows else { return };
         let word = match (self.wanted_timeout(), shows) {
             (None, _) => Word::Off,
-            // Devices round; and a longer time is in the log before the device has it.
+            // Devices round the timeout, and a longer one must be committed before the device uses it.
             (Some(wanted), Ok(has)) => Word::Armed(wanted.max(*has)),
             (Some(_), Err(why)) => Word::Unusable(why.clone()),
         };
@@ -216,7 +216,7 @@ impl<S: LogStore> Node<S> {
         }
     }
 
-    /// Whether nobody counts on this node's watchdog, nor has.
+    /// Whether no node relies, or has relied, on this node's watchdog.
     fn is_released(&self) -> bool {
         self.own_watchdog().is_none()
             && !self.proposals.waits_for(Purpose::Watchdog)
@@ -231,8 +231,8 @@ impl<S: LogStore> Node<S> {
         }
     }
 
-    /// Whether a node that leaves may go now. Its goodbye may be lost, and it may leave behind what is not managed:
-    /// unless it is empty, the log has to know first that the watchdog is stopped.
+    /// Whether a departing node may exit. Its shutdown notice may be lost and it may leave unmanaged resources running,
+    /// so unless it runs nothing, the disarming must be committed first.
     pub(super) fn lets_go_of_watchdog(&mut self, now: Now) -> bool {
         if self.state.watchdogs.armed.is_empty() && self.watchdog.fed_with.is_none() {
             return true;
@@ -248,7 +248,7 @@ impl<S: LogStore> Node<S> {
             || self.is_released()
             || self.minority.is_alone() && self.is_empty();
         if may_go {
-            // An earlier life has armed it, and only who has it open can stop it.
+            // An earlier incarnation armed it, and it must be opened to be disarmed.
             if let Some(armed) = self.own_watchdog().filter(|_| self.watchdog.fed_with.is_none()) {
                 self.feed(now, armed.timeout_s, now.moment + lease_holds(armed.timeout_s));
             }
@@ -257,7 +257,7 @@ impl<S: LogStore> Node<S> {
         may_go
     }
 
-    /// Every node counts the seconds, so that a new DC need not begin again.
+    /// Tracks the watchdog timeouts on every node, so that a new DC need not restart them.
     fn watch_who_starves(&mut self, now: Now) {
         let before = std::mem::take(&mut self.watchdog.starving);
         for (node, armed) in &self.state.watchdogs.armed {
@@ -275,7 +275,7 @@ impl<S: LogStore> Node<S> {
                 request.wish.needs_off()
                     && request.incarnation.is_some_and(|l| l.boot == armed.boot)
             });
-            // Who has just come back is still wanted fenced until the next plan is there.
+            // A node that has just returned remains a fencing target until the next transition.
             let is_last_means = matches!(job.phase, Phase::Exhausted { .. })
                 && (self.state.fence_request(job.target).is_some()
                     || self.controller.as_ref().is_some_and(|led| led.has_fresh_plan()));
@@ -294,8 +294,8 @@ impl<S: LogStore> Node<S> {
         }
     }
 
-    /// The verdict on a lost node whose watchdog has had its time. One that is heard may have stopped everything;
-    /// unless its loop stands still: then it has stopped nothing, and was not reset either.
+    /// The verdict on a lost node whose watchdog timeout has passed. If its heartbeats arrive, it may have stopped
+    /// everything, unless its loop is stalled: then it has neither stopped anything nor been reset.
     fn waited_out(&self, now: Now, name: &NodeName, node: NodeId, armed: Armed) -> Option<Verdict> {
         let life = self.state.node_state(node).lost()?;
         let (since, from) = *self.watchdog.starving.get(&node)?;
@@ -309,13 +309,13 @@ impl<S: LogStore> Node<S> {
             .then(|| Verdict::new(name.clone(), Some(life), proof))
     }
 
-    /// Whether its watchdog is all that there is to fence this node.
+    /// Whether only its watchdog can fence this node.
     pub(super) fn has_watchdog_alone(&self, now: Now, target: &NodeName) -> bool {
         let devices = || configured::devices(&self.state, now.wall, &self.zone);
         self.state.watchdog_of(target).is_some() && !devices().iter().any(|one| one.fences(target))
     }
 
-    /// How far a fencing is that has come to the watchdog.
+    /// The progress of a watchdog fencing.
     pub(super) fn starving(&self, target: &NodeName, phase: &Phase) -> Option<FencingNow> {
         let armed = self.state.watchdog_of(target)?;
         let node = self.state.node_named(target)?.id;

@@ -1,25 +1,25 @@
-//! A move is not called off for its own first steps.
+//! Keeps a move from being reverted because of its own first steps.
 //!
-//! What depends on a resource stops before that moves, and what is stopped has no stickiness. Where that stickiness was
-//! the reason for the move, the next plan started it all again as it was, and the one after that began the move anew.
-//! Or it was started elsewhere when the move was over, and drew the other one after it, for ever.
+//! Dependents stop before a resource moves, and a stopped resource has no stickiness. If that stickiness caused the
+//! move, the next transition would undo it and the one after would repeat it. A dependent could also start elsewhere
+//! and pull the resource after it, forever.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use rota_ids::{NodeName, Text};
 use rota_policy::{Placed, Plan};
 
-/// What a plan has in mind, if it moves anything.
+/// The moves that a transition intends.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct Moves {
-    /// What goes to another node, and to which.
+    /// The moving resources and their destinations.
     going: BTreeMap<Text, Option<NodeName>>,
-    /// What is to run where it ran when the move began.
+    /// The resources that should stay where they ran when the move began.
     staying: BTreeSet<(Text, NodeName)>,
 }
 
 impl Moves {
-    /// Those of the plan that follows.
+    /// The moves of the next transition.
     pub(super) fn next(&self, plan: &Plan) -> Self {
         let goes = |one: &&Placed| one.node.is_some() && !one.from.is_empty() && !is_in_place(one);
         let going = plan.placements.iter().filter(goes);
@@ -36,14 +36,14 @@ impl Moves {
         Self { going, staying: in_place.chain(self.stopped_meanwhile(plan)).collect() }
     }
 
-    /// Whether a plan leaves something where it is that was to go; not so what has arrived.
+    /// Whether a transition keeps a moving resource on a node other than its destination.
     pub(super) fn are_called_off_by(&self, plan: &Plan) -> bool {
         let is_elsewhere =
             |one: &Placed| self.going.get(&one.resource).is_some_and(|to| *to != one.node);
         plan.placements.iter().any(|one| is_elsewhere(one) && is_in_place(one))
     }
 
-    /// Whether a plan starts something elsewhere that was to stay.
+    /// Whether a transition starts a staying resource on another node.
     pub(super) fn are_left_by(&self, plan: &Plan) -> bool {
         let places: BTreeMap<&Text, &NodeName> =
             self.staying.iter().map(|(id, node)| (id, node)).collect();
@@ -51,7 +51,7 @@ impl Moves {
             .any(|(resource, node)| places.get(resource).is_some_and(|place| *place != node))
     }
 
-    /// What was to stay, and does not run by the time of this plan.
+    /// The staying resources that are stopped at the start of this transition.
     pub(super) fn stopped_meanwhile(&self, plan: &Plan) -> BTreeSet<(Text, NodeName)> {
         let stopped = plan.placements.iter().filter(|one| one.from.is_empty());
         let stopped: BTreeSet<&Text> = stopped.map(|one| &one.resource).collect();
@@ -59,7 +59,7 @@ impl Moves {
     }
 }
 
-/// What does not run and is to, with its node.
+/// The stopped resources that are to start, with their nodes.
 fn starts(plan: &Plan) -> impl Iterator<Item = (&Text, &NodeName)> {
     let stopped = plan.placements.iter().filter(|one| one.from.is_empty());
     stopped.filter_map(|one| Some((&one.resource, one.node.as_ref()?)))

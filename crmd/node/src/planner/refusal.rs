@@ -1,7 +1,7 @@
-//! A plan that its checker refuses stops what it is wrong about, and nothing else.
+//! When the checker rejects a transition, only the affected resources are blocked.
 //!
-//! The checker shares no code with the planner. Where they disagree, doing nothing is better than two masters;
-//! but one such service once kept all others from being recovered, and a lost host from being fenced.
+//! The checker shares no code with the scheduler. Where they disagree, doing nothing is safer than two primaries, but
+//! one resource must not block fencing or the recovery of all others.
 
 use std::collections::BTreeSet;
 
@@ -13,20 +13,20 @@ use rota_transition::{Graph, Task};
 
 use crate::cib;
 
-/// How often more resources are left alone before all are. Each time costs a plan.
+/// How often further resources are unmanaged before all are. Each round costs a scheduler run.
 const ROUNDS: usize = 3;
 
-/// What the checker held against a plan.
+/// The checker's rejection of a transition.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Refusal {
-    /// The first of it, in words.
+    /// The first finding.
     pub why: Text,
-    /// The primitives that the plan in its place leaves alone; none if there is no such plan.
+    /// The primitives that the replacement transition leaves unmanaged; empty if there is no replacement.
     pub left_alone: BTreeSet<Text>,
 }
 
 impl Refusal {
-    /// For people, with what to do.
+    /// The warning for operators, with the remedy.
     pub fn warning(&self) -> Text {
         const NAMED: usize = 5;
         let names: Vec<&str> = self.left_alone.iter().take(NAMED).map(Text::as_str).collect();
@@ -46,15 +46,15 @@ impl Refusal {
     }
 }
 
-/// The first plan if the checker accepts it; else one that leaves alone what that was wrong about, if there is any.
-/// `fences` says whether nodes are fenced at all.
+/// Returns the first transition if the checker accepts it, else tries to compute one without the affected resources.
+/// `fences` says whether fencing is enabled.
 pub(super) fn accepted(
     first: Plan,
     cib: &mut Cib,
     fences: bool,
     plan: impl Fn(&Cib) -> Plan,
 ) -> (Plan, Option<Refusal>) {
-    // An order or a place that is not as wished is not worth a standstill.
+    // A violated ordering or placement preference does not justify blocking.
     let grave = |cib: &Cib, plan: &Plan| -> Vec<Finding> {
         check(cib, &plan.graph, fences).into_iter().filter(Finding::is_grave).collect()
     };
@@ -127,13 +127,13 @@ mod tests {
         rota_cib::xml::read(xml.as_bytes()).expect("a readable document")
     }
 
-    /// The planner as it answers for Pacemaker, which promotes another one here.
+    /// The scheduler with Pacemaker's semantics, which promote a second instance here.
     fn plan(cib: &Cib) -> Plan {
         rota_policy::plan(cib, WallTime(1_700_000_000), &Options::default())
     }
 
     #[test]
-    fn what_a_plan_is_wrong_about_is_left_alone_and_all_else_goes_on() {
+    fn a_rejected_resource_is_unmanaged_and_the_others_proceed() {
         let mut cib = cib();
         let (plan, refusal) = accepted(plan(&cib), &mut cib, true, plan);
         let keys: Vec<Text> = plan.graph.actions.iter().filter_map(cib::action_key).collect();
@@ -148,7 +148,7 @@ mod tests {
     }
 
     #[test]
-    fn a_planner_that_is_wrong_whatever_is_left_alone_is_not_obeyed() {
+    fn a_transition_that_is_rejected_in_every_round_is_not_executed() {
         let (mut cib, wrong) = (cib(), |_: &Cib| plan(&cib()));
         let (_, refusal) = accepted(wrong(&cib), &mut cib, true, wrong);
         assert!(refusal.expect("it was refused").left_alone.is_empty());

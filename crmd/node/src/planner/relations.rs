@@ -1,10 +1,8 @@
-//! What the configuration puts in an order: who must wait while something is under way of which
-//! the present graph knows nothing.
+//! Ordering between the actions of different transitions, derived from the configuration.
 //!
-//! Within a graph the edges say it. Between what an older plan has begun and what the present one
-//! wants to begin, this says it: a dependent that began before the action that it depends on has
-//! ended would find half of it (a second node of a database promoted before the first has finished
-//! to found the cluster).
+//! Within a graph, the edges order actions. Without these relations, a new transition could start a dependent while an
+//! older action is still in flight: for example, promote a second database node before the first has bootstrapped the
+//! cluster.
 
 use std::collections::BTreeMap;
 
@@ -15,25 +13,24 @@ use rota_cib::{Cib, Config, remote, zone};
 use rota_ids::{NodeName, Text, WallTime, leaf};
 use rota_transition::ResourceOp;
 
-/// Something that is, or is to be, under way on a node.
+/// A running or intended operation on a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Doing {
-    /// The resource, without the number of an instance.
+    /// The resource, without an instance number.
     pub resource: Text,
-    /// Where.
+    /// The node.
     pub node: NodeName,
-    /// What: start, stop, promote, post_notify_promote …
+    /// The operation: start, stop, promote, post_notify_promote …
     pub operation: Text,
 }
 
 impl Doing {
-    /// This operation on that node.
     pub(crate) fn of(op: &ResourceOp, node: &NodeName) -> Self {
         let operation = if op.is_notification() { &op.key.operation } else { &op.operation };
         Self { resource: op.leaf().into(), node: node.clone(), operation: operation.clone() }
     }
 
-    /// The step that has not ended meanwhile: that of a clone ends when its instances have heard of it.
+    /// The operation that is still incomplete. That of a clone lasts until its post-notifications have ended.
     fn step(&self) -> &str {
         self.operation.strip_prefix("post_notify_").unwrap_or(&self.operation)
     }
@@ -44,12 +41,12 @@ impl Doing {
 enum Kind {
     /// A single resource or a group, or a clone that wants notifications: one step at a time.
     OneAtATime,
-    /// A promotable clone without notifications: nobody comes up while another is between roles.
+    /// A promotable clone without notifications: no instance starts or is promoted while another changes its role.
     Promotable {
         /// One instance after the other.
         ordered: bool,
     },
-    /// A clone whose instances know nothing of each other, but for how many there may be.
+    /// A clone whose instances are independent, apart from the limit on their number.
     Loose {
         /// One instance after the other.
         ordered: bool,
@@ -73,14 +70,14 @@ struct Rule {
     then_action: Text,
 }
 
-/// Who waits for whom, by the configuration of one plan.
+/// The ordering relations of one configuration.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Relations {
     families: BTreeMap<Text, Family>,
     rules: Vec<Rule>,
     /// For each resource the rules in which it is first.
     firsts: BTreeMap<Text, Vec<usize>>,
-    /// Whether what stops on a node makes room for what starts there.
+    /// Whether a stop frees capacity for starts on the same node.
     capacity: bool,
     /// The resource that each guest node runs in. A guest's connection has the guest's name.
     parents: BTreeMap<Text, Text>,
@@ -112,8 +109,7 @@ impl Relations {
         relations
     }
 
-    /// Whether something must not begin while something else, that is not in its graph, is under
-    /// way.
+    /// Whether `wanted` must wait for an operation in flight outside its graph.
     pub fn must_wait(&self, wanted: &Doing, under_way: &Doing) -> bool {
         if under_way.operation == "monitor" {
             return false;
@@ -140,7 +136,7 @@ impl Relations {
         self.families.contains_key(resource) || self.parents.contains_key(resource)
     }
 
-    /// What comes up only after this resource has.
+    /// The resources that are activated only after this one.
     pub(crate) fn behind(&self, resource: &str) -> impl Iterator<Item = &Text> {
         let rules = self.firsts.get(resource).into_iter().flatten();
         let rules = rules.filter_map(|&number| self.rules.get(number));
@@ -164,7 +160,7 @@ impl Relations {
         let (Some(own), Some(other)) =
             (self.families.get(&wanted.resource), self.families.get(&under_way.resource))
         else {
-            // Not configured any more: it is only taken away.
+            // An orphan, which is only ever stopped.
             return wanted.resource == under_way.resource;
         };
         if own.top != other.top {
@@ -174,7 +170,7 @@ impl Relations {
         let in_turn = match own.kind {
             Kind::OneAtATime => true,
             Kind::Promotable { ordered } => !goes_away(&wanted.operation) || (ordered && same),
-            // How many there may be counts those that are about to end.
+            // Instances that are still stopping count towards the limit.
             Kind::Loose { ordered } => {
                 (comes_up(&wanted.operation) && goes_away(&under_way.operation))
                     || (ordered && same)
@@ -249,7 +245,7 @@ impl Relations {
         }
     }
 
-    /// Adds the order within a set; gives all that is in it.
+    /// Adds the ordering within a set, and returns the set's members.
     fn add_set(
         &mut self,
         config: &Config,
@@ -296,7 +292,7 @@ impl Relations {
     }
 }
 
-/// What an operation is called in an ordering; a migration is both ends of it.
+/// Whether an operation matches an ordering's action. A migration is both a start and a stop.
 fn is(operation: &str, action: &str) -> bool {
     operation == action
         || (matches!(operation, "migrate_to" | "migrate_from")

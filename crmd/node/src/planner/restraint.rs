@@ -14,14 +14,14 @@ use serde::{Deserialize, Serialize};
 
 use crate::cib;
 
-/// Where the brake on fencing holds.
+/// Limits on fencing, and other scheduler input outside the CIB.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Restraint {
     /// See [`Options::spared`].
     pub spared: BTreeSet<(Text, NodeName)>,
     /// See [`Options::needed`].
     pub needed: BTreeSet<Text>,
-    /// What nodes that are away in peace left running, for it was not managed.
+    /// The unmanaged resources that nodes left running at their shutdown.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub left_behind: BTreeMap<NodeName, Vec<ResourceHistory>>,
     /// See [`Options::doubted`].
@@ -33,8 +33,8 @@ pub struct Restraint {
 }
 
 impl Restraint {
-    /// The Cib that the DC plans with, which knows what was left running. (`--dry-run` showed a start, and the command
-    /// had a host fenced.)
+    /// The CIB that the DC would schedule from, including the resources left running. Without them, `--dry-run` would
+    /// show a start where the command causes a fencing.
     pub fn foreseen<'c>(&self, cib: &'c Cib, now: WallTime, zone: &Zone) -> Cow<'c, Cib> {
         let mut cib = Cow::Borrowed(cib);
         if !self.left_behind.is_empty() {
@@ -44,7 +44,7 @@ impl Restraint {
         cib
     }
 
-    /// That a resource may still run on a node that has left, in words.
+    /// A message if a resource may still run on a node that has left.
     pub fn left_running(&self, resource: &str) -> Option<Text> {
         let is_it = |one: &ResourceHistory| leaf(&one.id) == leaf(resource);
         let (node, _) = self.left_behind.iter().find(|(_, left)| left.iter().any(is_it))?;
@@ -54,7 +54,7 @@ impl Restraint {
         )
     }
 
-    /// What the DC plans with.
+    /// The DC's scheduler options.
     pub fn into_options(self, zone: Zone) -> Options {
         let Self { spared, needed, doubted, observed, .. } = self;
         Options {

@@ -9,8 +9,8 @@ use rota_cib::resource::{CloneChild, Resource};
 use rota_cib::validate::closed::{closed, is_remote};
 use rota_cib::{Cib, Text, remote};
 
-/// Takes them out of a Cib that is to be planned with, with what is known of their connections:
-/// what was tried in vain must not be stopped in vain.
+/// Removes these nodes from the scheduler's input, with the histories of their connections, so that a failed connection
+/// start causes no stop.
 pub fn leave_out(cib: &mut Cib) {
     let all_members = cib.config.nodes.iter().all(|node| is_member(node.kind));
     if all_members && !remote::is_used(&cib.config) && closed(&cib.config).is_empty() {
@@ -53,7 +53,7 @@ fn keep_only(cib: &mut Cib, enrolled: &BTreeSet<Text>) {
                 CloneChild::Primitive(_) => connections.is_empty(),
             },
             Resource::Primitive(it) => connections.is_empty() || enrolled.contains(&it.id),
-            // What a bundle is without its nodes nobody knows.
+            // A bundle with a primitive cannot be scheduled without its guest nodes.
             Resource::Bundle(bundle) => match &bundle.primitive {
                 Some(inside)
                     if !remote::replicas(bundle).all(|it| enrolled.contains(&it.name.0)) =>
@@ -88,7 +88,7 @@ fn is_member(kind: Option<NodeKind>) -> bool {
     kind != Some(NodeKind::Remote)
 }
 
-/// The names of the guests; what they run on goes on as what it is.
+/// Removes the guest definitions and returns their names. The parent resources remain.
 fn leave_out_guests(cib: &mut Cib, enrolled: &BTreeSet<Text>) -> Vec<Text> {
     let mut names = Vec::new();
     let primitives = cib.config.resources.iter_mut().flat_map(Resource::primitives_mut);

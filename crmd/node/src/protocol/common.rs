@@ -1,19 +1,19 @@
-//! What people say of all daemons at once, and each takes over when its log says so: nobody has to try it first.
+//! Cluster-wide daemon settings that take effect when they are applied, without a prior test.
 
 use rota_ids::Text;
 use serde::{Deserialize, Serialize};
 
-/// One such thing.
+/// A cluster-wide setting.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Common {
-    /// What the cluster is called. That is for people: hosts know each other by their keys.
+    /// The cluster's display name. Hosts identify each other by their keys.
     Name(Text),
-    /// Of links that are as good as each other the one with the highest priority carries all but the heartbeats,
-    /// as with `knet_link_priority` in `corosync.conf(5)`.
+    /// Among equally healthy links, the one with the highest priority carries all traffic except heartbeats, like
+    /// `knet_link_priority` in `corosync.conf(5)`.
     LinkPriority {
-        /// Which.
+        /// The link.
         link: u8,
-        /// 0 is what all have at first.
+        /// The default is 0.
         priority: u8,
     },
     /// How the links are used.
@@ -33,7 +33,7 @@ pub enum LinkMode {
 }
 
 impl LinkMode {
-    /// What people call it.
+    /// The name used in commands.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Passive => "passive",
@@ -42,13 +42,13 @@ impl LinkMode {
         }
     }
 
-    /// The one of that name; without a name it is the usual one.
+    /// Parses a name; an empty one selects the default.
     pub fn named(name: &str) -> Option<Self> {
         let mut all = [Self::Passive, Self::Active, Self::RoundRobin].into_iter();
         if name.is_empty() { Some(Self::default()) } else { all.find(|mode| mode.name() == name) }
     }
 
-    /// Whether it is the usual one.
+    /// Whether this is the default mode.
     pub fn is_passive(&self) -> bool {
         *self == Self::Passive
     }

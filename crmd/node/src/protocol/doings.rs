@@ -1,8 +1,8 @@
-//! What is going on, as every node knows it.
+//! The DC's activity reports.
 //!
-//! Only the DC knows what it has ordered and what waits for what. It tells the members beside the log:
-//! an entry for each beginning would cost a sync in the middle of every recovery, and nobody needs it
-//! afterwards. What was told holds until the log shows its end, or the DC is silent.
+//! Only the DC knows which actions are requested or waiting. It reports them to the members outside the log, because an
+//! entry would cost a sync during recovery and is useless afterwards. A reported action is shown until its result is
+//! committed or the DC falls silent.
 
 use rota_cib::Cib;
 use rota_cib::status::{self, OperationRecord, ResourceHistory};
@@ -15,54 +15,54 @@ use crate::limits::{DOINGS_HOLD, DOINGS_REPEAT, DOINGS_SHOWN, DOINGS_TOLD};
 use rota_executor::order::{Order, OrderId, OrderTask};
 use rota_status::FencingNow;
 
-/// What the DC has under way.
+/// The DC's current activity.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Doings {
-    /// Orders whose end the log does not hold.
+    /// Action requests without a committed result.
     pub orders: Vec<Going>,
-    /// What else is going on or waits, for people.
+    /// Descriptions of other running or waiting work.
     pub others: Vec<Text>,
     /// Nodes that are being fenced.
     pub fencing: Vec<FencingNow>,
-    /// What is not done since a plan was refused by its checker, for people. That is nothing to wait for.
+    /// The warning about a transition that the checker rejected. It does not count as pending work.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub refused: Option<Text>,
 }
 
-/// An order on its way.
+/// An action request in flight.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Going {
-    /// Its name.
+    /// Its ID.
     pub order: OrderId,
-    /// What it is, for people.
+    /// Its description.
     pub what: Text,
-    /// What stands for it in the status of its node until it has ended, if anything does.
+    /// The pending record shown in its node's status, if any.
     pub begun: Option<Box<Begun>>,
 }
 
 /// An operation that has not ended, as Pacemaker records it ("Pacemaker Explained", `record-pending`).
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Begun {
-    /// Where.
+    /// The node.
     pub node: NodeId,
-    /// The resource, should nothing be known of it there.
+    /// The resource, in case it has no history on the node.
     pub resource: ResourceHistory,
     /// The record.
     pub record: OperationRecord,
 }
 
 impl Doings {
-    /// Whether nothing is going on.
+    /// Whether no work is pending.
     pub fn is_empty(&self) -> bool {
         self.orders.is_empty() && self.others.is_empty() && self.fencing.is_empty()
     }
 
-    /// All of it for people.
+    /// The descriptions of the requests and the other work.
     pub fn in_words(&self) -> Vec<Text> {
         self.orders.iter().map(|going| &going.what).chain(&self.others).cloned().collect()
     }
 
-    /// Writes what has begun into a Cib that is shown. No plan is made of it.
+    /// Adds the pending records to a CIB that is for display, not for the scheduler.
     pub fn write_into(&self, cib: &mut Cib) {
         for begun in self.orders.iter().filter_map(|going| going.begun.as_ref()) {
             let uuid = cib::uuid(begun.node);
@@ -80,7 +80,7 @@ impl Doings {
         }
     }
 
-    /// The same, no longer than people read.
+    /// Truncates the list of other work.
     fn cut(mut self) -> Self {
         if let Some(more) = self.others.len().checked_sub(DOINGS_SHOWN).filter(|more| *more > 0) {
             self.others.truncate(DOINGS_SHOWN);
@@ -90,7 +90,7 @@ impl Doings {
     }
 }
 
-/// What the DC told the members last.
+/// The DC's last activity report.
 #[derive(Default)]
 pub(crate) struct Teller {
     last: Doings,
@@ -98,8 +98,8 @@ pub(crate) struct Teller {
 }
 
 impl Teller {
-    /// What is to be told now, if anything: news at once and then every [`DOINGS_TOLD`]; that
-    /// everything is done always at once, as somebody may be waiting for just that.
+    /// The report to send now, if any. Changes are sent at most every [`DOINGS_TOLD`], but becoming idle is sent at
+    /// once, because a client may be waiting for it.
     pub(crate) fn due(
         &mut self,
         now: Moment,
@@ -121,7 +121,7 @@ impl Teller {
     }
 }
 
-/// What the DC told this node.
+/// The last activity report received.
 #[derive(Default)]
 pub(crate) struct Heard {
     doings: Doings,
@@ -137,12 +137,12 @@ impl Heard {
         &self.doings
     }
 
-    /// The log holds the end of this order.
+    /// Removes a request whose result is committed.
     pub(crate) fn ended(&mut self, order: OrderId) {
         self.doings.orders.retain(|going| going.order != order);
     }
 
-    /// A DC that has something going on repeats it: one that is silent is none any more.
+    /// Expires the report. A busy DC repeats it, so a silent one has been deposed.
     pub(crate) fn forget_what_is_old(&mut self, now: Moment) {
         if self.doings != Doings::default() && now.since(self.at) >= DOINGS_HOLD {
             self.doings = Doings::default();
@@ -150,10 +150,9 @@ impl Heard {
     }
 }
 
-/// What stands for an order until it has ended; nothing for notifications and what is repeated.
+/// The pending record of a request; none for notifications and recurring operations.
 ///
-/// It has no time: a record that is older than `failure-timeout` is passed over, though it has not ended. (A service
-/// that had died was shown as started while its stop went on.)
+/// It has no timestamp, because a record older than `failure-timeout` is ignored even while it is pending.
 pub(crate) fn begun(order: &Order, node: NodeId, name: &NodeName) -> Option<Box<Begun>> {
     /// The exit code that stands for "not known yet".
     const UNKNOWN: i32 = 193;
@@ -172,7 +171,7 @@ pub(crate) fn begun(order: &Order, node: NodeId, name: &NodeName) -> Option<Box<
     let magic = format!("{}:{UNKNOWN};{key}", status::PENDING);
     let blank = record::blank(name, op, key);
     let record = OperationRecord {
-        // Beside the record of what the resource did last, which is known as well.
+        // A separate ID keeps the record of the last completed operation.
         id: blank.key.clone().unwrap_or_default(),
         rc: UNKNOWN,
         op_status: status::PENDING,
@@ -193,7 +192,7 @@ mod tests {
     }
 
     #[test]
-    fn news_is_told_now_and_then_and_the_end_at_once() {
+    fn activity_reports_are_rate_limited_and_idleness_is_reported_at_once() {
         let mut teller = Teller::default();
         let mut at = |millis, is_idle| {
             teller.due(Moment::from_millis(millis), is_idle, busy).map(|told| told.is_empty())
@@ -208,7 +207,7 @@ mod tests {
     }
 
     #[test]
-    fn a_silent_dc_has_nothing_going_on() {
+    fn the_activity_report_of_a_silent_dc_expires() {
         let mut heard = Heard::new(busy(), Moment::from_millis(0));
         heard.forget_what_is_old(Moment::from_millis(1_500));
         assert!(!heard.doings().is_empty());

@@ -1,7 +1,7 @@
-//! What stands in the log.
+//! The entries of the Raft log.
 //!
-//! Entries are MessagePack with field names, so that fields can be added: an older node skips
-//! what it does not know, a newer one takes defaults for what is missing (architecture, D11).
+//! Entries are MessagePack with field names, so that fields can be added: an older node skips unknown fields, and a
+//! newer one uses defaults for missing ones.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -22,69 +22,67 @@ use crate::protocol::watchdog::Word;
 use rota_executor::order::OrderId;
 pub use rota_executor::{OperationResult, Report};
 
-/// Names a proposal for ever: asked twice, it is applied once.
+/// A proposal's unique ID, by which duplicates are recognized.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct ProposalId {
-    /// Who proposes.
+    /// The proposer.
     pub node: NodeId,
-    /// In which life.
+    /// Its incarnation.
     pub life: Incarnation,
-    /// Counts the proposals of that life from 1.
+    /// Numbers that incarnation's proposals from 1.
     pub number: u64,
 }
 
 /// An entry on its way into the log.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Proposal {
-    /// Its name.
+    /// Its ID.
     pub id: ProposalId,
-    /// All earlier proposals of this life up to here have been seen in the log by their
-    /// proposer and will not come again.
+    /// This incarnation's proposals below this number are settled and will not be resent.
     pub settled_below: u64,
-    /// When it was sent, by the leader's clock (or one that differs little from it), for people and
-    /// for what expires.
+    /// When it was sent, by the leader's clock or one close to it. Used for display and expiry.
     pub at: WallTime,
-    /// What is to happen.
+    /// The entry.
     pub entry: Entry,
 }
 
-/// One step in the history of the cluster.
+/// A change of the cluster state.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Entry {
-    /// The founder begins the cluster.
+    /// The first node creates the cluster.
     Found {
         /// The cluster's name.
         cluster: Text,
         /// The first node.
         member: Member,
-        /// Its life.
+        /// Its incarnation.
         life: Incarnation,
     },
     /// A change of configuration or status.
     Change(Change),
-    /// A transient attribute is written that is to be private (`attrd_updater --private`).
+    /// A write of a private attribute (`attrd_updater --private`).
     Private {
-        /// Whose attribute.
+        /// The node.
         node: NodeName,
         /// Its name.
         name: Text,
-        /// What it becomes.
+        /// The new value.
         value: NewValue,
     },
-    /// A transient attribute is written whose changes wait for more, or its delay is changed.
+    /// A write of a dampened attribute, or a change of its delay.
     Dampened(Dampening),
-    /// What waited of an attribute with a delay is written now.
+    /// The pending values of a dampened attribute take effect.
     Released {
         /// The attribute.
         name: Text,
     },
     /// An operation ended on a node.
     Result(Box<OperationResult>),
-    /// A node no longer repeats an operation.
+    /// A recurring operation was cancelled.
     Cancelled {
-        /// Where.
+        /// The node.
         node: NodeName,
-        /// The order that it answers.
+        /// The request that it answers.
         order: OrderId,
         /// The resource.
         resource: Text,
@@ -98,55 +96,55 @@ pub enum Entry {
     Migrating {
         /// The resource.
         resource: Text,
-        /// Where it comes from.
+        /// The source node.
         source: NodeName,
-        /// Where it goes.
+        /// The target node.
         target: NodeName,
-        /// The operation that is to receive it: it has the parameters that it comes with.
+        /// The `migrate_from` operation, which has the resource's parameters.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         arrival: Option<Box<rota_transition::ResourceOp>>,
     },
-    /// Who belongs together from now on.
+    /// A new membership.
     View(View),
-    /// A node was proven off.
+    /// A node's fencing is confirmed.
     Verdict(Verdict),
-    /// Something worth remembering about fencing.
+    /// An entry for the fencing history.
     FencingNote(HistoryEntry),
-    /// Somebody asks for a node to be fenced.
+    /// A manual fencing request.
     FenceAsked {
         /// The node.
         target: NodeName,
         /// off, reboot or on.
         wish: rota_fencing::Wish,
-        /// Who asks.
+        /// The requester.
         by: Text,
-        /// The life that is to end: the one that the asked node knew of; none when it is off.
+        /// The target's incarnation as the proposer knew it; none if the target is off.
         life: Option<Incarnation>,
     },
-    /// Somebody takes that back.
+    /// A manual fencing request is withdrawn.
     FenceTakenBack {
         /// The node.
         target: NodeName,
-        /// Who.
+        /// The requester.
         by: Text,
     },
-    /// What the cluster may count on of a node's watchdog.
+    /// The state of a node's watchdog.
     Watchdog {
-        /// Whose.
+        /// The node.
         node: NodeId,
-        /// In which boot.
+        /// Its boot.
         boot: BootId,
-        /// What is said.
+        /// The new state.
         word: Word,
     },
-    /// A join line was made.
+    /// A join token was created.
     TokenMade {
         /// Digest of its secret.
         digest: [u8; 32],
-        /// It is worthless after this.
+        /// When it expires.
         expires: WallTime,
     },
-    /// A newcomer with a good secret is given a number. Refused when the secret is not known.
+    /// A new node is added. Refused unless its token is valid.
     Admitted {
         /// Digest of its secret.
         digest: [u8; 32],
@@ -154,43 +152,43 @@ pub enum Entry {
         name: NodeName,
         /// Its addresses.
         links: Vec<SocketAddr>,
-        /// Whether it is there for its vote, and runs no service ever.
+        /// Whether it is a witness, which votes and runs no resources.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         witness: bool,
     },
-    /// A node is taken out for good.
+    /// A node is removed permanently.
     Removed {
         /// The node.
         node: NodeId,
-        /// New keys for the others: it keeps the old ones.
+        /// New keys for the remaining nodes, because the removed one has the old keys.
         #[serde(default)]
         keys: Option<Box<KeySet>>,
     },
-    /// All nodes are to go over to other keys.
+    /// A key rotation begins.
     KeysMade(Box<KeySet>),
-    /// A node has done a step of that.
+    /// A node has completed a step of a key rotation.
     KeysFollowed {
-        /// Who.
+        /// The node.
         node: NodeId,
         /// Which change.
         number: u64,
         /// Which step.
         step: Step,
     },
-    /// Somebody wants other links.
+    /// A link change is requested.
     LinksWanted(LinkWish),
-    /// A member has tried them.
+    /// A member has tested a link change.
     LinksTried {
-        /// Who.
+        /// The member.
         node: NodeId,
         /// Which change.
         number: u64,
-        /// Why it cannot do it.
+        /// Why the test failed.
         refused: Option<Text>,
     },
-    /// All nodes wait so long for a silent one; none: as their own settings say.
+    /// Sets the failure detection time of all nodes; none selects each host's setting.
     LostAfter(Option<Duration>),
-    /// All nodes go by this.
+    /// Changes a cluster-wide setting.
     Agreed(crate::protocol::common::Common),
     /// The operator raised the cluster's feature level (`rota upgrade finalize`).
     Finalize {
@@ -223,18 +221,18 @@ pub enum Entry {
 pub struct Dampening {
     /// The attribute.
     pub name: Text,
-    /// How long its changes wait for more.
+    /// How long changes are collected before they are written.
     pub delay: Duration,
-    /// Whether an attribute that is there already gets this delay.
+    /// Whether the delay also applies to an existing attribute.
     pub sets_delay: bool,
-    /// On which node it becomes what, if it does.
+    /// The node and the new value, if a value is written.
     pub write: Option<(NodeName, NewValue)>,
 }
 
 /// A full node and how it is reached.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Member {
-    /// Its number.
+    /// Its ID.
     pub id: NodeId,
     /// Its name.
     pub name: NodeName,
@@ -242,16 +240,16 @@ pub struct Member {
     pub links: Vec<SocketAddr>,
 }
 
-/// Members by number.
+/// Members by ID.
 pub type Roster = BTreeMap<NodeId, Member>;
 
-/// Why bytes are no proposal.
+/// An encoding or decoding failure.
 #[derive(Debug, thiserror::Error)]
 pub enum CodecError {
     /// A newer version wrote something that this one cannot read, or the bytes are damaged.
     #[error("could not decode a Raft log entry")]
     Decode(#[from] rmp_serde::decode::Error),
-    /// Something cannot be written as bytes.
+    /// Encoding failed.
     #[error("could not encode a Raft log entry")]
     Encode(#[from] rmp_serde::encode::Error),
 }
@@ -266,7 +264,7 @@ impl Entry {
         }
     }
 
-    /// The order of which it tells the end.
+    /// The request whose result it reports.
     pub(crate) fn order(&self) -> Option<OrderId> {
         match self {
             Self::Result(result) => result.order,
@@ -276,7 +274,7 @@ impl Entry {
         }
     }
 
-    /// Whether nobody needs it any more when this boot is over.
+    /// Whether it writes a transient attribute.
     pub(crate) fn is_of_this_boot(&self) -> bool {
         match self {
             Self::Change(Change::SetAttribute(asked)) => asked.lifetime == Lifetime::UntilReboot,
@@ -285,8 +283,7 @@ impl Entry {
         }
     }
 
-    /// Whether the log takes an entry of this size. One that it does not would be sent for ever,
-    /// and nobody would say so.
+    /// Whether the entry is within the log's size limit. An oversized one would be resent forever without an error.
     pub fn fits_into_log(&self) -> bool {
         rmp_serde::to_vec_named(self)
             .is_ok_and(|bytes| bytes.len() + PROPOSAL_HEAD_BYTES <= PROPOSAL_BYTES_MAX)
@@ -294,7 +291,7 @@ impl Entry {
 }
 
 impl Proposal {
-    /// The node and resource of which it tells that an operation has ended, or is repeated no more.
+    /// The node and resource, if it reports a result or a cancellation.
     pub(crate) fn result_of(&self) -> Option<(&NodeName, &Text)> {
         match &self.entry {
             Entry::Result(result) if result.recorded => Some((&result.node, &result.resource)),
@@ -312,9 +309,9 @@ impl Proposal {
         Ok(rmp_serde::to_vec_named(self)?)
     }
 
-    /// Puts a proposal that has just arrived at the leader on the leader's clock, which is the one
-    /// that plans go by. By a clock that is late a failure would have expired before it was told:
-    /// the service would stay down, and be looked at for ever. Whether anything was changed.
+    /// Shifts the times of a received proposal to the leader's clock, which the scheduler uses. With a slow clock, a
+    /// failure would already be expired, and the resource would be probed forever instead of recovered. Returns whether
+    /// anything changed.
     pub fn put_on_clock(&mut self, now: WallTime) -> bool {
         let behind = now.0.saturating_sub(self.at.0);
         if behind.unsigned_abs() <= SAME_CLOCK_S {
@@ -334,7 +331,7 @@ impl Proposal {
         true
     }
 
-    /// The proposal behind the bytes.
+    /// Decodes a proposal.
     ///
     /// # Errors
     /// When the bytes are not a proposal that this version knows.

@@ -1,8 +1,8 @@
-//! The keys by which the nodes know each other, and how all of them go over to new ones without a gap.
+//! The cluster keys, and their rotation without interruption.
 //!
-//! Three steps, each of which begins when every node has done the one before: all accept the new keys;
-//! all use them; all forget the old ones. The log says how far that is ([`KeyChange`]); each node keeps a
-//! [`Ring`] on its disk and follows. Who is away is waited for: until then the old keys stay good.
+//! There are three steps, each of which begins when every node has completed the previous one: accept the new keys, use
+//! them, and forget the old ones. The log records the progress ([`KeyChange`]), and each node keeps a [`Ring`] on disk.
+//! Offline nodes are waited for, and the old keys stay valid until then.
 
 use std::collections::BTreeSet;
 
@@ -12,9 +12,9 @@ use serde::{Deserialize, Serialize};
 /// The keys of a cluster.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KeySet {
-    /// Seals datagrams.
+    /// Encrypts datagrams.
     pub link: [u8; 32],
-    /// The certificate of the authority that says who is a node, PEM.
+    /// The certificate of the cluster's certificate authority, PEM.
     pub authority: Text,
     /// The authority's private key, PEM.
     pub authority_key: Text,
@@ -26,29 +26,29 @@ impl std::fmt::Debug for KeySet {
     }
 }
 
-/// What every node does with the new keys.
+/// A step of a key rotation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Step {
-    /// It understands them, beside those that it uses.
+    /// Accept the new keys, and keep using the old ones.
     Accept,
-    /// It uses them, and understands older ones.
+    /// Use the new keys, and keep accepting older ones.
     Use,
-    /// It knows no others any more.
+    /// Discard all other keys.
     Forget,
 }
 
-/// The newest change of keys, and how far it is.
+/// The latest key rotation and its progress.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct KeyChange {
-    /// Counts the changes from 1; the keys of the founding have number 0.
+    /// Numbers the rotations from 1; the initial keys have number 0.
     pub number: u64,
-    /// What is to be done now.
+    /// The current step.
     pub step: Step,
     /// The new keys.
     pub keys: KeySet,
-    /// Numbers of all keys that somebody may still use.
+    /// The numbers of all keys that a node may still use.
     pub in_use: BTreeSet<u64>,
-    /// Who has done the present step.
+    /// The nodes that have completed the current step.
     pub done: BTreeSet<NodeId>,
 }
 
@@ -59,14 +59,14 @@ impl KeyChange {
     }
 }
 
-/// The keys that one node has. `K` is what a host makes of a [`KeySet`].
+/// The keys of one node. `K` is the host's representation of a [`KeySet`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Ring<K> {
     /// The newest step that this node has done.
     pub followed: Option<(u64, Step)>,
-    /// What it uses.
+    /// The keys in use.
     pub current: Numbered<K>,
-    /// What it understands, too.
+    /// Other keys that are accepted.
     pub others: Vec<Numbered<K>>,
 }
 
@@ -85,11 +85,11 @@ impl<K: Clone> Ring<K> {
         Self { followed: None, current: Numbered { number, keys }, others: Vec::new() }
     }
 
-    /// What this node has when it has done this step; none if it has done it already. A log that is
-    /// read again tells of steps that are long done: going back would make the node deaf.
+    /// The ring after this step; none if the step is already done. A log replay contains old steps, and reverting to
+    /// them would disconnect the node.
     ///
     /// # Errors
-    /// Those of `make`, which makes the host's own of new keys.
+    /// Those of `make`, which converts new keys for the host.
     pub fn after<E>(
         &self,
         change: &KeyChange,
@@ -118,7 +118,7 @@ impl<K: Clone> Ring<K> {
         Ok(Some(Self { followed: Some(step), current, others }))
     }
 
-    /// Whether it understands who uses the keys of this number.
+    /// Whether the keys with this number are accepted.
     pub fn understands(&self, number: u64) -> bool {
         self.current.number == number || self.others.iter().any(|one| one.number == number)
     }

@@ -6,104 +6,103 @@
 use crate::protocol::common::Common;
 use crate::protocol::entry::Entry;
 
-/// What this program understands. It grows with each new kind of entry, and [`Entry::level`] says which;
-/// and when an old kind makes something else of the state.
+/// The highest level of this release. It rises with each new kind of entry (see [`Entry::level`]), and whenever an
+/// existing kind is applied differently.
 pub const LEVEL: u32 = REMOTES;
 
-/// Since then the cluster's keys can be changed.
+/// The cluster's keys can be rotated.
 pub const KEYS: u32 = 1;
 
-/// Since then the hosts that a fence device has listed are forgotten when the device is changed.
+/// A fence device's host list is discarded when the device is changed.
 pub const LISTS_END: u32 = 2;
 
-/// Since then a service keeps its place while its node is shut down, where `shutdown-lock` says so.
+/// `shutdown-lock` keeps a resource locked to its node during a shutdown.
 pub const LOCKS: u32 = 3;
 
-/// Since then a verdict on one life of a node leaves another one alone that was lost since.
+/// A fencing verdict on one incarnation does not affect a later one that was lost since.
 pub const VERDICTS: u32 = 4;
 
-/// Since then people can vouch for a member that is silent while another machine speaks in its place, and other
-/// keys can be wanted while a change of them waits for somebody.
+/// Fencing can be confirmed manually for an unreachable member whose copy runs on another machine, and a key rotation
+/// can replace one that is waiting for a node.
 pub const DISPLACED: u32 = 5;
 
-/// Since then a node can join as a witness.
+/// A node can join as a witness.
 pub const WITNESSES: u32 = 6;
 
-/// Since then the role of an instance outlasts a stop that failed.
+/// An instance keeps its role after a failed stop.
 pub const ROLES: u32 = 7;
 
-/// Since then an instance that reloads stays promoted, and a first look that had nothing to look with has found
-/// nothing.
+/// An instance stays promoted across a reload, and a probe without an installed agent counts as "not running".
 pub const RELOADS: u32 = 8;
 
-/// Since then what all nodes have understood together is what the cluster does, whoever comes and goes; and an
-/// instance that could not be stopped keeps its role only where nobody else has it.
+/// The level that all nodes have reached is kept across membership changes. An instance keeps its role after a failed
+/// stop only if no other instance has that role.
 pub const STAYS: u32 = 9;
 
-/// Since then a promotion takes the lasting scores of those who are not there away.
+/// A promotion deletes the permanent promotion scores of offline nodes.
 pub const SUCCESSORS: u32 = 10;
 
-/// Since then a verdict on one life of a node frees nothing that another one has left running; and a host
-/// whose new boot has answered a request to reboot it is switched on should it not join.
+/// A fencing verdict on one incarnation does not release resources that another left running. A host whose new boot has
+/// satisfied a reboot request is powered on if it does not join.
 pub const LEFT_RUNNING: u32 = 11;
 
-/// Since then the time of a node's watchdog can prove that it runs nothing; and a wish to fence can be taken back.
+/// Watchdog fencing is available, and a fencing request can be withdrawn.
 pub const WATCHDOGS: u32 = 12;
 
-/// Since then the end of one boot does not answer a wish to fence another.
+/// The end of one boot does not satisfy a request to fence another.
 pub const WISHES: u32 = 13;
 
-/// Since then all nodes can be given another detection time.
+/// The failure detection time can be set for all nodes.
 pub const TIMING: u32 = 14;
 
-/// Since then the cluster can be renamed, and links have priorities.
+/// The cluster can be renamed, and links have priorities.
 pub const COMMON: u32 = 15;
 
-/// Since then what the target of a migration stops by itself is looked for there once more, a cleanup does not
-/// end a migration that is under way, and who leaves in the middle of one has left its resource running.
+/// A resource that a migration target stops by itself is probed there again, a cleanup does not end a migration in
+/// progress, and a node that leaves during a migration has left its resource running.
 pub const ARRIVALS: u32 = 16;
 
-/// Since then a resource may run where a monitor of the stopped role has failed, or where it is still being sent;
-/// and the arrival of one migration does not pass for that of the next one.
+/// A resource may be active where a monitor for the stopped role has failed, or where it is still migrating to. One
+/// migration's arrival is not mistaken for the next one's.
 pub const SIGHTINGS: u32 = 17;
 
-/// Since then messages can go over all links, at once or in turns.
+/// Messages can use all links, in parallel or in turn.
 pub const MODES: u32 = 18;
 
-/// Since then a demotion does not bring back a failure that was got over, and without fencing the target of a
-/// migration is looked at when its source is lost.
+/// A demotion does not revive a recovered failure. Without fencing, a migration target is probed when the source is
+/// lost.
 pub const RECOVERIES: u32 = 19;
 
-/// Since then an error that is to be ignored leaves nothing behind when its node leaves.
+/// An ignored failure does not count as a resource left running when its node leaves.
 pub const IGNORED: u32 = 20;
 
-/// Since then the target of a migration knows with which parameters its resource comes.
+/// A migration target knows the parameters of the arriving resource.
 pub const SENT_AS: u32 = 21;
 
-/// Since then a node leaves behind also what people have had forgotten while it was about to go.
+/// The resources that a node leaves running include those whose history was cleaned up during its shutdown.
 pub const PARTING: u32 = 22;
 
-/// Since then whatever ran on a node when its history was forgotten may run there, until that node has looked.
+/// A resource that was active when its history was deleted counts as possibly active until it is probed.
 pub const UNSEEN: u32 = 23;
 
-/// Since then a history goes as a whole when forgetting its failures would leave nothing but monitors; the
-/// target of a migration is looked at when its source has forgotten it; and a look that may have begun before it
-/// was asked for is made again.
+/// A history is deleted entirely if clearing its failures would leave only monitors. A migration target is probed when
+/// the source's history is deleted, and a probe that may predate its request is repeated.
 pub const WATCHED: u32 = 24;
 
-/// Since then the failure of a monitor says when that monitor has been ended, and whether it was well again before.
+/// A monitor's failure record says when the monitor was cancelled, and whether it had recovered before.
 pub const ENDS: u32 = 25;
 
-/// Since then the instances of a clone are owed the end of a start, promotion or demotion that has failed.
+/// Clone instances get the post-notification of a failed start, promotion or demotion.
 pub const TRIED: u32 = 26;
 
-/// Since then a stop that fails says when the role was unknown, and a promotion when its monitor has been ended.
+/// A failed stop records whether the role was unknown, and a promotion whether its monitor was cancelled.
 pub const DOUBTS: u32 = 27;
 
-/// Since then no reload and no failed stop makes a replica of what may be promoted, be its history forgotten.
+/// Neither a reload nor a failed stop turns a possibly promoted instance into a replica, even if its history was
+/// deleted.
 pub const CARRIED: u32 = 28;
 
-/// Since then the target of a migration is looked at as soon as its source owes no stop, for whatever reason.
+/// A migration target is probed as soon as no stop is pending on the source, for whatever reason.
 pub const OWED: u32 = 29;
 
 /// The leader alone validates configuration changes, and every probe that a refresh overtook is
@@ -124,7 +123,7 @@ pub const AUTOMATIC_MAX: u32 = OWED;
 pub const ATTRIBUTE: &str = "#rota-level";
 
 impl Entry {
-    /// The least level of a program that can read it.
+    /// The lowest feature level that can read this entry.
     pub fn level(&self) -> u32 {
         match self {
             Self::KeysMade(_)

@@ -1,5 +1,4 @@
-//! The networks between the nodes, changed while they are in use: every member tries a change first, and
-//! one that cannot do it stops it for all.
+//! Live changes of the links between nodes. Every member tests a change first, and one failure cancels it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
@@ -7,7 +6,7 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use rota_ids::{NodeId, NodeName, Text};
 use serde::{Deserialize, Serialize};
 
-/// Stands where a link was that all nodes have given up: the others keep their numbers.
+/// The placeholder for a removed link, so that the others keep their numbers.
 pub const NO_LINK: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::UNSPECIFIED), 0);
 
 /// The address on a link, if there is such a link.
@@ -15,14 +14,14 @@ pub fn on(links: &[SocketAddr], link: usize) -> Option<SocketAddr> {
     links.get(link).copied().filter(|address| *address != NO_LINK)
 }
 
-/// What somebody wants of the links.
+/// A requested link change.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum LinkWish {
-    /// Another one, with an address for every node.
+    /// Add a link, with an address for every node.
     Add(BTreeMap<NodeName, SocketAddr>),
-    /// One is given up.
+    /// Remove a link.
     Remove(u8),
-    /// Some nodes have other addresses on one.
+    /// Change some nodes' addresses on a link.
     Update(u8, BTreeMap<NodeName, SocketAddr>),
 }
 
@@ -33,18 +32,18 @@ pub struct LinkTrial {
     pub number: u64,
     /// Which link.
     pub link: u8,
-    /// New addresses on it; none: the link goes.
+    /// The new addresses; empty if the link is removed.
     pub addresses: BTreeMap<NodeId, SocketAddr>,
-    /// Who can do it.
+    /// The members whose test succeeded.
     pub agreed: BTreeSet<NodeId>,
-    /// What came of it; none while it is being tried.
+    /// The outcome; none while it is being tested.
     pub outcome: Option<LinkOutcome>,
 }
 
-/// What came of a change of the links.
+/// The outcome of a link change.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum LinkOutcome {
-    /// All nodes go by it.
+    /// It is in effect on all nodes.
     Done,
     /// Nothing was changed, and why.
     Refused(Text),

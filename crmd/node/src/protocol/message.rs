@@ -1,4 +1,4 @@
-//! What nodes say to each other beside raft and heartbeats.
+//! Peer messages other than Raft and heartbeats.
 
 use rota_fencing::two_node::LogState;
 use rota_fencing::{Action, AttemptId, Reply};
@@ -14,82 +14,81 @@ use rota_executor::order::{Order, OrderId, Token};
 /// A message from node to node. The sender is known from its certificate.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Message {
-    /// To the leader: put this into the log ([`crate::protocol::entry::Proposal`], encoded).
+    /// To the leader: an encoded [`crate::protocol::entry::Proposal`].
     Propose(#[serde(with = "serde_bytes")] Vec<u8>),
-    /// To the leader, the first time: put this change of a client into the log, unless it changes
-    /// nothing. Asked again it is [`Message::Propose`].
+    /// To the leader: a client's change, to be logged unless it is a no-op. It is resent as [`Message::Propose`].
     Ask(#[serde(with = "serde_bytes")] Vec<u8>),
-    /// From the leader: this change changes nothing, and will not be in the log.
+    /// From the leader: this change is a no-op, and will not be logged.
     Unchanged {
-        /// Which one.
+        /// The proposal.
         id: ProposalId,
-        /// How much of the log the leader had applied when that was so.
+        /// The leader's applied index at that time.
         applied: u64,
     },
-    /// From the DC: do this.
+    /// From the DC: an action request.
     Order(Box<Order>),
-    /// To the DC: the order has arrived (or had arrived before).
+    /// To the DC: acknowledges a request, or a duplicate of it.
     OrderTaken(OrderId),
-    /// To the DC: the order is refused, since a newer token has been seen.
+    /// To the DC: the request is refused, because a newer token has been seen.
     OrderRefused {
-        /// Which one.
+        /// The request.
         order: OrderId,
         /// The newest token seen.
         newest: Token,
     },
-    /// From a new DC: what do you have in flight? From now on older orders are refused.
+    /// From a new DC: report the actions in flight, and refuse older requests from now on.
     Sync {
-        /// The token that is the oldest acceptable now.
+        /// The oldest acceptable token.
         token: Token,
     },
     /// To the new DC.
     Synced {
         /// The term that was asked.
         term: Term,
-        /// Orders taken whose outcome the log does not hold yet.
+        /// Accepted requests without a committed result.
         in_flight: Vec<Order>,
     },
     /// From the DC: run a fence device.
     RunDevice(Box<DeviceOrder>),
-    /// From the DC: the answer is no longer wanted.
+    /// From the DC: cancel a fence device operation.
     CancelDevice {
         /// Which run.
         attempt: AttemptId,
     },
-    /// To the DC: what the device said.
+    /// To the DC: a fence device's reply.
     DeviceReplied {
         /// Which run.
         attempt: AttemptId,
-        /// What it said.
+        /// The reply.
         reply: Reply,
     },
-    /// To the leader: tell me when there is nothing left to do.
+    /// To the leader: answer when the cluster is idle.
     TellWhenIdle {
-        /// The asker's number for the question.
+        /// The sender's ID for the query.
         question: u64,
     },
-    /// From the leader: there is nothing left to do.
+    /// From the leader: the cluster is idle.
     IdleNow {
-        /// The question.
+        /// The query.
         question: u64,
     },
-    /// From the DC: this is going on.
+    /// From the DC: an activity report.
     Doings(Box<Doings>),
-    /// From the DC: this is my plan, for the history.
+    /// From the DC: a transition, for the history.
     Planned(Box<PlanTold>),
-    /// To the leader: my store was empty when I started; I must learn before I vote.
+    /// To the leader: the sender started with an empty store, and must catch up before it votes.
     StoreIsNew {
-        /// The number of the empty store.
+        /// The ID of the empty store.
         store: u64,
     },
-    /// From the leader: your empty store needs a larger number, since older ones of yours were seen.
+    /// From the leader: the empty store needs a higher ID than the receiver's earlier stores.
     StoreIsStale {
-        /// The smallest that will do.
+        /// The lowest acceptable ID.
         least: u64,
     },
-    /// To the leader: am I still a member, and may feed my watchdog?
+    /// To the leader: requests a watchdog lease.
     AskLease(Lease),
-    /// From the leader: you were, at some moment after you asked.
+    /// From the leader: the receiver was a member at some time after its request.
     Leased(Lease),
     /// To every peer: the sender's release and the health of its replica.
     ReplicaStatus {
@@ -116,7 +115,7 @@ pub enum Message {
 pub struct DeviceOrder {
     /// For the answer.
     pub attempt: AttemptId,
-    /// Who may give it.
+    /// The requester's fencing token.
     pub token: Token,
     /// The device's id.
     pub device: Text,
@@ -126,11 +125,11 @@ pub struct DeviceOrder {
     pub params: Vec<(Text, Text)>,
     /// What to do.
     pub action: Action,
-    /// To whom.
+    /// The target node.
     pub target: NodeName,
-    /// How the device names it.
+    /// The device's name for the target.
     pub plug: Text,
-    /// Milliseconds until the answer is worthless.
+    /// The timeout in milliseconds.
     pub timeout_ms: u64,
     /// For "off": the node is to be switched on again afterwards.
     #[serde(default)]
@@ -151,27 +150,27 @@ impl Message {
         Ok(rmp_serde::to_vec_named(self)?)
     }
 
-    /// The message behind the bytes.
+    /// Decodes a message.
     ///
     /// # Errors
-    /// When a newer version says something that this one does not know.
+    /// When the message is unknown to this release.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         Ok(rmp_serde::from_slice(bytes)?)
     }
 }
 
-/// A plan in which there is something to do, as the DC tells the members.
+/// A non-empty transition, as the DC reports it to the members.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct PlanTold {
     /// The DC's term.
     pub term: Term,
-    /// Counts its plans.
+    /// Its number within the term.
     pub number: u64,
     /// Why it was made.
     pub why: Text,
     /// Whether that is a change of the configuration.
     pub by_people: bool,
-    /// Its actions, each with its reason; of a large plan the first.
+    /// Its actions with their reasons, truncated for a large transition.
     pub actions: Vec<(Text, Option<Text>)>,
 }
 

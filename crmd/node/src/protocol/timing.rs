@@ -1,17 +1,16 @@
-//! How long a silent node is waited for, on all nodes.
+//! The cluster-wide failure detection time.
 //!
-//! Heartbeats keep their pace whatever that time is, and four of them fit into the shortest one. So nodes with
-//! different times get on with each other: each takes a new one when its log says so, in any order, and who was
-//! away when it is back.
+//! The heartbeat interval is fixed, and four heartbeats fit into the shortest time. Nodes with different times
+//! therefore interoperate, and each can adopt a new time whenever it applies the entry.
 //!
-//! No proof depends on it. A device proves a host off whenever it is asked, and a watchdog's time counts from the
-//! view without its node. What does depend on it is whatever else would give a silent node up sooner, or have it stop
-//! its services: those waits grow by the same amount.
+//! Safety does not depend on it: a device confirms a power-off whenever it is asked, and a watchdog timeout counts from
+//! the membership that excludes its node. Other timeouts that would declare a silent node lost, or make it stop its
+//! resources, are extended by the same amount.
 
 use std::time::Duration;
 
 /// The shortest detection time: four heartbeats.
 pub const LOST_AFTER_MIN: Duration = Duration::from_millis(200);
 
-/// The longest one: orders are given up a minute after their time.
+/// The longest detection time. Action requests are abandoned a minute after their timeout.
 pub const LOST_AFTER_MAX: Duration = Duration::from_secs(30);

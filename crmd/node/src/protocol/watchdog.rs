@@ -1,14 +1,12 @@
-//! Watchdogs as the last fence device: a host that the cluster has given up resets itself in a known time.
+//! Watchdog fencing: a host that the cluster has declared lost resets itself within a known time.
 //!
-//! A node says in the log that its watchdog is armed, and with which timeout ([`Word::Armed`]). From then on it
-//! feeds it only
+//! A node logs that its watchdog is armed, and with which timeout ([`Word::Armed`]). From then on it feeds it only
+//! right after a leader has confirmed its membership ([`Lease`]), or while it runs nothing. In that case it starts
+//! nothing before its next lease.
 //!
-//! - right after a leader has proven that the node is still a member ([`Lease`]), or
-//! - when nothing runs on it, and then it begins nothing before it has such a proof again.
-//!
-//! So once the log holds that the node is lost or doomed, it is empty or reset within [`needs`] of its timeout,
-//! by no clock but the waiter's own. This is a lease (Gray and Cheriton, 1989); "Pacemaker Explained" has the
-//! option, `stonith-watchdog-timeout`.
+//! Once the log has a node as lost or doomed, it therefore runs nothing or is reset within [`needs`] of its timeout,
+//! measured only by the waiting node's clock. This is a lease (Gray and Cheriton, 1989); the option is
+//! `stonith-watchdog-timeout` in "Pacemaker Explained".
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -25,26 +23,26 @@ use crate::cib;
 /// The option that says how long a lost node is waited for.
 pub const OPTION: [&str; 2] = ["fencing-watchdog-timeout", "stonith-watchdog-timeout"];
 
-/// The shortest wait: with less an election, or a daemon that is started anew, would cost a host.
+/// The shortest wait. With less, an election or a daemon restart would reset a host.
 pub const WAIT_MIN: Duration = Duration::from_secs(10);
 
-/// The wait where the option is negative, which leaves it to the cluster.
+/// The wait that a negative option value selects.
 pub const WAIT_AUTOMATIC: Duration = Duration::from_secs(30);
 
-/// For clocks that do not run alike, and for the reset itself.
+/// Allows for clock drift and for the reset itself.
 const MARGIN: Duration = Duration::from_secs(1);
 
-/// With fewer votes whoever is left has no quorum, and would reset itself as well.
+/// With fewer voters the survivor has no quorum, and would reset itself too.
 pub const VOTERS_MIN: usize = 3;
 
-/// What is said of a node's watchdog in the log.
+/// A logged change of a node's watchdog.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Word {
     /// It resets the host at most so many seconds after it was fed.
     Armed(u32),
-    /// It is wanted and cannot be used, and why.
+    /// It is required but unusable, for this reason.
     Unusable(Text),
-    /// Nobody is to count on it any more.
+    /// It can no longer be relied on.
     Off,
     /// By the DC: the node is to be fenced, and no device has done it. It gets no further lease.
     Doomed,
@@ -53,33 +51,32 @@ pub enum Word {
 /// An armed watchdog, as the log has it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Armed {
-    /// Of which boot.
+    /// The boot that armed it.
     pub boot: BootId,
     /// Seconds from its last feeding to the reset, at most.
     pub timeout_s: u32,
-    /// The view since which its node gets no lease.
+    /// The membership since which the node gets no lease.
     pub starves_since: Option<ViewId>,
-    /// Whether that is for good; a node that is merely lost may come back.
+    /// Whether that is permanent; a node that is only lost may return.
     pub is_doomed: bool,
 }
 
-/// A node's question whether it is still a member; it comes back as the answer yes.
+/// A request for a lease, which the leader grants by returning it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Lease {
-    /// Who asks.
+    /// The requester's boot.
     pub boot: BootId,
-    /// When, by the clock of that boot.
+    /// The time of the request, by that boot's clock.
     pub asked: Duration,
 }
 
-/// How long after its last lease a watchdog with this timeout has bitten. The timeout counts twice: the kernel
-/// feeds a watchdog once more when the program dies that had it open (Linux, "The Linux Watchdog driver API").
+/// How long after its last lease a watchdog with this timeout has fired. The timeout counts twice, because the kernel
+/// feeds the watchdog once more when the process that holds it dies ("The Linux Watchdog driver API").
 pub fn needs(timeout_s: u32) -> Duration {
     lease_holds(timeout_s) + 2 * Duration::from_secs(timeout_s.into()) + MARGIN
 }
 
-/// How long after it was asked for a lease lets such a watchdog be fed. Its way leads through loops that wait for
-/// their disks: who has slow ones takes a longer wait.
+/// How long after its request a lease permits feeding a watchdog with this timeout.
 pub(crate) fn lease_holds(timeout_s: u32) -> Duration {
     Duration::from_secs(timeout_s.into()) / 4
 }
@@ -99,15 +96,15 @@ pub fn wait_of(value: &str) -> Option<Duration> {
     Some(wait.max(WAIT_MIN))
 }
 
-/// How long this cluster waits for a watchdog; none if it counts on none. So it is in maintenance mode, where no
-/// host is to be reset under what people do.
+/// The cluster's watchdog fencing timeout; none if watchdogs are not used. They are not in maintenance mode, so that no
+/// host is reset while administrators work on it.
 pub fn wait(cib: &Cib, now: WallTime, zone: &Zone) -> Option<Duration> {
     let wait = wait_of(&cib::rare_property(cib, &OPTION, now, zone)?)?;
     cib::plans_fence(cib, now, zone).then_some(wait)
 }
 
-/// Whether something may run on this node that nobody there has begun or seen: what is not managed somebody may
-/// have started, what migrates may have arrived, and a look that has failed or is still to come tells nothing.
+/// Whether a resource may be active on this node without its knowledge: an unmanaged one may have been started by hand,
+/// a migrating one may have arrived, and a failed or pending probe proves nothing.
 pub(crate) fn may_run_unseen(cib: &Cib, node: &NodeName) -> bool {
     let mut is_beyond_us = false;
     cib.config.all_sets(|_, _, set| {
@@ -136,7 +133,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn no_timeout_needs_more_than_is_waited() {
+    fn the_watchdog_timeout_fits_into_the_configured_wait() {
         for seconds in 1..200 {
             let wait = wait_of(&seconds.to_string()).unwrap();
             assert!(needs(timeout_for(wait)) <= wait, "{seconds}");

@@ -1,4 +1,4 @@
-//! What is unwell and has not failed, so that nothing else would tell of it.
+//! Warnings about problems that are not resource failures, and so appear nowhere else.
 
 use rota_cib::Cib;
 use rota_cib::options::ENABLED;
@@ -9,18 +9,18 @@ use rota_ids::{Text, leaf};
 use super::ResourceReport;
 use crate::state::ClusterState;
 
-/// The private attribute by which a node tells that the agent of an alert fails there. Its value is the agent's
-/// path, a colon, and how it ended.
+/// The private attribute in which a node reports a failed alert agent. Its value is the agent's path, a colon, and the
+/// outcome.
 pub fn alert_attribute(alert: &str) -> Text {
     format!("#rota-alert-{alert}").into()
 }
 
-/// Alerts whose agents have failed when they were last called: whoever relies on them hears of nothing.
+/// Warnings for alerts whose last call failed.
 pub(super) fn alerts(state: &ClusterState) -> Vec<Text> {
     let mut found = Vec::new();
     for alert in &state.cib.config.alerts {
         let (name, agent) = (alert_attribute(&alert.id), format!("{}:", alert.path));
-        // What another agent did says nothing of this one.
+        // Ignore failures of a previously configured agent.
         let failed = state.private.iter().filter_map(|(node, said)| {
             Some((node.as_str(), said.get(&name).filter(|how| how.starts_with(&agent))?))
         });
@@ -36,7 +36,7 @@ pub(super) fn alerts(state: &ClusterState) -> Vec<Text> {
     found
 }
 
-/// Services that are managed and whose monitors are all switched off: dead, they look well.
+/// A warning for managed resources whose monitors are all disabled.
 pub(super) fn unwatched(cib: &Cib, resources: &[ResourceReport]) -> Option<Text> {
     let is_unwatched = |one: &&Primitive| {
         let mut monitors = one.operations.ops.iter().filter(|op| op.name == "monitor").peekable();
@@ -54,7 +54,7 @@ pub(super) fn unwatched(cib: &Cib, resources: &[ResourceReport]) -> Option<Text>
     })
 }
 
-/// Services that run, and say that they are more likely to fail soon (OCF 1.1, exit codes 190 and 191).
+/// Warnings for degraded resources (OCF 1.1, exit codes 190 and 191).
 pub(super) fn degraded(cib: &Cib, resources: &[ResourceReport]) -> Vec<Text> {
     let mut found = Vec::new();
     for state in &cib.status.nodes {

@@ -1,4 +1,4 @@
-//! What `rota status` warns of in matters of fencing.
+//! Warnings about fencing.
 
 use rota_cib::resource::{AgentClass, Primitive};
 use rota_fencing::lifecycle::NodeState;
@@ -11,8 +11,7 @@ use crate::sight::Sight;
 use crate::state::ClusterState;
 use crate::story::Names;
 
-/// Nodes that no fence device reaches, where others have one: it is too late to hear of it when they
-/// are lost.
+/// A warning for nodes that cannot be fenced although others can.
 pub(super) fn unprotected(sight: &Sight, fencing: bool, now: WallTime) -> Option<Text> {
     let devices = configured::devices(&sight.state, now, &sight.zone);
     let state = &sight.state;
@@ -28,12 +27,12 @@ pub(super) fn unprotected(sight: &Sight, fencing: bool, now: WallTime) -> Option
             || state.watchdog_of(name).is_some()
             || devices.iter().any(|one| one.fences(name))
     };
-    // Also those that are disabled: when all were, nobody said a word.
+    // Count disabled devices too, or disabling all of them would silence the warning.
     let is_device = |one: &Primitive| one.class == Some(AgentClass::Stonith);
     let has_devices =
         state.cib.config.resources.iter().flat_map(|top| top.primitives()).any(is_device)
             || !devices.is_empty();
-    // Who is away says anew whether it has a watchdog.
+    // An offline node reports its watchdog when it returns.
     let may_have_one = |id| {
         has_watchdogs && state.roster.contains_key(&id) && !state.view.members.contains_key(&id)
     };
@@ -65,7 +64,7 @@ pub(super) fn mistaken(sight: &Sight, now: WallTime) -> impl Iterator<Item = Tex
     }))
 }
 
-/// Nodes whose life was proven over and that live: whoever proved it was wrong.
+/// Warnings for nodes that are recorded as fenced but still send heartbeats.
 pub(super) fn off_and_heard(sight: &Sight) -> impl Iterator<Item = Text> {
     let state = &sight.state;
     state.roster.values().filter_map(|member| {
@@ -76,7 +75,7 @@ pub(super) fn off_and_heard(sight: &Sight) -> impl Iterator<Item = Text> {
             return None;
         }
         let (cause, cure) = match state.last_of_fencing(name).map(|last| &last.outcome) {
-            // Who has stopped everything is not reset by its watchdog before it hears of the verdict.
+            // A node that has stopped everything feeds its watchdog until it learns of the verdict.
             Some(Outcome::Proven(Proof::Watchdog { .. })) => return None,
             Some(Outcome::Proven(Proof::Administrator { who })) => {
                 (format!("the manual confirmation by {who} was wrong"), "Reboot it, or")
@@ -94,7 +93,7 @@ pub(super) fn off_and_heard(sight: &Sight) -> impl Iterator<Item = Text> {
     })
 }
 
-/// Wishes to fence that have failed so far: whoever mends a device days later would be surprised.
+/// Warnings for failing manual fencing requests, which would take effect when a device is repaired.
 pub(super) fn still_wanted(state: &ClusterState) -> impl Iterator<Item = Text> {
     let has_failed = |target| {
         state
@@ -113,7 +112,7 @@ pub(super) fn still_wanted(state: &ClusterState) -> impl Iterator<Item = Text> {
     })
 }
 
-/// Nodes that speak from another machine than the one that was lost.
+/// Warnings for nodes that run on a different machine than their lost incarnation.
 pub(super) fn copies(sight: &Sight) -> impl Iterator<Item = Text> {
     let state = &sight.state;
     state.roster.values().filter_map(|member| {

@@ -1,4 +1,4 @@
-//! How far a change of the cluster's keys is.
+//! The status of key rotation.
 
 use rota_ids::{NodeName, Text, WallTime};
 use rota_status::KeysReport;
@@ -17,7 +17,7 @@ pub(super) fn report(state: &ClusterState) -> KeysReport {
     }
 }
 
-/// A change that does not go on by itself.
+/// A warning for a rotation that waits for offline nodes.
 pub(super) fn stands_still(sight: &Sight) -> Option<Text> {
     let is_away = |name: &NodeName| {
         let member = sight.state.node_named(name);
@@ -33,8 +33,8 @@ pub(super) fn stands_still(sight: &Sight) -> Option<Text> {
     )))
 }
 
-/// New keys that never came: they were in the memory of the daemon that was asked to remove a node, which
-/// ended too soon.
+/// A warning if no rotation followed a node's removal, because the daemon that held the new keys in memory exited too
+/// early.
 pub(super) fn stay_with(state: &ClusterState, now: WallTime) -> Option<Text> {
     let (name, at) = state.left_with_keys.as_ref()?;
     let patience = i64::try_from(REMOVED_WITHIN.as_secs()).unwrap_or(i64::MAX);

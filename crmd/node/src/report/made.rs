@@ -1,4 +1,4 @@
-//! From what a node sees to its report.
+//! Builds the status report.
 
 use std::collections::BTreeSet;
 
@@ -16,7 +16,7 @@ use crate::cib;
 use crate::sight::Sight;
 use crate::state::ClusterState;
 
-/// What a node saw, as a report.
+/// Builds the status report from a node's view.
 pub fn status(sight: &Sight, via: &NodeName, now: WallTime) -> StatusReport {
     let state = &sight.state;
     let cib = &*sight.cib();
@@ -54,7 +54,7 @@ pub fn status(sight: &Sight, via: &NodeName, now: WallTime) -> StatusReport {
     } else {
         warnings(sight, &report, left_alone.is_some())
     };
-    // What nobody acts upon stands in the configuration, and is ignored.
+    // Unsupported settings stay in the configuration and are ignored.
     let ignored = rota_cib::validate::closed::closed(&state.cib.config);
     report.warnings.extend(ignored.into_iter().map(|f| format!("ignored: {f}").into()));
     report.warnings.extend(remotes::warnings(state, &report.remotes));
@@ -118,7 +118,7 @@ fn resource(sight: &Sight, restraint: &Restraint, found: rota_policy::Running) -
     }
 }
 
-/// Says as well that an instance is no mere replica, before the command that ends the reason.
+/// Adds to a reason, before its command, that the instance may be promoted.
 fn with_doubt(why: Option<Text>) -> Text {
     const DOUBT: &str =
         "this instance may be promoted, which blocks the promotion of another instance";
@@ -160,7 +160,7 @@ fn condition(
     failed: &BTreeSet<NodeName>,
 ) -> NodeCondition {
     let state = &sight.state;
-    // Nobody waits for a proof that a witness is off.
+    // A lost witness needs no fencing.
     let is_harmless = state.runs_nothing(id);
     let lost = if is_harmless { NodeCondition::Offline } else { NodeCondition::Unclean };
     if state.is_lost(id) && !is_harmless {
@@ -170,11 +170,10 @@ fn condition(
     match (state.view.members.get(&id), heard) {
         (None, None) => return NodeCondition::Offline,
         (None, Some(_)) => return NodeCondition::Pending,
-        // Another life than the one that is a member: it has not been taken back in yet. So a node
-        // that has just been switched on says of itself, whatever its log still holds.
+        // This incarnation has not joined yet. That includes the local node just after boot, whatever its old log says.
         (Some(member), Some(now)) if *member != now => return NodeCondition::Pending,
         (Some(_), None) if sight.departed.contains(&id) => return NodeCondition::Offline,
-        // Whoever is not heard is not there, though no quorum has agreed on it.
+        // An unreachable node is shown as lost, even if no quorum has recorded that.
         (Some(_), None) => return lost,
         (Some(_), Some(_)) => {}
     }
@@ -192,7 +191,7 @@ fn is_true(state: &ClusterState, node: &NodeName, attribute: &str) -> bool {
         .is_some_and(|value| rota_cib::value::parse_bool(&value) == Some(true))
 }
 
-/// A node is shown in one condition, and whoever ended its maintenance emptied it.
+/// Warnings for a standby that maintenance hides: ending the maintenance would move all resources away.
 fn standby_behind_maintenance(state: &ClusterState, nodes: &[NodeReport]) -> Vec<Text> {
     let hides = |node: &&NodeReport| {
         node.state == NodeCondition::Maintenance
@@ -206,10 +205,10 @@ fn standby_behind_maintenance(state: &ClusterState, nodes: &[NodeReport]) -> Vec
     nodes.iter().filter(hides).map(said).collect()
 }
 
-/// Who was told to stop and is still there: it goes without another word when what holds it is mended.
+/// Warnings for nodes with a pending shutdown, which leave as soon as nothing blocks them.
 fn leaving(sight: &Sight) -> impl Iterator<Item = Text> {
     let state = &sight.state;
-    // Its next life has asked for nothing.
+    // The request does not apply to a later incarnation.
     let is_it = |(id, life): &(&NodeId, &Incarnation)| {
         sight.hearing.rows.get(id).is_none_or(|row| row.incarnation == **life)
     };
@@ -222,7 +221,7 @@ fn leaving(sight: &Sight) -> impl Iterator<Item = Text> {
     })
 }
 
-/// Nobody has typed it, and `unstandby` does not end it.
+/// The warning for `on-fail=standby`, which `unstandby` does not end.
 fn in_standby_by_failure(node: &NodeName) -> Text {
     format!(
         "{node} is in standby because of a failure (on-fail=standby), until that expires or is cleaned up: rota \
@@ -231,7 +230,7 @@ fn in_standby_by_failure(node: &NodeName) -> Text {
     .into()
 }
 
-/// What people forget to end: while it lasts nothing is recovered.
+/// The warning for maintenance mode, which is easy to forget and prevents all recovery.
 fn left_alone(sight: &Sight, now: WallTime) -> Option<Text> {
     cib::is_maintenance_mode(&sight.state.cib, now, &sight.zone).then(|| {
         "maintenance mode: no resource is started, stopped or recovered until 'rota property set \
@@ -244,7 +243,7 @@ fn failures(cib: &Cib) -> Vec<FailureReport> {
     let mut failures = Vec::new();
     for state in &cib.status.nodes {
         for history in &state.history {
-            // Whoever wrote the record may call a failure what is none (a probe that found it).
+            // The failure slot may hold a result that is no failure, such as a probe that found the resource running.
             let failed = history.operations.iter().filter(|op| {
                 op.id.ends_with("_last_failure_0") && op.has_failed() && !op.finds_no_agent()
             });
@@ -292,7 +291,7 @@ fn fencing_history(state: &ClusterState) -> Vec<FencingReport> {
 }
 
 impl ClusterState {
-    /// Why a plan has a node fenced, as people read it.
+    /// The reason shown for a scheduled fencing.
     pub(crate) fn why_fenced(&self, target: &NodeName) -> &'static str {
         match self.node_named(target).map(|member| member.id) {
             Some(id) if self.is_lost(id) => "it was lost unexpectedly",
@@ -303,7 +302,7 @@ impl ClusterState {
         }
     }
 
-    /// A proof as people read it: nodes have names.
+    /// Describes a fencing confirmation, with node names instead of IDs.
     pub fn proof_in_words(&self, proof: &Proof) -> String {
         let Proof::PoweredOff { devices } = proof else { return proof.to_string() };
         let words = devices.iter().map(|DeviceProof { device, agent, executor, how }| {

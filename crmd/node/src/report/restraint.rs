@@ -1,4 +1,4 @@
-//! Whom the DC fences otherwise than the Cib alone would have it. Whoever explains or foretells its plans has to know.
+//! Reports the limits on fencing that are not in the CIB, which clients need to explain or predict a transition.
 
 use rota_ids::{NodeName, Text, leaf};
 use rota_policy::Running;
@@ -6,19 +6,19 @@ use rota_policy::Running;
 pub use crate::planner::Restraint;
 use crate::sight::Sight;
 
-/// How the reason of an instance begins whose node is spared.
+/// The prefix of the reason for an instance whose node is spared from fencing.
 pub(super) const SPARED: &str = "its stop has failed";
 
 impl Restraint {
-    /// As any member can tell it from the log; the DC also knows who has fallen silent a moment ago.
+    /// The limits as any member derives them from the log. The DC also knows which nodes have just become unreachable.
     pub fn of(sight: &Sight) -> Self {
         let (state, votes) = (&sight.state, sight.voters.len());
         let there = || sight.voters.iter().filter(|node| state.view.members.contains_key(node));
-        // Of two the one that is left goes on alone.
+        // One of two voters can continue alone.
         let is_tight = votes != 2 && there().count() <= votes / 2 + 1;
         let needed = there().filter(|_| is_tight).filter_map(|node| state.name_of(*node));
         let needed = needed.map(|name| name.0.clone()).collect();
-        // The configuration is what the one who asks may see.
+        // The configuration is already filtered to what the client may see.
         let is_seen = |id: &Text| state.cib.config.resource_holding(leaf(id)).is_some();
         let mut left_behind = state.left_running();
         left_behind.values_mut().for_each(|left| left.retain(|one| is_seen(&one.id)));
@@ -26,7 +26,7 @@ impl Restraint {
         Self { spared: state.spared(), needed, left_behind, doubted, observed: None }
     }
 
-    /// Why an instance is left as it is, if it has cost a node already; with what to do.
+    /// The reason and remedy for an instance that is blocked because its failed stop has already caused a fencing.
     pub(super) fn blocks(&self, found: &Running) -> Option<Text> {
         let id = leaf(&found.id);
         let is_it = |(resource, node): &&(Text, NodeName)| {

@@ -1,10 +1,10 @@
-//! What people have said of nodes that go.
+//! Commands that restore the settings of removed nodes.
 
 use rota_cib::node::Node;
 use rota_cib::nvset::NvSet;
 
-/// What was said of these nodes, as commands that say it again: rules ask for it, and a host that joins under
-/// its old name without it may run nothing. None if nothing was said.
+/// A notice with the commands that restore these nodes' attributes and utilization; none if they have none. Rules may
+/// depend on them, so a host that rejoins without them may run nothing.
 pub fn lost<'a>(entries: impl IntoIterator<Item = &'a Node>) -> Option<String> {
     let (mut names, mut lines) = (Vec::new(), Vec::new());
     for entry in entries {
@@ -24,13 +24,13 @@ pub fn lost<'a>(entries: impl IntoIterator<Item = &'a Node>) -> Option<String> {
     })
 }
 
-/// The commands that say again what was said of a node, indented.
+/// The indented commands that restore a node's settings.
 pub fn again(entry: &Node) -> Vec<String> {
     let witness = entry.is_witness();
     let command = |what: &str, sets: &[NvSet]| {
         let pairs = sets.iter().flat_map(|set| &set.pairs);
         let pairs = pairs.filter_map(|pair| Some((pair.name.as_ref()?, pair.value.as_ref()?)));
-        // Who joins as a witness is in standby.
+        // Joining as a witness implies standby.
         let pairs = pairs.filter(|(name, _)| !witness || *name != "standby");
         let words = pairs.map(|(name, value)| quoted(&format!("{name}={value}")));
         let words: Vec<String> = words.collect();
@@ -43,7 +43,7 @@ pub fn again(entry: &Node) -> Vec<String> {
     join.into_iter().chain(attributes).chain(utilization).collect()
 }
 
-/// As a shell takes it for one word.
+/// Quotes a word for the shell.
 fn quoted(word: &str) -> String {
     let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_=:/.,@%+".contains(c);
     if word.chars().all(is_plain) {
@@ -65,7 +65,7 @@ mod tests {
     }
 
     #[test]
-    fn what_goes_with_a_node_can_be_said_again() {
+    fn commands_restore_the_settings_of_a_removed_node() {
         let n2 = Node {
             uname: "n2".into(),
             attributes: set("rack", "it's b"),
@@ -82,7 +82,7 @@ mod tests {
     }
 
     #[test]
-    fn a_witness_is_to_join_as_one() {
+    fn a_removed_witness_is_told_to_rejoin_as_a_witness() {
         let mut attributes = set("standby", "on");
         attributes[0].id = Some("witness-3".into());
         let told = lost([&Node { uname: "n3".into(), attributes, ..Node::default() }]).unwrap();

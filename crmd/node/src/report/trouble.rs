@@ -1,4 +1,4 @@
-//! What is wrong, worst first, each with the command that mends it.
+//! The list of problems, worst first, each with the command that fixes it.
 
 use rota_cib::zone::Zone;
 use rota_ids::Text;
@@ -10,9 +10,9 @@ use super::{FailureReport, NodeCondition, ResourceReport, StatusReport};
 /// Something that needs attention.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Trouble {
-    /// What is wrong, in words.
+    /// The description.
     pub what: Text,
-    /// What to type, if that is known.
+    /// The command that fixes it, if known.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub command: Option<Text>,
 }
@@ -27,7 +27,7 @@ impl Trouble {
     }
 }
 
-/// All that is wrong; times are those of the zone.
+/// All problems, with times in this zone.
 pub fn of(report: &StatusReport, zone: &Zone) -> Vec<Trouble> {
     let mut found: Vec<Trouble> =
         report.warnings.iter().map(|warning| Trouble::new(warning.as_str())).collect();
@@ -44,7 +44,7 @@ pub fn of(report: &StatusReport, zone: &Zone) -> Vec<Trouble> {
 }
 
 fn lost(report: &StatusReport) -> impl Iterator<Item = Trouble> {
-    // Without a quorum the daemon warns of them itself.
+    // Without quorum, the warnings already name them.
     let is_known =
         |name: &str| report.warnings.iter().any(|one| one.starts_with(&format!("{name} ")));
     let lost = report
@@ -67,7 +67,7 @@ fn lost(report: &StatusReport) -> impl Iterator<Item = Trouble> {
     })
 }
 
-/// Whether somebody wanted it stopped.
+/// Whether the resource is disabled.
 pub fn is_disabled(resource: &ResourceReport) -> bool {
     resource.disabled
 }
@@ -87,7 +87,7 @@ fn about(resource: &ResourceReport) -> Trouble {
     };
     let nodes: Vec<&str> = resource.nodes.iter().map(|node| node.as_str()).collect();
     let on = if nodes.is_empty() { String::new() } else { format!(" on {}", nodes.join(", ")) };
-    // That it is disabled is why it should stop, not why it does not.
+    // Being disabled does not explain why it has not stopped.
     let why = resource
         .why
         .as_deref()
@@ -136,7 +136,7 @@ mod tests {
     }
 
     #[test]
-    fn what_somebody_stopped_is_no_trouble_and_what_does_not_stop_is() {
+    fn a_disabled_resource_is_a_problem_only_if_it_does_not_stop() {
         let disabled = "it is disabled (target-role=Stopped of web)   -> rota resource enable web";
         let off = |nodes: &[&str]| ResourceReport { disabled: true, ..web(nodes, disabled) };
         let stopped = off(&[]);

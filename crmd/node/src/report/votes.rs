@@ -1,11 +1,10 @@
-//! What the number of votes means, and a witness that is away.
+//! Warnings about the number of votes and offline witnesses.
 
 use rota_ids::Text;
 use rota_replica::limits::VOTERS_MAX;
 
 use super::{NodeCondition, NodeReport};
 
-/// What people should know of the votes.
 pub(super) fn warnings(nodes: &[NodeReport], quorum: bool) -> Vec<Text> {
     let votes = nodes.iter().filter(|node| node.votes).count();
     let mut warnings: Vec<Text> = even(votes).into_iter().collect();
@@ -24,17 +23,17 @@ pub(super) fn warnings(nodes: &[NodeReport], quorum: bool) -> Vec<Text> {
     warnings
 }
 
-/// How many of so many nodes vote.
+/// The number of voters in a cluster of this size.
 pub const fn voters(nodes: usize) -> usize {
     if nodes < VOTERS_MAX { nodes } else { VOTERS_MAX }
 }
 
-/// How many votes decide in a cluster of so many nodes.
+/// The votes needed for quorum in a cluster of this size.
 pub const fn majority(nodes: usize) -> usize {
     voters(nodes) / 2 + 1
 }
 
-/// What an even number of votes costs, and the way out; none for an odd one.
+/// The warning for an even number of votes, with its remedy.
 pub fn even(votes: usize) -> Option<Text> {
     match votes {
         2 => Some(
@@ -74,7 +73,7 @@ mod tests {
     }
 
     #[test]
-    fn an_even_number_of_votes_is_told_with_the_way_out() {
+    fn an_even_number_of_votes_gets_a_warning_with_a_remedy() {
         for count in 1..=7 {
             let found = warnings(&nodes(count, None), true);
             assert_eq!(found.len(), usize::from(count % 2 == 0), "{count}: {found:?}");
@@ -82,14 +81,13 @@ mod tests {
         }
     }
 
-    /// Of nine nodes five were said to decide.
     #[test]
-    fn beyond_the_seventh_nobody_votes() {
+    fn the_majority_counts_at_most_seven_voters() {
         assert_eq!([1, 2, 3, 4, 7, 8, 9].map(majority), [1, 2, 2, 3, 4, 4, 4]);
     }
 
     #[test]
-    fn a_witness_is_missed_only_when_it_is_away() {
+    fn only_an_offline_witness_gets_a_warning() {
         assert!(warnings(&nodes(3, Some(NodeCondition::Standby)), true).is_empty());
         for (quorum, word) in [(true, "resources are unaffected"), (false, "start it")] {
             let found = warnings(&nodes(3, Some(NodeCondition::Offline)), quorum);

@@ -1,4 +1,4 @@
-//! What a report says by itself of fencing, quorum and lost nodes.
+//! Warnings about fencing, quorum and lost nodes.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,7 @@ use super::{NodeCondition, StatusReport, votes};
 pub(super) const NO_LOG: &str = "this node has no Raft log, and is waiting to resynchronise from the leader. If the \
      other nodes have quorum, check the links; otherwise run 'rota status' there for the next step";
 
-/// What is said where fencing is on and nothing could do it.
+/// The warning when fencing is enabled without any device.
 pub const NO_FENCER: &str = "fencing is enabled, but there is no fence device: resources cannot be recovered from a \
      lost node. Create one for each node with 'rota stonith create', or use watchdogs: 'rota property set \
      stonith-watchdog-timeout=30s'";
@@ -68,7 +68,7 @@ pub(super) fn warnings(sight: &Sight, report: &StatusReport, is_left_alone: bool
     for node in report.nodes.iter().filter(|n| n.state == NodeCondition::Unclean) {
         let name = &node.name;
         let why = match stuck.get(name) {
-            // A word that nobody could carry out would be no way out.
+            // Do not suggest a manual confirmation, which needs quorum.
             None if !report.quorum => {
                 warnings.push(
                     format!(

@@ -1,11 +1,11 @@
-//! Watchdogs that are wanted and that nobody can count on.
+//! Warnings about watchdogs that are configured but unusable.
 
 use rota_ids::{Text, WallTime};
 
 use crate::protocol::watchdog::{self, VOTERS_MIN};
 use crate::sight::Sight;
 
-/// What people have to know before a host is lost.
+/// Why watchdog fencing would not work.
 pub(super) fn warnings(sight: &Sight, now: WallTime) -> Vec<Text> {
     let state = &sight.state;
     if watchdog::wait(&state.cib, now, &sight.zone).is_none() {

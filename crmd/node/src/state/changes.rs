@@ -12,7 +12,7 @@ use crate::protocol::entry::{Entry, Member};
 use crate::protocol::level::VALIDATED;
 
 impl ClusterState {
-    /// A change that somebody asked for.
+    /// Applies a client's change.
     pub(crate) fn asked(
         &mut self,
         change: &Change,
@@ -54,7 +54,7 @@ impl ClusterState {
         !affects_instances && change::is_noop(&self.cib, change)
     }
 
-    /// Whether it changed anything.
+    /// Applies a change, and returns whether it had an effect.
     pub(crate) fn change(&mut self, change: &Change, at: WallTime) -> Result<bool, Text> {
         self.forget_private(change);
         self.forget_dampened(change);
@@ -86,7 +86,7 @@ impl ClusterState {
         Ok(changed)
     }
 
-    /// A change of which the author may have meant another cluster.
+    /// Applies an administrator's change, which may have been written for another cluster.
     fn change_by_people(
         &mut self,
         change: &Change,
@@ -113,12 +113,12 @@ impl ClusterState {
     }
 }
 
-/// What a change of the Cib makes new; none for an attribute that no plan depends on.
+/// The news for a CIB change; none for an attribute that the scheduler does not read.
 pub(crate) fn news_of(cib: &Cib, change: &Change) -> Option<News> {
     if let Change::SetAttribute(AttributeChange { name, value: NewValue::Set(_), .. }) = change
         && *name == cib::LET_IN
     {
-        // The plan that wanted it goes on with it.
+        // Unfencing must not abort the transition that requested it.
         return None;
     }
     if let Change::SetAttribute(asked) = change

@@ -1,8 +1,8 @@
-//! Attributes whose changes wait for more (`attrd_updater --delay`): what several nodes write within
-//! that time comes into the Cib at once, so that a link that is lost everywhere moves nothing about.
+//! Dampened attributes (`attrd_updater --delay`). Values that nodes write within the delay enter the CIB together, so
+//! that a network failure on all nodes moves no resources.
 //!
-//! The log holds what waits, so that no change of leader loses it; the leader's clock says when it is
-//! written ([`crate::protocol::entry::Entry::Released`]).
+//! Pending values are in the log and survive a change of leader. The leader's clock decides when they are written
+//! ([`crate::protocol::entry::Entry::Released`]).
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -19,17 +19,17 @@ use crate::protocol::entry::{Dampening, Entry};
 /// An attribute with a delay.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Dampened {
-    /// How long a change waits for more.
+    /// How long changes are collected.
     pub delay: Duration,
-    /// What waits, by node; none where the attribute goes.
+    /// The pending values by node; none for a deletion.
     pub waiting: BTreeMap<NodeId, Option<Text>>,
 }
 
 impl ClusterState {
-    /// A write with a delay, as attrd_updater(8) has it.
+    /// Applies a write with a delay, as attrd_updater(8) specifies.
     ///
     /// # Errors
-    /// When there is no such node, or no document could hold the value.
+    /// When the node is unknown, or the CIB cannot hold the value.
     pub(super) fn dampen(
         &mut self,
         asked: &Dampening,
@@ -51,10 +51,10 @@ impl ClusterState {
         if is_other_delay { self.release(&asked.name, at, news) } else { Ok(()) }
     }
 
-    /// Whether a change waits for more from now on.
+    /// Holds back a write to a dampened attribute. Returns whether it did.
     ///
     /// # Errors
-    /// When no document could hold the value.
+    /// When the CIB cannot hold the value.
     pub(super) fn hold(&mut self, change: &Change, at: WallTime) -> Result<bool, Text> {
         let Some(write) = self.write_of(&Entry::Change(change.clone())) else { return Ok(false) };
         let (node, name) = (write.node, write.name.clone());
@@ -80,7 +80,7 @@ impl ClusterState {
         at: WallTime,
         news: &mut Vec<News>,
     ) -> Result<(), Text> {
-        // What is private comes into no Cib, now or later.
+        // A private attribute never enters the CIB, so it is not delayed.
         if let Some((node, asked)) = self.as_private(&Entry::Change(change.clone())) {
             return self.write_private(node, &asked, at);
         }
@@ -104,7 +104,7 @@ impl ClusterState {
             })
     }
 
-    /// Writes what waits, for all nodes at once.
+    /// Writes the pending values of all nodes.
     ///
     /// # Errors
     /// When the Cib refuses a value.
@@ -123,7 +123,7 @@ impl ClusterState {
         Ok(())
     }
 
-    /// Whether a write leaves an attribute as it is, waiting ones included; none if it has no delay.
+    /// Whether a write equals the pending value; none if no value is pending.
     pub(super) fn dampened_is_so(&self, entry: &Entry) -> Option<bool> {
         let write = self.write_of(entry)?;
         let known = self.dampened.get(&write.name)?;
@@ -135,7 +135,7 @@ impl ClusterState {
         })
     }
 
-    /// What waited for a node goes with its transient attributes.
+    /// Drops a node's pending values when its transient attributes are cleared.
     pub(super) fn forget_dampened(&mut self, change: &Change) {
         if let Change::ClearTransient { node, attributes: true, .. } = change {
             for known in self.dampened.values_mut() {

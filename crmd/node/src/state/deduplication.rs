@@ -1,4 +1,4 @@
-//! Which proposals the log has shown, so that none is applied twice.
+//! Tracks applied proposals, so that none is applied twice.
 
 use std::collections::BTreeSet;
 
@@ -10,7 +10,7 @@ use crate::protocol::entry::{Proposal, ProposalId};
 
 use super::ClusterState;
 
-/// The proposals of one node that the log has shown.
+/// The applied proposals of one incarnation.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Seen {
     life: Option<Incarnation>,
@@ -19,7 +19,7 @@ pub(crate) struct Seen {
 }
 
 impl Seen {
-    /// Notes a proposal of this life. Whether it had not been seen.
+    /// Records a proposal. Returns whether it is new.
     fn note(&mut self, proposal: &Proposal) -> bool {
         if proposal.id.number < self.below || !self.numbers.insert(proposal.id.number) {
             return false;

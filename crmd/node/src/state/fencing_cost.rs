@@ -1,5 +1,5 @@
-//! Resources that cost a node its life, as they could not be stopped there: the next node where
-//! they do not stop is left alone, or one broken package would take the cluster down node by node.
+//! Limits fencing for failed stops. Once a resource has caused one fencing, the next node on which it fails to stop is
+//! spared. Otherwise one broken package would take down the cluster node by node.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -14,21 +14,20 @@ use crate::protocol::level::DISPLACED;
 
 use super::ClusterState;
 
-/// How long a resource that has cost a node costs no other one. What fails after that is another misfortune: a
-/// database that hangs twice in a year is recovered twice.
+/// How long a resource causes no further fencing. A later failure is a separate incident, and is recovered again.
 const COUNTS_FOR: Duration = Duration::from_secs(60 * 60);
 
-/// How many nodes a service may cost in that time where a replica waits to take over.
+/// How many nodes may be fenced for one resource in that time if a replica is waiting to take over.
 const WITH_A_STANDBY: usize = 2;
 
-/// What a resource that could not be stopped has cost, till somebody cleans up after it.
+/// The fencing that a resource's failed stops have caused since its last cleanup.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Cost {
-    /// Nodes that were fenced for it, and where it has not stopped well since: none is fenced for it again.
+    /// Nodes that were fenced for it and have not stopped it successfully since. They are not fenced for it again.
     nodes: BTreeSet<NodeName>,
-    /// When that was; empty when it has stopped well since, wherever.
+    /// The times of recent fencing; cleared by a successful stop on any node.
     lately: Vec<WallTime>,
-    /// Nodes that are not fenced though it did not stop there.
+    /// Nodes that are not fenced although the stop failed there.
     spared: BTreeSet<NodeName>,
 }
 
@@ -39,8 +38,8 @@ impl Cost {
 }
 
 impl ClusterState {
-    /// Where a failed stop of which resource costs the node nothing, for it has cost one already. But a service is not
-    /// down for it while a replica could take over, be it one that has come back since.
+    /// The resources and nodes for which a failed stop causes no fencing. A node is still fenced if that lets a replica
+    /// take over, even one that has returned since.
     pub fn spared(&self) -> BTreeSet<(Text, NodeName)> {
         let of = |(resource, cost): (&Text, &Cost)| {
             let may_cost = |node: &NodeName| {
@@ -54,14 +53,14 @@ impl ClusterState {
         self.costs.iter().flat_map(of).collect()
     }
 
-    /// A node is proven off: what could not be stopped there has cost it its life. Call it before
-    /// the node's history is forgotten.
+    /// Attributes a node's fencing to the resources that failed to stop there. Call it before the node's history is
+    /// deleted.
     pub(super) fn note_what_it_cost(&mut self, node: &NodeName, at: WallTime) {
         let (stuck, spared) = (self.stuck(), self.spared());
         for pair @ (resource, _) in stuck.iter().filter(|(_, place)| place == node) {
             let cost = self.costs.entry(resource.clone()).or_default();
             cost.lately.retain(|cost| counts(*cost, at));
-            // Who was spared is off for another reason.
+            // A spared node was fenced for another reason.
             if !spared.contains(pair) {
                 cost.lately.push(at);
             }
@@ -76,7 +75,7 @@ impl ClusterState {
         });
     }
 
-    /// Lost nodes on which a stop had failed: when they are proven off, it has cost a node.
+    /// The lost nodes with a failed stop, to which their fencing will be attributed.
     pub(crate) fn lost_with_a_failed_stop(&self) -> impl Iterator<Item = &NodeName> {
         self.lost_nodes().filter_map(|(node, _)| self.name_of(node)).filter(|name| {
             let states = self.cib.status.nodes.iter().filter(|state| state.uname == name.0);
@@ -86,7 +85,7 @@ impl ClusterState {
         })
     }
 
-    /// What did not stop, and where.
+    /// The resources and nodes with a failed stop.
     fn stuck(&self) -> BTreeSet<(Text, NodeName)> {
         let of = |state: &NodeState| {
             let stuck = state.history.iter().filter(|history| failed_to_stop(&history.operations));
@@ -97,9 +96,8 @@ impl ClusterState {
         self.cib.status.nodes.iter().flat_map(of).collect()
     }
 
-    /// Whoever cleans up after a resource has looked into it. Plans forget failures as well, for they
-    /// have expired: the next node would be fenced for the same stop, and the next. And they forget all that is
-    /// known of it on one node, so that it is looked for there.
+    /// Resets a resource's record after a manual cleanup. Expired failures and automatic reprobes do not reset it, or
+    /// node after node would be fenced for the same stop.
     pub(super) fn forgive(&mut self, change: &Change) {
         let Change::ForgetOperations { resource, node, filter } = change else { return };
         let is_by_hand = match filter {
@@ -111,7 +109,7 @@ impl ClusterState {
         if !is_by_hand {
             return;
         }
-        // Who looks into it on one node says nothing of a wreck elsewhere, which would be fenced for it.
+        // A cleanup on one node must not cause fencing for a failed stop on another.
         let name = node.as_ref().and_then(|id| self.name_of(NodeId(id.parse().ok()?))).cloned();
         if let Some(cost) = self.costs.get_mut(leaf(resource))
             && let Some(name) = name
@@ -124,8 +122,8 @@ impl ClusterState {
         }
     }
 
-    /// What stops has got over it, save for nodes where it did not. What does not stop, and has cost a node lately,
-    /// costs no other one.
+    /// Updates a resource's record after a stop. A success resets it, except for other nodes with a failed stop. A
+    /// failure spares the node if the resource has recently caused a fencing.
     pub(crate) fn record_stop_result(&mut self, result: &OperationResult, at: WallTime) {
         let (resource, node) = (leaf(&result.resource), &result.node);
         if result.record.operation != "stop" {
@@ -146,12 +144,12 @@ impl ClusterState {
         }
     }
 
-    /// Whether a replica could take over what did not stop here, and may not as long as nobody has proven it stopped.
+    /// Whether the failed stop on this node keeps a replica from taking over.
     fn is_awaited(&self, node: &NodeName, resource: &str) -> bool {
         self.node_named(node).is_some_and(|member| self.blocks_takeover(member.id, resource))
     }
 
-    /// What older versions have remembered: the names alone. No node was fenced for it where it had not stopped.
+    /// Converts the format of older releases, which has only resource names. They spared every node with a failed stop.
     pub(super) fn recall_what_it_cost(mut self) -> Self {
         let costly = std::mem::take(&mut self.costly);
         for (resource, node) in self.stuck() {
@@ -163,12 +161,12 @@ impl ClusterState {
     }
 }
 
-/// Whether a node was lost for a resource so shortly before that it is the same misfortune.
+/// Whether a fencing is recent enough to belong to the same incident.
 fn counts(cost: WallTime, at: WallTime) -> bool {
     at.0.saturating_sub(cost.0) < COUNTS_FOR.as_secs().cast_signed()
 }
 
-/// Whether the last thing that a resource did on a node was to fail to stop.
+/// Whether the last non-recurring operation is a failed stop.
 fn failed_to_stop(operations: &[OperationRecord]) -> bool {
     let last = operations.iter().filter(|op| op.interval_ms == 0).max_by_key(|op| op.call_id);
     last.is_some_and(|op| op.operation == "stop" && op.has_failed())

@@ -11,20 +11,20 @@ use rota_membership::View;
 use super::{ClusterState, FenceAsked, News};
 
 impl ClusterState {
-    /// A view without those that were removed while it was on its way, for whom each next view would wait,
-    /// and without lives that were proven over meanwhile: lost once more, they would be fenced once more.
+    /// Drops from a proposed membership the nodes that were removed meanwhile, which later memberships would wait for,
+    /// and the ended incarnations, which would be fenced again.
     pub(super) fn of_nodes(&self, view: &View) -> View {
         let mut view = view.clone();
         view.members.retain(|node, life| {
-            // Who left with a goodbye comes back as a later start.
+            // After a clean shutdown, a node returns with a later start ID.
             let is_over = |ended: Incarnation| ended.boot == life.boot && ended.start >= life.start;
             self.roster.contains_key(node) && !self.last_ended(*node).is_some_and(is_over)
         });
         view
     }
 
-    /// Installs a view: who is new begins with an empty history, who left without goodbye is
-    /// unclean, who came back under a new boot has proven that the old life is over.
+    /// Installs a membership. A new node starts with an empty history, a lost one is unclean, and a new boot proves
+    /// that the previous incarnation has ended.
     pub(super) fn install(
         &mut self,
         view: &View,
@@ -51,12 +51,12 @@ impl ClusterState {
             let Some(name) = self.name_of(*node).cloned() else { continue };
             let is_proven = self.has_ended(*node, life.boot);
             self.node_event(*node, NodeEvent::Lost(*life), at);
-            // Who is back in the same life has missed what happened meanwhile. (A replica that had stood still
-            // for a promotion went on following the old primary.)
+            // A node that returns in the same incarnation needs the notifications that it missed, or a replica would
+            // keep following the old primary.
             if is_proven || self.level() < ROLES {
                 self.drop_notifications_for(&name);
             }
-            // Nobody has to wait for the end of a witness.
+            // A lost witness needs no fencing.
             let is_idle = is_proven || self.runs_nothing(*node);
             self.change_all(cib::node_lost(*node, &name, is_idle), at)?;
             if is_idle {
@@ -89,7 +89,7 @@ impl ClusterState {
         Ok(None)
     }
 
-    /// A life that was not in the view before.
+    /// Applies the join of an incarnation.
     pub(super) fn joined(
         &mut self,
         node: NodeId,
@@ -122,15 +122,15 @@ impl ClusterState {
         Ok(())
     }
 
-    /// Whether this life of a node began on another machine than the one that was lost and is not
-    /// proven off: a copy of its disk runs, and the original may wake up with all it held.
+    /// Whether this incarnation runs on a different machine than the lost, unfenced one. It is then a copy, and the
+    /// original may resume with all its resources.
     pub(crate) fn is_copy(&self, node: NodeId, life: Incarnation) -> bool {
         let lost = self.node_state(node).lost().or_else(|| self.life_left_behind(node));
         lost.is_some_and(|lost| life.boot.is_elsewhere(lost.boot))
     }
 
-    /// The life of a member that this one from another machine would put an end to by being let in. Without a
-    /// quorum nobody has written down that it was lost, and it may be frozen, or on the other side of a cut.
+    /// The member incarnation that this one, from another machine, would replace. Without quorum its loss is not
+    /// recorded, and it may be frozen or partitioned.
     pub(crate) fn displaced_by(&self, node: NodeId, life: Incarnation) -> Option<Incarnation> {
         let old = *self.view.members.get(&node)?;
         (life.boot.is_elsewhere(old.boot) && !self.has_ended(node, old.boot)).then_some(old)
@@ -151,11 +151,11 @@ impl ClusterState {
         let Some(life) = verdict.incarnation else {
             return self.no_life_ended(node, verdict, at, news);
         };
-        // A word was given by what was seen then. Who has come back in that very life since is
-        // alive, and a history that is forgotten would be recovered elsewhere.
+        // A manual confirmation can be outdated. If the incarnation has returned, deleting its history would start its
+        // resources a second time.
         let is_word = matches!(verdict.proof, Proof::Administrator { .. });
         let meant = self.node_state(node).lost().or_else(|| self.life_left_behind(node));
-        // A silent member in whose place another machine speaks.
+        // An unreachable member whose copy runs on another machine.
         let stands_in = verdict.in_place_of.filter(|_| self.level() >= DISPLACED);
         let is_displaced =
             |life: &Incarnation| stands_in.is_some_and(|new| new.boot.is_elsewhere(life.boot));
@@ -173,7 +173,7 @@ impl ClusterState {
             }
             return Ok(None);
         }
-        // A node that came back under another boot is not concerned by the old one's end.
+        // The end of an old boot does not affect a node that has rejoined in a new one.
         if present.is_none_or(|now| now.boot == life.boot) {
             self.note_what_it_cost(target, at);
             self.drop_notifications_for(target);
@@ -204,17 +204,16 @@ impl ClusterState {
         Ok(None)
     }
 
-    /// Whether a node has begun another life than this one, which is a member, was lost, or has left services
-    /// running: whoever proved the old one over may have been cut off since. What waits for the end of the new one
-    /// has to go on waiting.
+    /// Whether the node has a later boot that is a member, is lost, or has left resources running. A verdict can be
+    /// delayed by a partition, and must not release what waits for the later boot.
     fn is_about_an_old_life(&self, node: NodeId, life: Incarnation) -> bool {
         let newer = self.node_state(node).lost().or_else(|| self.incarnation_of(node));
         let left = self.life_left_behind(node).filter(|_| self.level() >= LEFT_RUNNING);
         self.level() >= VERDICTS && newer.or(left).is_some_and(|newer| newer.boot != life.boot)
     }
 
-    /// A node of which no life was known was found off. A life that has begun since, perhaps while
-    /// this verdict waited for a quorum, is not over.
+    /// Applies a verdict that names no incarnation. It does not end one that has begun since, for example while the
+    /// verdict waited for quorum.
     pub(super) fn no_life_ended(
         &mut self,
         node: NodeId,

@@ -1,4 +1,4 @@
-//! New keys for all: what the log holds of it.
+//! The replicated state of key rotation.
 
 use std::collections::BTreeSet;
 
@@ -11,8 +11,8 @@ use crate::protocol::level::DISPLACED;
 use super::ClusterState;
 
 impl ClusterState {
-    /// Somebody wants other keys. One change may take the place of another one that waits for somebody: who
-    /// was removed must not understand the others for that long.
+    /// Starts a requested rotation. It may replace one that waits for an offline node, so that a removed node's keys
+    /// are not valid for that long.
     pub(super) fn keys_wanted(&mut self, keys: &KeySet) -> Result<(), Text> {
         if self.level() >= DISPLACED {
             self.may_begin_keys()?;
@@ -30,7 +30,7 @@ impl ClusterState {
         Ok(())
     }
 
-    /// Whether a change of keys can begin now, though another one may be under way.
+    /// Checks that a rotation can begin, even if another is in progress.
     pub(super) fn may_begin_keys(&self) -> Result<(), Text> {
         if self.keys.as_ref().is_some_and(|change| change.in_use.len() >= KEYS_IN_USE_MAX) {
             let waits_for = self.keys_wait_for();
@@ -43,13 +43,13 @@ impl ClusterState {
         Ok(())
     }
 
-    /// From now on all go over to these keys. Keys that nobody uses yet are given up.
+    /// Starts a rotation to these keys. Keys that no node uses yet are dropped.
     pub(super) fn begin_keys(&mut self, keys: &KeySet) {
         let (number, in_use) = match self.keys.take() {
             Some(old) => (old.number + 1, old.in_use),
             None => (1, BTreeSet::from([0])),
         };
-        // Whoever has an older join line would not know us by the authority that it names.
+        // Existing join tokens name the old certificate authority.
         self.tokens.clear();
         self.left_with_keys = None;
         let (step, keys, done) = (Step::Accept, keys.clone(), BTreeSet::new());
@@ -86,7 +86,7 @@ impl ClusterState {
         change.done.clear();
     }
 
-    /// Nodes without which a change of keys does not go on.
+    /// The nodes that the rotation is waiting for.
     pub fn keys_wait_for(&self) -> Vec<NodeName> {
         let Some(change) = self.keys.as_ref().filter(|change| change.is_open()) else {
             return Vec::new();

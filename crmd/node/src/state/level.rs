@@ -6,18 +6,17 @@ use super::ClusterState;
 use crate::protocol::level::{ATTRIBUTE, STAYS, VALIDATED};
 
 impl ClusterState {
-    /// What a member has said that it understands.
+    /// The level that a member has announced.
     pub fn level_of(&self, name: &NodeName) -> u32 {
         let said = self.private.get(name).and_then(|known| known.get(ATTRIBUTE));
         said.and_then(|level| level.parse().ok()).unwrap_or(0)
     }
 
-    /// What the cluster does: what all nodes have understood together, or till that has been [`STAYS`] what all
-    /// members understand.
+    /// The level in effect: the recorded one or, before [`STAYS`] is reached, the lowest that the members have
+    /// announced.
     ///
-    /// It never goes back. A member that has just come has not said what it understands, and for that moment all
-    /// went by the rules of the first day; and a host that was away while the others were upgraded read their
-    /// entries by older rules than they had.
+    /// The recorded level never decreases. Otherwise a member that has not announced its level yet would drop the
+    /// cluster to level 0, and a host that missed an upgrade would apply entries by older rules than its peers.
     pub fn level(&self) -> u32 {
         if self.reached > 0 { self.reached } else { self.understood() }
     }
@@ -27,7 +26,7 @@ impl ClusterState {
         names.map(|name| self.level_of(name)).min().unwrap_or(0)
     }
 
-    /// Takes down what all nodes understand, when all are here.
+    /// Records the lowest announced level when all nodes are members.
     pub(crate) fn note_level(&mut self) {
         // No member announces a level this high.
         if self.reached >= VALIDATED {
@@ -40,7 +39,7 @@ impl ClusterState {
         }
     }
 
-    /// Why nothing of this level can be done now: who is away may have a program that could not read of it.
+    /// Why an entry of this level is refused: an offline node may be unable to read it.
     pub(crate) fn why_not_yet(&self, level: u32) -> Option<Text> {
         let mut nodes = self.roster.values();
         let away = &nodes.find(|node| !self.view.members.contains_key(&node.id))?.name;
@@ -52,7 +51,7 @@ impl ClusterState {
         })
     }
 
-    /// Members that understand less than this.
+    /// The members with a lower level.
     pub fn older_than(&self, level: u32) -> Vec<&NodeName> {
         if self.reached >= level {
             return Vec::new();

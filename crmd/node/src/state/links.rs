@@ -1,4 +1,4 @@
-//! Changes of the links: what the log holds of them.
+//! The replicated state of link changes.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
@@ -12,7 +12,7 @@ use crate::protocol::links::{LinkOutcome, LinkTrial, LinkWish, NO_LINK, on};
 use super::{ClusterState, News};
 
 impl ClusterState {
-    /// Somebody wants other links: the members are to try it.
+    /// Starts the test of a requested link change.
     pub(super) fn links_wanted(&mut self, wish: &LinkWish) -> Result<(), Text> {
         if self.links.as_ref().is_some_and(|trial| trial.outcome.is_none()) {
             return Err("another link change is in progress; try again in a moment".into());
@@ -42,8 +42,8 @@ impl ClusterState {
         Ok(())
     }
 
-    /// Why nobody may have another address now. Who is away looks for the others where it knows them: when they
-    /// have moved on all its links, one after the other, it hears them and reaches nobody, for good.
+    /// Why addresses cannot change now. An offline node knows only the old ones, and could never reach its peers once
+    /// all of them had changed.
     pub(crate) fn why_no_update(&self, wish: &LinkWish) -> Option<Text> {
         let LinkWish::Update(_, addresses) = wish else { return None };
         let is_away = |member: &&Member| !self.view.members.contains_key(&member.id);
@@ -56,9 +56,10 @@ impl ClusterState {
         )))
     }
 
-    /// Why a newcomer cannot have these addresses. It would be the same host as a node, and be switched off for it.
+    /// Why a new node cannot use these addresses. It would be the same host as another node, and be fenced in its
+    /// place.
     pub(crate) fn why_not_at(&self, name: &NodeName, links: &[SocketAddr]) -> Option<Text> {
-        // Of its own name it is told by the log.
+        // A duplicate name is rejected when the entry is applied.
         let others = self.roster.values().filter(|member| member.name != *name);
         let mut known = others.flat_map(|member| member.links.iter().map(|at| (&member.name, at)));
         let (user, address) = known.find(|(_, at)| **at != NO_LINK && links.contains(at))?;
@@ -77,7 +78,7 @@ impl ClusterState {
         })
     }
 
-    /// Links that there are.
+    /// The numbers of the existing links.
     pub fn link_numbers(&self) -> Vec<u8> {
         let is_there = |link: &u8| {
             self.roster.values().any(|member| on(&member.links, usize::from(*link)).is_some())
@@ -85,7 +86,7 @@ impl ClusterState {
         (0..).take(LINKS_MAX).filter(is_there).collect()
     }
 
-    /// A newcomer's addresses at the places of the links that there are.
+    /// Assigns a new node's addresses to the existing link numbers.
     pub(super) fn placed(&self, given: &[SocketAddr]) -> Result<Vec<SocketAddr>, Text> {
         let known = self.link_numbers();
         if given.len() != known.len() {
@@ -121,7 +122,8 @@ impl ClusterState {
         Ok(())
     }
 
-    /// Who is away could not say whether it has an address, and would come back deaf.
+    /// Resolves and checks the addresses. An offline node cannot test its address, and might be unreachable when it
+    /// returns.
     fn addresses(
         &self,
         wanted: &BTreeMap<NodeName, SocketAddr>,
@@ -157,7 +159,7 @@ impl ClusterState {
         Ok(addresses)
     }
 
-    /// A member has tried the change.
+    /// Records a member's test result.
     pub(super) fn links_tried(
         &mut self,
         node: NodeId,
@@ -180,7 +182,7 @@ impl ClusterState {
         }
     }
 
-    /// Whoever was lost meanwhile is not waited for, unless it was to have a new address.
+    /// Stops waiting for lost members. The change fails if one of them was to get a new address.
     pub(super) fn links_in_new_view(&mut self, news: &mut Vec<News>) {
         let Some(trial) = self.links.as_ref().filter(|trial| trial.outcome.is_none()) else {
             return;

@@ -1,4 +1,4 @@
-//! The hosts that a fence device has listed are believed as long as it is the same device.
+//! Discards a fence device's host list when its definition changes.
 
 use rota_cib::nvset::NvSet;
 use rota_cib::resource::Primitive;
@@ -24,7 +24,7 @@ impl Definition {
 impl ClusterState {
     /// The devices that have listed hosts, as they are configured.
     pub(super) fn listing_devices(&self) -> Vec<(Text, Option<Definition>)> {
-        // Members that do not forget would fence with what the others have forgotten.
+        // Replicas below this level would keep the lists, and their state would differ.
         if self.listed.is_empty() || self.level() < level::LISTS_END {
             return Vec::new();
         }
@@ -32,8 +32,7 @@ impl ClusterState {
         ids.map(|id| (id.clone(), Definition::of(&self.cib.config, id))).collect()
     }
 
-    /// Forgets the hosts of devices that are others now. They list them anew at their next start or
-    /// monitor.
+    /// Discards the host lists of changed devices. Their next start or monitor lists the hosts again.
     pub(super) fn forget_hosts(&mut self, before: Vec<(Text, Option<Definition>)>) {
         for (id, before) in before {
             if before.is_none() || Definition::of(&self.cib.config, &id) != before {

@@ -8,13 +8,13 @@ use crate::protocol::entry::OperationResult;
 use crate::protocol::level::{DISPLACED, ROLES, TRIED};
 
 impl ClusterState {
-    /// After a step of a clone its instances are to hear of it; after a notification one of them has.
+    /// Adds the post-notifications of a clone operation, or removes one that was delivered.
     pub(crate) fn track_notifications(&mut self, result: &OperationResult) {
         let (what, resource) = (&result.record.operation, &result.resource);
         let is_here =
             |node: &NodeName, op: &ResourceOp| *node == result.node && op.resource == *resource;
         if !result.recorded {
-            // What it answered is of no consequence.
+            // The exit code of a notification does not matter.
             return self.forget_notices(|node, op| is_here(node, op) && op.key.operation == *what);
         }
         if result.is_unexpected() && !(is_told_if_it_fails(what) && self.level() >= TRIED) {
@@ -24,11 +24,11 @@ impl ClusterState {
             self.forget_notices(is_here);
         }
         let Some(next) = &result.afterwards else { return };
-        // With the next step of a clone the one before is no news any more.
+        // The clone's next operation supersedes the notifications of the previous one.
         self.unheard.retain_mut(|notices| {
             notices.unit == next.unit || notices.keep(|_, op| op.leaf() != leaf(resource))
         });
-        // Who is lost meanwhile hears nothing, and its next life has not been there.
+        // Skip incarnations that have ended; their successors need no notification.
         let mut next = (**next).clone();
         let counts_all = self.level() < DISPLACED;
         let is_member = |node: &NodeName| {
@@ -45,7 +45,7 @@ impl ClusterState {
         }
     }
 
-    /// A node is gone, and with it whoever was to hear anything there.
+    /// Drops the notifications for a node that is gone.
     pub(super) fn drop_notifications_for(&mut self, gone: &NodeName) {
         self.forget_notices(|node, _| node == gone);
     }

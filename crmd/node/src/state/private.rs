@@ -1,5 +1,5 @@
-//! Private attributes of nodes (`attrd_updater --private`): agents' notes to each other. They stand
-//! in no Cib, no plan reads them, and they die with their node as its transient attributes do.
+//! Private node attributes (`attrd_updater --private`), which agents use to communicate. They are not in the CIB, the
+//! scheduler does not read them, and they are cleared with the transient attributes.
 
 use std::collections::BTreeMap;
 
@@ -16,7 +16,7 @@ use crate::protocol::entry::Entry;
 /// Private attributes by node and name.
 pub type PrivateAttributes = BTreeMap<NodeName, BTreeMap<Text, Text>>;
 
-/// A write of a transient attribute, as it was asked for.
+/// A requested write of a transient attribute.
 pub(super) struct Write {
     pub(super) node: NodeId,
     pub(super) name: Text,
@@ -26,9 +26,8 @@ pub(super) struct Write {
 }
 
 impl ClusterState {
-    /// An entry as it is carried out: an attribute stays what the first writer of its name made it
-    /// (attrd_updater(8): "If this creates a new attribute, never write the attribute to CIB").
-    /// The node and the change, when it is a private attribute's.
+    /// The node and the change, if an entry writes a private attribute. The first write of a name decides whether it is
+    /// private (attrd_updater(8): "If this creates a new attribute, never write the attribute to CIB").
     pub(super) fn as_private(&self, entry: &Entry) -> Option<(NodeId, AttributeChange)> {
         let write = self.write_of(entry)?;
         let is_private = if self.is_private(&write.name) {
@@ -39,7 +38,7 @@ impl ClusterState {
         is_private.then(|| (write.node, change_of(write)))
     }
 
-    /// The change of the Cib that a private write is, when there is a public attribute of its name.
+    /// The CIB change for a private write to a name that is already public.
     ///
     /// # Errors
     /// When there is no such node.
@@ -72,7 +71,7 @@ impl ClusterState {
     }
 
     /// # Errors
-    /// When no document could hold the value: it is shown in some.
+    /// When a CIB document could not hold the value; some of them show it.
     pub(super) fn write_private(
         &mut self,
         node: NodeId,
@@ -139,7 +138,7 @@ impl ClusterState {
         self.private.values().any(|known| known.contains_key(name))
     }
 
-    /// What the cluster itself writes and reads counts as there: hidden, no plan would see it.
+    /// Whether a name is public. The cluster's own attributes always are, because the scheduler must see them.
     pub(super) fn is_public(&self, name: &Text) -> bool {
         let is_ours = name == "shutdown"
             || name.starts_with("fail-count-")
@@ -149,11 +148,10 @@ impl ClusterState {
     }
 }
 
-/// What a write makes of a value. The rules are those of attributes in the Cib, worked out where there
-/// is nothing else.
+/// The value after a write, computed by the CIB's rules on a scratch CIB.
 ///
 /// # Errors
-/// When no document could hold the new one.
+/// When the CIB cannot hold the new value.
 pub(super) fn value_after(
     asked: &AttributeChange,
     value: Option<Text>,
@@ -171,7 +169,7 @@ pub(super) fn value_after(
     Ok(pairs.flat_map(|set| &set.pairs).find_map(|pair| pair.value.clone()))
 }
 
-/// A Cib that holds nothing but the attribute that is asked for.
+/// A CIB with only this attribute.
 fn only(asked: &AttributeChange, value: Option<Text>) -> Cib {
     let pair = value.map(|value| NvPair {
         name: Some(asked.name.clone()),

@@ -1,4 +1,4 @@
-//! One node goes on alone, because a person says that all others are gone for good.
+//! Recovers a cluster from one node, after an administrator has declared all others permanently lost.
 
 use std::collections::BTreeMap;
 
@@ -10,12 +10,12 @@ use crate::protocol::entry::{CodecError, Member, Proposal};
 
 use super::ClusterState;
 
-/// A node that is none any more.
+/// A node that the recovery removed.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Gone {
-    /// Its name, and where it was reached.
+    /// Its name and addresses.
     pub member: Member,
-    /// What people had said of it: that goes with it.
+    /// Its removed CIB entry.
     pub entry: Option<NodeEntry>,
 }
 
@@ -32,9 +32,8 @@ impl ClusterState {
         Ok(state)
     }
 
-    /// The state that the copy of the log on node `me` leads to, with `me` as the cluster's only node,
-    /// and who else was one. Configuration and constraints stay; what ran on the others is free to run
-    /// here.
+    /// The state from the log of `me`, with `me` as the only node, and the removed nodes. The configuration is kept,
+    /// and the other nodes' resources may start here.
     ///
     /// # Errors
     /// When the copy cannot be read.
@@ -66,11 +65,11 @@ impl ClusterState {
         };
         let gone: Vec<Gone> = others.map(with_entry).collect();
         for one in &gone {
-            // Only who is up or unclean could be refused.
+            // This fails only for online or unclean nodes.
             let _ = state.remove(one.member.id, None, at, &mut Vec::new());
         }
-        // They hold a log in which they are a majority. Who answers them with keys that they know can tell them that
-        // they are out; with other keys they would found the old cluster again.
+        // The removed nodes are a majority in their own logs. With the old keys this node can tell them that they were
+        // removed; after a rotation they would re-form the old cluster.
         state.left_with_keys = None;
         state.project(at, &mut Vec::new());
         Ok((state, gone))

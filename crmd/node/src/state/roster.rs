@@ -1,4 +1,4 @@
-//! Who is a node: founding, joining, removing.
+//! The node list: creating the cluster, and adding and removing nodes.
 
 use crate::cib;
 use crate::limits::TOKENS_MAX;
@@ -11,7 +11,7 @@ use std::sync::Arc;
 
 use super::{ClusterState, News};
 
-/// The answer to a newcomer without a good secret.
+/// The refusal of an invalid join token.
 pub const NO_SUCH_TOKEN: &str = "the join token has expired or was already used; create a new one with 'rota cluster \
      token' on a member";
 
@@ -33,17 +33,17 @@ impl ClusterState {
         self.name_of(*node).map_or_else(|| cause.to_string(), |name| format!("{name} was fenced"))
     }
 
-    /// Whether the node is a member of the present view with this very life.
+    /// Whether this incarnation of the node is in the current membership.
     pub fn is_member(&self, node: NodeId, life: Incarnation) -> bool {
         self.view.members.get(&node) == Some(&life)
     }
 
-    /// Whether this was the number of a node that was taken out. Nobody gets it again.
+    /// Whether this is the ID of a removed node. IDs are never reused.
     pub fn was_removed(&self, node: NodeId) -> bool {
         !self.roster.is_empty() && !self.roster.contains_key(&node) && node.0 <= self.highest_id
     }
 
-    /// Whether a join line with this secret was made and not used yet; it may be too old.
+    /// Whether this join token exists and is unused. It may have expired.
     pub fn knows_token(&self, digest: &[u8; 32]) -> bool {
         self.tokens.iter().any(|(known, _)| known == digest)
     }
@@ -99,7 +99,7 @@ impl ClusterState {
         self.tokens.remove(place);
         let id = NodeId(self.highest_id + 1);
         let member = Member { id, name: name.clone(), links };
-        // In the same step as it becomes a node: a clone would have an instance there at once.
+        // In the same entry, or a clone instance would start there at once.
         self.witnesses.extend(is_witness.then_some(id));
         self.enroll(member.clone(), at)?;
         Ok(member)
@@ -132,7 +132,7 @@ impl ClusterState {
             );
         }
         if let Some(left) = self.name_of(node).and_then(|name| self.left_running().remove(name)) {
-            // Nobody would know any more that they may run there, and others would start them.
+            // The cluster would forget these resources and start them a second time.
             let services: Vec<&str> = left.iter().map(|one| one.id.as_str()).collect();
             return Err(Text::from(format!(
                 "the node left with resources that may still be running ({}). Start it and manage them again, fence \

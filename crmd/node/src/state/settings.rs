@@ -14,7 +14,7 @@ use crate::protocol::timing::{LOST_AFTER_MAX, LOST_AFTER_MIN};
 const NAME_PROPERTY: &str = "cluster-name";
 
 impl ClusterState {
-    /// Takes it over.
+    /// Applies a cluster-wide setting.
     pub(crate) fn agree(
         &mut self,
         common: &Common,
@@ -50,7 +50,7 @@ impl ClusterState {
         Ok(())
     }
 
-    /// Somebody wants another detection time; none: that of each host's settings.
+    /// Sets the failure detection time; none selects each host's setting.
     pub(crate) fn retime(&mut self, lost_after: Option<Duration>) -> Result<(), Text> {
         if lost_after.is_some_and(|time| !(LOST_AFTER_MIN..=LOST_AFTER_MAX).contains(&time)) {
             return Err(Text::from(format!(
@@ -63,7 +63,7 @@ impl ClusterState {
         Ok(())
     }
 
-    /// By how much the detection time is longer than the one that all limits were made for.
+    /// How much the detection time exceeds the default, which all limits assume.
     pub(crate) fn more_patience(&self) -> Duration {
         self.lost_after.unwrap_or_default().saturating_sub(Timing::default().silence)
     }

@@ -1,7 +1,7 @@
-//! The roster says who is a node (architecture, D17), not what people wrote, perhaps elsewhere.
+//! Keeps the CIB's nodes in line with the roster.
 //!
-//! A configuration that was imported or restored names nodes that are none here: they would be planned
-//! for, waited for and fenced. And it may lack some that are.
+//! An imported or restored configuration may name unknown nodes, which would be scheduled, waited for and fenced. It
+//! may also lack existing ones.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,9 +12,8 @@ use rota_ids::{NodeId, Text};
 use crate::cib;
 use crate::protocol::entry::Roster;
 
-/// Makes the nodes of a configuration that has just been changed those of the roster: an entry is
-/// known by its name and has the number that it has here; strangers go; who is missing comes back as
-/// it was `before`. Remote nodes are no members and stay as written. Gives the strangers' names.
+/// Matches an edited configuration's nodes to the roster by name. It corrects their IDs, drops unknown nodes, and
+/// restores missing ones from `before`. Remote nodes are unchanged. Returns the dropped names.
 pub(super) fn leave_out(cib: &mut Cib, before: &[NodeEntry], roster: &Roster) -> Vec<Text> {
     let mut strangers = Vec::new();
     let mut known = BTreeSet::new();

@@ -1,4 +1,4 @@
-//! What all nodes do together, while they run: other keys, other links, other times.
+//! Applies cluster-wide changes: keys, links and timing.
 
 use rota_ids::{NodeId, Text, WallTime};
 use rota_membership::View;
@@ -9,7 +9,7 @@ use crate::protocol::level::ATTRIBUTE;
 use super::{ClusterState, News};
 
 impl ClusterState {
-    /// Takes in what somebody wants of all nodes, or what one of them has done of it.
+    /// Applies the request for a cluster-wide change, or a node's progress with one.
     pub(super) fn together(&mut self, entry: &Entry, news: &mut Vec<News>) -> Result<(), Text> {
         match entry {
             Entry::TokenMade { digest, expires } => self.keep_token(*digest, *expires),
@@ -31,8 +31,7 @@ impl ClusterState {
         Ok(())
     }
 
-    /// Others belong together now: who is lost is not waited for, and another program may run where a
-    /// daemon has begun anew.
+    /// Installs a membership. Changes stop waiting for lost nodes, and a restarted daemon may run another release.
     pub(super) fn regroup(
         &mut self,
         view: &View,

@@ -1,4 +1,4 @@
-//! Whose watchdog is armed, and since when it gets no food (see [`crate::protocol::watchdog`]).
+//! The replicated state of the watchdogs (see [`crate::protocol::watchdog`]).
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use super::ClusterState;
 use crate::protocol::watchdog::{Armed, Word};
 
-/// What nodes have said of their watchdogs.
+/// The reported state of all watchdogs.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Watchdogs {
@@ -43,7 +43,8 @@ impl ClusterState {
             && !self.watchdogs.of(node, boot).is_some_and(|armed| armed.is_doomed)
     }
 
-    /// Nothing is taken back by whoever starves already: others are counting the seconds.
+    /// Applies a watchdog change. A node that gets no leases cannot change it, because others are waiting for its
+    /// timeout.
     pub(super) fn watchdog_word(&mut self, node: NodeId, boot: BootId, word: &Word) {
         if !self.may_feed(node, boot) {
             return;
@@ -68,8 +69,8 @@ impl ClusterState {
         armed.extend(new.map(|new| (node, new)));
     }
 
-    /// A view was installed: who is lost starves, who is back does not, and who has left or booted has to say it
-    /// anew.
+    /// Updates the watchdogs for a new membership. Lost nodes get no leases, returned ones do, and a node that has left
+    /// or rebooted must report its watchdog again.
     pub(super) fn note_who_starves(&mut self) {
         let (view, unclean) = (&self.view, BTreeMap::from_iter(self.lost_nodes()));
         self.watchdogs.unusable.retain(|node, _| view.members.contains_key(node));
@@ -84,7 +85,7 @@ impl ClusterState {
         });
     }
 
-    /// A wait counts for a node that is lost, and has been without a lease all the time.
+    /// Checks a watchdog verdict: the node must be lost, and must have had no lease during the whole wait.
     pub(super) fn check_wait(&self, node: NodeId, verdict: &Verdict) -> Result<(), Text> {
         let Proof::Watchdog { since, .. } = verdict.proof else { return Ok(()) };
         let lost = self.node_state(node).lost().filter(|life| Some(*life) == verdict.incarnation);

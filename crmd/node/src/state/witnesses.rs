@@ -1,8 +1,7 @@
-//! Witnesses: they vote, and run no service ever.
+//! Witnesses, which vote and never run resources.
 //!
-//! So the loss of one holds up nobody's start, and needs no fence device: what it was never given it cannot
-//! go on with. That is why a node is a witness from its first moment to its last. One that was made a witness
-//! later might still run what it ran before.
+//! The loss of a witness therefore needs no fencing and delays no start. A node can become a witness only when it
+//! joins, because it might otherwise still run its earlier resources.
 
 use std::sync::Arc;
 
@@ -19,8 +18,8 @@ impl ClusterState {
         self.witnesses.contains(&node)
     }
 
-    /// Whether nothing runs on a node, heard or not: it is a witness, and refuses to begin anything. What was
-    /// found there all the same (somebody else has started it) counts as anywhere else.
+    /// Whether a node is a witness with no active resource. A resource that was started there outside the cluster
+    /// counts as on any other node.
     pub fn runs_nothing(&self, node: NodeId) -> bool {
         self.is_witness(node) && self.services_on(node).is_empty()
     }
@@ -34,11 +33,10 @@ impl ClusterState {
             }
     }
 
-    /// Puts witnesses back into standby that a change has taken out: people say `--all`, or restore a
-    /// configuration.
+    /// Puts witnesses back into standby after a change such as `--all` or a restored configuration.
     ///
     /// # Errors
-    /// When the change was about nothing else; then it has not been made.
+    /// When the change did nothing else; it is then reverted.
     pub(super) fn keep_witnesses_idle(
         &mut self,
         change: &Change,

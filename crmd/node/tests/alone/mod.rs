@@ -1,4 +1,4 @@
-//! A cluster of one node, which leads: for tests of what a node does with what it is asked.
+//! A single-node cluster for testing how a node handles requests.
 
 use rota_ids::{BootId, Incarnation, Moment, NodeId, StartId, WallTime};
 use rota_node::entry::{Entry, Member};
@@ -58,7 +58,7 @@ impl Alone {
         self.node.replica().last_index().0
     }
 
-    /// Node 2 comes into the roster: words of strangers mean nothing.
+    /// Adds node 2 to the roster, because messages from unknown nodes are ignored.
     pub fn admit_second(&mut self) {
         let digest = [2; 32];
         let expires = WallTime(NOW.0 + 60);

@@ -1,4 +1,4 @@
-//! What is taken down and looked for is what was begun, whatever its definition says now.
+//! Stops and probes use the definition that a resource was started with.
 
 use rota_ids::{BootId, Incarnation, NodeName, StartId};
 use rota_node::entry::Entry;
@@ -13,7 +13,7 @@ fn with(operation: &str, ip: &str) -> ResourceOp {
 }
 
 impl Host {
-    /// The address that the only run begun since the last call is about.
+    /// The only run since the last call, and its `ip` parameter.
     fn about(&mut self) -> (RunId, String) {
         let begun: Vec<_> = std::mem::take(&mut self.todo)
             .into_iter()
@@ -35,14 +35,14 @@ impl Host {
 }
 
 #[test]
-fn what_is_taken_down_is_what_was_brought_up_whatever_its_definition_says_now() {
+fn a_resource_is_stopped_with_the_parameters_of_its_start() {
     let mut host = Host::new();
     assert_eq!(host.done(1, with("start", "10.0.0.1")), "10.0.0.1");
     assert_eq!(host.done(2, with("monitor", "10.0.0.2")), "10.0.0.2", "a look is a look");
     assert_eq!(host.done(3, with("stop", "10.0.0.2")), "10.0.0.1");
     assert_eq!(host.done(4, with("stop", "10.0.0.2")), "10.0.0.2", "nothing is up any more");
 
-    // What was taken up by a reload holds; a daemon that is restarted knows it.
+    // Reloaded parameters apply, also after a daemon restart.
     host.done(5, with("start", "10.0.0.3"));
     host.done(6, with("reload-agent", "10.0.0.4"));
     let memory = host.local.memory_if_changed();
@@ -50,7 +50,7 @@ fn what_is_taken_down_is_what_was_brought_up_whatever_its_definition_says_now() 
     host.local = Local::new(NodeName::from("n1"), life, at(7), memory);
     assert_eq!(host.done(8, with("demote", "10.0.0.5")), "10.0.0.4");
 
-    // Found not to be running, it may be begun by anybody as anything.
+    // Once it is found stopped, the old parameters no longer apply.
     let look = ResourceOp { is_probe: true, expected_rc: 7, ..with("monitor", "10.0.0.5") };
     host.take(at(9), order(9, token(1, 9), look));
     let (run, _) = host.about();
@@ -58,9 +58,8 @@ fn what_is_taken_down_is_what_was_brought_up_whatever_its_definition_says_now() 
     assert_eq!(host.done(10, with("stop", "10.0.0.6")), "10.0.0.6");
 }
 
-/// Somebody has begun it by hand, or the cluster manager before this one.
 #[test]
-fn an_instance_that_its_clone_has_no_more_is_stopped_as_the_one_that_it_was() {
+fn an_orphaned_clone_instance_is_stopped_with_its_original_meta_attributes() {
     let pair = |name: &str, value: &str| (format!("CRM_meta_{name}").into(), value.into());
     let meta = vec![pair("clone", "2"), pair("globally_unique", "true")];
     let mut host = Host::new();
@@ -74,7 +73,7 @@ fn an_instance_that_its_clone_has_no_more_is_stopped_as_the_one_that_it_was() {
 }
 
 #[test]
-fn what_was_found_is_taken_down_as_what_it_was_found_as() {
+fn a_probed_resource_is_stopped_with_the_parameters_of_the_probe() {
     let mut host = Host::new();
     let look = ResourceOp { is_probe: true, expected_rc: 7, ..with("monitor", "10.0.0.1") };
     assert_eq!(host.done(1, look), "10.0.0.1");
@@ -82,9 +81,9 @@ fn what_was_found_is_taken_down_as_what_it_was_found_as() {
     assert_eq!(host.done(3, with("stop", "10.0.0.2")), "10.0.0.2", "nothing is up any more");
 }
 
-/// A package was removed, and the service is to be run by another agent now. The old one was asked for it for ever.
+/// The old agent's package was removed, and the resource now uses another agent.
 #[test]
-fn what_an_agent_had_begun_that_is_gone_is_looked_for_by_the_new_one() {
+fn a_probe_falls_back_to_the_new_agent_if_the_old_one_is_missing() {
     let mut host = Host::new();
     host.done(1, with("start", "10.0.0.1"));
     let look = ResourceOp {
@@ -105,10 +104,9 @@ fn what_an_agent_had_begun_that_is_gone_is_looked_for_by_the_new_one() {
     assert_eq!(asked, Some("Other"));
 }
 
-/// A package was removed while its service ran, and somebody cleaned the failure up: the service was started
-/// on the next host as well.
+/// Otherwise a cleanup after the agent's package was removed would start the resource on a second host.
 #[test]
-fn a_first_look_without_the_agent_that_has_begun_it_finds_no_peace() {
+fn a_probe_of_a_started_resource_fails_if_its_agent_is_missing() {
     for ip in ["10.0.0.1", "10.0.0.2"] {
         let mut host = Host::new();
         host.done(1, with("start", "10.0.0.1"));
@@ -122,9 +120,9 @@ fn a_first_look_without_the_agent_that_has_begun_it_finds_no_peace() {
     }
 }
 
-/// A second look was under way when the start was ordered, and ended after that.
+/// The probe is in flight when the start is requested.
 #[test]
-fn a_look_that_finds_nothing_forgets_no_start_behind_it() {
+fn a_negative_probe_keeps_the_parameters_of_a_queued_start() {
     let mut host = Host::new();
     let look = ResourceOp { is_probe: true, expected_rc: 7, ..with("monitor", "10.0.0.1") };
     host.take(at(1), order(1, token(1, 1), look));
@@ -136,10 +134,10 @@ fn a_look_that_finds_nothing_forgets_no_start_behind_it() {
     assert_eq!(host.done(5, with("stop", "10.0.0.2")), "10.0.0.1");
 }
 
-/// A restart for other parameters was broken off after its demotion: the promotion that follows must not
-/// look as if it had brought them into effect.
+/// A restart for new parameters was aborted after its demotion. The next promotion must not appear to have applied
+/// them.
 #[test]
-fn what_is_promoted_with_old_parameters_is_recorded_with_them() {
+fn a_promotion_with_old_parameters_is_recorded_with_them() {
     let of = |operation, ip: &str| {
         let (start, all) = (format!("digest of {ip}").into(), format!("all of {ip}").into());
         ResourceOp { digests: Digests { start, all, ..Digests::default() }, ..with(operation, ip) }
@@ -149,7 +147,7 @@ fn what_is_promoted_with_old_parameters_is_recorded_with_them() {
     assert_eq!(host.done(2, of("promote", "10.0.0.1")), "10.0.0.1");
     assert_eq!(host.done(3, of("demote", "10.0.0.2")), "10.0.0.1");
     assert_eq!(host.done(4, of("promote", "10.0.0.2")), "10.0.0.1");
-    // Whoever forgot its history finds it like this.
+    // A probe after a refresh reports the old parameters too.
     let look = ResourceOp { is_probe: true, expected_rc: 7, ..of("monitor", "10.0.0.2") };
     host.take(at(5), order(5, token(1, 5), look));
     let (run, _) = host.about();
@@ -162,10 +160,10 @@ fn what_is_promoted_with_old_parameters_is_recorded_with_them() {
     assert_eq!(host.done(8, of("promote", "10.0.0.2")), "10.0.0.2");
 }
 
-/// In maintenance a file system got another place, and its history was forgotten. Nothing was mounted there:
-/// it was mounted on the next host as well.
+/// Otherwise a file system whose mount point was changed in maintenance would, after a refresh, be mounted on a second
+/// host.
 #[test]
-fn a_first_look_finds_what_was_begun_with_other_parameters() {
+fn a_probe_finds_a_resource_that_was_started_with_other_parameters() {
     let of = |operation, ip: &str| {
         let start = format!("digest of {ip}").into();
         ResourceOp { digests: Digests { start, ..Digests::default() }, ..with(operation, ip) }
@@ -183,7 +181,7 @@ fn a_first_look_finds_what_was_begun_with_other_parameters() {
     assert_eq!(host.told(), [0, 0], "it runs");
     assert_eq!(host.done(3, of("demote", "10.0.0.2")), "10.0.0.1", "it is known still");
 
-    // It has ended meanwhile. Perhaps somebody has begun the other one by hand.
+    // It has stopped meanwhile, but may have been started by hand with the new parameters.
     host.told();
     let (run, _) = looks(&mut host, 4);
     host.ended(at(4), run, ended(7, ExecStatus::Done));

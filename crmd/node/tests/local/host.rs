@@ -1,4 +1,4 @@
-//! One node by itself, and what it is given.
+//! A local executor and its test inputs.
 
 use rota_ids::{BootId, Incarnation, Moment, NodeName, StartId, Term, ViewId, WallTime};
 use rota_node::entry::Entry;
@@ -47,7 +47,7 @@ pub fn ended(rc: i32, status: ExecStatus) -> AgentOutcome {
     }
 }
 
-/// A node's own resources with everything that comes out of them.
+/// A local executor with its collected entries and effects.
 pub struct Host {
     pub local: Local,
     pub entries: Vec<Entry>,
@@ -80,7 +80,7 @@ impl Host {
             .collect()
     }
 
-    /// Results told since the last call: exit codes.
+    /// The exit codes reported since the last call.
     pub fn told(&mut self) -> Vec<i32> {
         std::mem::take(&mut self.entries)
             .into_iter()

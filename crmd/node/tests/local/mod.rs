@@ -1,4 +1,4 @@
-//! What a node does with orders, and what it tells of them.
+//! How a node executes action requests and reports their results.
 
 mod begun;
 mod host;

@@ -1,4 +1,4 @@
-//! Monitors give way to actions, and go on afterwards.
+//! Monitors pause for other operations and resume afterwards.
 
 use rota_ids::{BootId, Incarnation, NodeName, StartId, Term};
 use rota_node::entry::Entry;
@@ -9,13 +9,13 @@ use rota_transition::{OpKey, ResourceOp};
 
 use super::host::{Host, at, ended, op, order, token};
 
-/// What a monitor finds that expects a resource in this role.
+/// A recurring monitor that expects this exit code.
 fn watch(interval: u32, expected_rc: i32) -> ResourceOp {
     ResourceOp { expected_rc, ..op("monitor", interval) }
 }
 
 impl Host {
-    /// Takes a monitor that comes back and lets it find what it expects.
+    /// Starts a recurring monitor and completes its first run as expected.
     fn watched(&mut self, number: u64, op: ResourceOp) {
         let rc = op.expected_rc;
         self.take(at(0), order(number, token(1, number), op));
@@ -25,7 +25,7 @@ impl Host {
         self.told();
     }
 
-    /// Intervals of the monitors that are begun at this time.
+    /// The intervals of the monitors that start at this time.
     fn monitors(&mut self, now: Now) -> Vec<u32> {
         self.local.wake(now, &mut self.todo);
         let todo = std::mem::take(&mut self.todo);
@@ -38,7 +38,7 @@ impl Host {
 }
 
 #[test]
-fn no_monitor_runs_or_queues_while_something_is_done_to_its_resource() {
+fn monitors_pause_during_another_operation_of_their_resource() {
     for action in ["start", "promote", "demote", "reload-agent", "stop", "migrate_to"] {
         let mut host = Host::new();
         host.watched(1, watch(1000, 0));
@@ -54,7 +54,7 @@ fn no_monitor_runs_or_queues_while_something_is_done_to_its_resource() {
 }
 
 #[test]
-fn after_a_change_of_role_only_what_expects_the_new_role_goes_on() {
+fn only_monitors_for_the_new_role_resume_after_a_role_change() {
     for (action, rc, goes_on) in [
         ("demote", 0, vec![1000]),
         ("promote", 0, vec![2000]),
@@ -81,7 +81,7 @@ fn after_a_change_of_role_only_what_expects_the_new_role_goes_on() {
 }
 
 #[test]
-fn a_first_result_that_is_waited_for_comes_at_once_after_the_action_or_is_given_up() {
+fn an_interrupted_first_monitor_reruns_at_once_or_is_cancelled() {
     for (action, expected) in [("reload-agent", vec![1000]), ("promote", vec![])] {
         let mut host = Host::new();
         host.take(at(0), order(1, token(1, 1), watch(1000, 0)));
@@ -108,8 +108,8 @@ fn monitors_wait_also_for_an_action_that_an_earlier_daemon_began() {
     assert_eq!(later.monitors(at(9000)), Vec::<u32>::new());
 }
 
-/// Found by a seed: the stop that a minority had asked for died with the daemon, the start before it came
-/// to its end in the next one, and the device's monitor was refused thirty times a second.
+/// The stop without quorum dies with the daemon, and the earlier start completes in the next daemon. Refusing the
+/// monitor would cause a transition loop.
 #[test]
 fn a_monitor_is_taken_when_the_start_outlived_the_stop_of_a_minority() {
     let device = |operation: &str, interval| ResourceOp {
@@ -130,9 +130,9 @@ fn a_monitor_is_taken_when_the_start_outlived_the_stop_of_a_minority() {
     assert_eq!(host.begun().len(), 1, "it is refused: {:?}", host.entries);
 }
 
-/// What it did without a quorum has numbers beyond those of every DC of the same term.
+/// Requests that a node issues without quorum have higher IDs than those of the DC in that term.
 #[test]
-fn a_monitor_that_is_ordered_after_a_lonely_time_goes_on() {
+fn a_monitor_requested_after_quorum_returns_is_run() {
     let mut host = Host::new();
     let mut stop = order(1, token(1, 1), op("stop", 0));
     stop.id = OrderId::of_own(Term(1), BootId(7), RunId(1));
@@ -147,10 +147,9 @@ fn a_monitor_that_is_ordered_after_a_lonely_time_goes_on() {
     assert_eq!(host.begun().len(), 1, "it was ended at once");
 }
 
-/// What looks whether it stays down is no monitor of something that this node has stopped: it was refused and
-/// ordered again for ever.
+/// Refusing a monitor for the stopped role would cause a transition loop.
 #[test]
-fn what_was_stopped_without_a_quorum_is_watched_whether_it_stays_down() {
+fn a_resource_stopped_without_quorum_accepts_a_monitor_for_the_stopped_role() {
     for (expected_rc, begins) in [(7, 1), (0, 0)] {
         let mut host = Host::new();
         let stop = op("stop", 0);
@@ -165,7 +164,6 @@ fn what_was_stopped_without_a_quorum_is_watched_whether_it_stays_down() {
     }
 }
 
-/// Two hundred agents began at the same moment, and every ten seconds again.
 #[test]
 fn after_a_restart_of_the_daemon_monitors_do_not_run_all_at_once() {
     let mut host = Host::new();
@@ -183,7 +181,7 @@ fn after_a_restart_of_the_daemon_monitors_do_not_run_all_at_once() {
 }
 
 #[test]
-fn a_monitor_ends_when_a_first_look_finds_nothing() {
+fn a_negative_probe_cancels_the_recurring_monitor() {
     for (found, goes_on) in [(0, vec![1_000]), (7, vec![])] {
         let mut host = Host::new();
         host.watched(1, watch(1_000, 0));

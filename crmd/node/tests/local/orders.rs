@@ -1,4 +1,4 @@
-//! Which orders are taken, and which results are told.
+//! Which action requests are accepted, and which results are reported.
 
 use rota_ids::{BootId, Incarnation, NodeName, StartId, Term};
 use rota_node::entry::Entry;
@@ -10,7 +10,7 @@ use rota_transition::ResourceOp;
 use super::host::{Host, at, ended, op, order, token};
 
 #[test]
-fn an_order_of_an_older_dc_is_refused() {
+fn a_request_from_an_older_dc_is_refused() {
     let mut host = Host::new();
     assert_eq!(host.take(at(0), order(1, token(5, 1), op("start", 0))), Taken::Yes);
     host.begun();
@@ -20,7 +20,7 @@ fn an_order_of_an_older_dc_is_refused() {
 }
 
 #[test]
-fn the_question_of_a_new_dc_closes_the_door_for_the_old_one() {
+fn the_token_of_a_new_dc_locks_out_the_old_one() {
     let mut host = Host::new();
     host.local.see(token(6, 0));
     let old = order(1, token(5, 1), op("start", 0));
@@ -28,7 +28,7 @@ fn the_question_of_a_new_dc_closes_the_door_for_the_old_one() {
 }
 
 #[test]
-fn an_order_that_is_brought_twice_is_carried_out_once() {
+fn a_duplicate_request_is_executed_once() {
     let mut host = Host::new();
     let once = order(1, token(5, 1), op("start", 0));
     assert_eq!(host.take(at(0), once.clone()), Taken::Yes);
@@ -41,7 +41,7 @@ fn an_order_that_is_brought_twice_is_carried_out_once() {
 }
 
 #[test]
-fn a_device_that_lists_other_hosts_is_news_though_it_works_as_before() {
+fn a_changed_host_list_is_reported_although_the_result_is_the_same() {
     let mut host = Host::new();
     host.take(at(0), order(1, token(5, 1), op("monitor", 1000)));
     let mut told = Vec::new();
@@ -57,7 +57,7 @@ fn a_device_that_lists_other_hosts_is_news_though_it_works_as_before() {
 }
 
 #[test]
-fn of_a_monitor_only_the_first_result_and_changes_are_told() {
+fn a_monitor_reports_only_its_first_result_and_changes() {
     let mut host = Host::new();
     host.take(at(0), order(1, token(5, 1), op("monitor", 1000)));
     let mut told = Vec::new();
@@ -73,7 +73,7 @@ fn of_a_monitor_only_the_first_result_and_changes_are_told() {
 }
 
 #[test]
-fn monitors_keep_their_pace_from_start_to_start() {
+fn the_monitor_interval_counts_from_start_to_start() {
     let mut host = Host::new();
     host.take(at(0), order(1, token(5, 1), op("monitor", 1000)));
     let first = host.begun()[0].0;
@@ -85,7 +85,7 @@ fn monitors_keep_their_pace_from_start_to_start() {
 }
 
 #[test]
-fn what_may_have_ended_is_looked_at_before_its_time() {
+fn a_hint_that_a_resource_ended_triggers_an_early_monitor() {
     let mut host = Host::new();
     host.take(at(0), order(1, token(5, 1), op("monitor", 60_000)));
     let first = host.begun()[0].0;
@@ -105,9 +105,9 @@ fn what_may_have_ended_is_looked_at_before_its_time() {
     assert!(host.begun().is_empty(), "that is known");
 }
 
-/// The reload went well, which is on record as a start.
+/// A successful reload would be recorded as a start.
 #[test]
-fn what_was_stopped_for_want_of_a_quorum_is_not_reloaded() {
+fn a_resource_stopped_without_quorum_is_not_reloaded() {
     let mut host = Host::new();
     let stop = host.local.take_alone(at(0), op("stop", 0), &mut host.entries, &mut host.todo);
     host.ended(at(10), stop.unwrap(), ended(0, ExecStatus::Done));
@@ -117,9 +117,9 @@ fn what_was_stopped_for_want_of_a_quorum_is_not_reloaded() {
     assert!(matches!(host.entries.last(), Some(Entry::Cancelled { .. })));
 }
 
-/// It counted, and kept the service from that node.
+/// A failure would count against the resource on this node.
 #[test]
-fn that_a_minority_finds_nothing_to_demote_is_no_failure() {
+fn demoting_a_stopped_resource_without_quorum_is_no_failure() {
     let mut host = Host::new();
     let demote = host.local.take_alone(at(0), op("demote", 0), &mut host.entries, &mut host.todo);
     host.ended(at(10), demote.unwrap(), ended(7, ExecStatus::Done));
@@ -139,7 +139,7 @@ fn a_stop_ends_the_monitors_of_its_resource() {
 }
 
 #[test]
-fn an_operation_whose_end_is_lost_is_looked_at_and_not_repeated() {
+fn a_start_or_promotion_with_a_lost_result_is_probed_and_not_repeated() {
     for (lost, seen, expected) in [("start", 0, 0), ("start", 7, 7), ("promote", 8, 0)] {
         let mut host = Host::new();
         host.take(at(0), order(1, token(5, 1), op(lost, 0)));
@@ -154,7 +154,7 @@ fn an_operation_whose_end_is_lost_is_looked_at_and_not_repeated() {
 
 /// A unit of systemd has no keeper, and its stop may still stand behind others when the daemon restarts.
 #[test]
-fn a_stop_whose_end_is_lost_is_done_again() {
+fn a_stop_with_a_lost_result_is_repeated() {
     for (operation, rc) in [("stop", 0), ("stop", 1), ("reload-agent", 0)] {
         let mut host = Host::new();
         host.take(at(0), order(1, token(5, 1), op(operation, 0)));
@@ -180,7 +180,7 @@ fn first_result(operation: &str, rc: i32, status: ExecStatus) -> (i32, bool) {
 }
 
 #[test]
-fn an_agent_that_ran_was_executed_whatever_it_said() {
+fn the_execution_status_is_done_for_any_exit_code() {
     for rc in [1, 2, 3, 6, 7, 9, 99] {
         assert_eq!(first_result("monitor", rc, ExecStatus::Done), (0, true), "{rc}");
     }
@@ -188,16 +188,16 @@ fn an_agent_that_ran_was_executed_whatever_it_said() {
     assert_eq!(first_result("monitor", 1, ExecStatus::TimedOut), (2, true));
 }
 
-/// As that of a missing agent, for which nobody is fenced (rota-policy, `failures`).
+/// It is recorded like that of a missing agent, which causes no fencing (rota-policy, `failures`).
 #[test]
-fn a_stop_that_was_never_begun_is_not_one_that_failed() {
+fn a_stop_that_never_ran_is_recorded_as_not_installed() {
     assert_eq!(first_result("stop", 1, ExecStatus::NotExecuted), (7, true));
     assert_eq!(first_result("stop", 1, ExecStatus::Error), (4, true));
     assert_eq!(first_result("start", 1, ExecStatus::NotExecuted), (4, true));
 }
 
 #[test]
-fn what_is_degraded_works() {
+fn a_degraded_result_in_the_expected_role_is_no_failure() {
     assert_eq!(first_result("monitor", 190, ExecStatus::Done), (0, false));
     assert_eq!(
         first_result("monitor", 191, ExecStatus::Done),
@@ -207,7 +207,7 @@ fn what_is_degraded_works() {
 }
 
 #[test]
-fn a_restarted_daemon_goes_on_with_its_monitors_and_knows_its_open_orders() {
+fn a_restarted_daemon_resumes_its_monitors_and_open_requests() {
     let mut host = Host::new();
     host.take(at(0), order(1, token(5, 1), op("monitor", 1000)));
     let monitor = host.begun()[0].0;
@@ -238,7 +238,7 @@ fn a_result_is_kept_until_the_log_has_it() {
 }
 
 #[test]
-fn what_never_began_begins_after_a_restart_of_the_daemon() {
+fn a_queued_operation_starts_after_a_daemon_restart() {
     let mut host = Host::new();
     host.take(at(0), order(1, token(5, 1), op("start", 0)));
     host.take(at(0), order(2, token(5, 1), op("promote", 0)));
@@ -251,7 +251,7 @@ fn what_never_began_begins_after_a_restart_of_the_daemon() {
 }
 
 #[test]
-fn a_fence_device_is_watched_over_rather_than_run() {
+fn only_the_start_of_a_fence_device_runs_its_agent_and_not_its_probe_or_stop() {
     let mut host = Host::new();
     let device = |operation: &str| ResourceOp { class: "stonith".into(), ..op(operation, 0) };
     host.take(at(0), order(1, token(5, 1), device("monitor")));
@@ -266,9 +266,9 @@ fn a_fence_device_is_watched_over_rather_than_run() {
     assert_eq!((host.begun().len(), host.told()), (0, vec![0]));
 }
 
-/// Each new life of the daemon reads the log again, and who loses its memory uses numbers a second time.
+/// Each incarnation replays the log, and one that has lost its runtime state reuses call IDs.
 #[test]
-fn the_result_of_another_life_with_the_same_number_is_not_the_one_that_waits() {
+fn a_result_of_another_incarnation_does_not_settle_one_with_the_same_number() {
     let mut host = Host::new();
     host.take(at(0), order(1, token(5, 1), op("start", 0)));
     let start = host.begun()[0].0;

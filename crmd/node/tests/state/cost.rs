@@ -1,4 +1,4 @@
-//! What services cost a node, and what a node leaves running.
+//! Power state after fencing, and resources that a node leaves running.
 
 use rota_cib::change::{Change, ReplaceConfig};
 use rota_cib::status::OperationRecord;
@@ -9,7 +9,7 @@ use rota_node::state::Answer;
 
 use super::log::{Log, NOW, life};
 
-/// The end of a stop on a node.
+/// The result of a stop on a node.
 pub fn stop_ended(node: &str, rc: i32, call_id: i64) -> Entry {
     let record = OperationRecord {
         id: "web_last_0".into(),
@@ -37,7 +37,7 @@ pub fn stop_ended(node: &str, rc: i32, call_id: i64) -> Entry {
 }
 
 #[test]
-fn a_reboot_is_owed_until_the_node_is_on_again() {
+fn the_power_on_of_a_reboot_is_pending_until_the_node_is_on() {
     let note = |outcome, wish| {
         Entry::FencingNote(HistoryEntry {
             target: "n2".into(),
@@ -62,7 +62,7 @@ fn a_reboot_is_owed_until_the_node_is_on_again() {
     log.propose(note(off(), Wish::Off));
     assert!(!owed(&log), "it is to stay off");
 
-    // Somebody wants it off while the proof for its reboot is on its way.
+    // A power-off is requested before the reboot's verdict is committed.
     let mut log = Log::new();
     let (target, life) = want_n2_off(&mut log);
     log.propose(note(off(), Wish::Reboot));
@@ -71,7 +71,7 @@ fn a_reboot_is_owed_until_the_node_is_on_again() {
     assert!(log.state.fence_asked.is_empty() && !owed(&log), "who asked was told that it is off");
 }
 
-/// Somebody asks for n2 to stay off; whom and which life that means.
+/// Requests that n2 stays off. Returns the target and its incarnation.
 fn want_n2_off(log: &mut Log) -> (NodeName, Option<rota_ids::Incarnation>) {
     let (target, life) = (NodeName::from("n2"), Some(life(2, 1)));
     log.propose(Entry::FenceAsked {
@@ -83,9 +83,9 @@ fn want_n2_off(log: &mut Log) -> (NodeName, Option<rota_ids::Incarnation>) {
     (target, life)
 }
 
-/// Seed 130004952. That an older reboot had switched it on came into the log last, and it was switched on again.
+/// Seed 130004952: the power-on of an older reboot is committed last.
 #[test]
-fn the_end_of_an_older_reboot_does_not_end_the_wish_to_stay_off() {
+fn the_completion_of_an_older_reboot_does_not_override_a_power_off() {
     let mut log = Log::new();
     log.all_understand(rota_node::level::UNSEEN);
     let (target, life) = want_n2_off(&mut log);
@@ -97,13 +97,12 @@ fn the_end_of_an_older_reboot_does_not_end_the_wish_to_stay_off() {
     assert!(log.state.switched_on.is_empty(), "nobody sees to it that it is on");
 }
 
-/// A host was switched off for good, and the next DC fenced its older life once more: "reboot", so that it
-/// came on again.
+/// A later DC could otherwise reboot an older incarnation, and so power the host on.
 #[test]
-fn who_was_switched_off_for_good_is_known_to_every_later_dc() {
+fn a_requested_power_off_is_recorded_for_later_dcs() {
     let off = |log: &mut Log, wish, proof| {
         let (target, by) = (NodeName::from("n2"), "test".into());
-        // A life that no view has known yet.
+        // An incarnation that was never a member.
         let life = Some(life(22, 1));
         log.propose(Entry::FenceAsked { target: target.clone(), wish, by, life });
         log.propose(Entry::Verdict(Verdict::new(target.clone(), life, proof)));
@@ -134,7 +133,7 @@ fn started(node: &str) -> Entry {
 }
 
 #[test]
-fn what_a_node_leaves_running_is_known_until_it_is_back_or_proven_off() {
+fn resources_left_running_are_tracked_until_the_node_returns_or_is_fenced() {
     let left = |log: &Log| log.state.left_behind.contains_key(&NodeName::from("n2"));
     let gone = |log: &mut Log| {
         log.propose(started("n2"));
@@ -160,9 +159,9 @@ fn what_a_node_leaves_running_is_known_until_it_is_back_or_proven_off() {
     assert!(!left(&log), "it was stopped before");
 }
 
-/// Each node finds it out by itself, so that the time that counts is that of the failure.
+/// Every replica evaluates the rules itself, so they use the time of the failure.
 #[test]
-fn whether_a_failed_start_is_fatal_is_said_by_the_set_that_holds() {
+fn start_failure_is_fatal_follows_the_rules_of_property_sets() {
     let set = |id: &str, rule: &str, value: &str| {
         format!(
             "<cluster_property_set id='{id}'>{rule}<nvpair id='{id}-f' name='start-failure-is-fatal' \
@@ -191,9 +190,9 @@ fn whether_a_failed_start_is_fatal_is_said_by_the_set_that_holds() {
     assert_eq!(count.map(|count| count.as_str()), Some("1"));
 }
 
-/// Whoever had proven an old life over was cut off, and its verdict came when the next life had left.
+/// A partition delays the verdict until the next incarnation has left.
 #[test]
-fn a_late_verdict_on_an_old_life_frees_nothing_that_a_newer_one_left_running() {
+fn a_late_verdict_releases_nothing_that_a_newer_incarnation_left_running() {
     let mut log = Log::new();
     log.all_understand(rota_node::level::LEVEL);
     log.propose(started("n2"));
@@ -203,9 +202,9 @@ fn a_late_verdict_on_an_old_life_frees_nothing_that_a_newer_one_left_running() {
     assert_eq!(log.state.life_left_behind(NodeId(2)), Some(life(2, 1)));
 }
 
-/// The DC that had switched it off was lost at once. The next one still heard it, and nobody switched it on.
+/// The DC that powered it off is lost, and the next one still sees its last heartbeats.
 #[test]
-fn who_seems_to_have_rebooted_as_asked_is_looked_after_until_it_is_back() {
+fn a_node_that_appears_to_have_rebooted_is_tracked_until_it_joins() {
     let (mut log, target) = (Log::new(), NodeName::from("n2"));
     log.all_understand(rota_node::level::LEVEL);
     log.view(&[(1, life(1, 1)), (3, life(3, 1))], &[]);

@@ -43,7 +43,7 @@ fn keys_are_used_when_all_accept_them_and_others_forgotten_when_all_use_them() {
 }
 
 #[test]
-fn keys_that_a_removed_node_has_seen_are_given_up_for_others() {
+fn removing_a_node_replaces_a_key_rotation_in_progress() {
     let mut log = Log::new();
     log.view(&[(1, life(1, 1)), (2, life(2, 1))], &[(3, life(3, 1))]);
     log.propose(Entry::KeysMade(new_keys(1)));
@@ -60,7 +60,7 @@ fn keys_that_a_removed_node_has_seen_are_given_up_for_others() {
 }
 
 #[test]
-fn the_log_remembers_who_left_with_the_keys_until_there_are_others() {
+fn a_removed_node_with_valid_keys_is_recorded_until_the_next_rotation() {
     let mut log = Log::new();
     log.view(&[(1, life(1, 1)), (2, life(2, 1))], &[(3, life(3, 1))]);
     let (answer, _) = log.propose(Entry::Removed { node: NodeId(3), keys: None });
@@ -78,7 +78,7 @@ fn on_all(link: u8) -> BTreeMap<NodeName, std::net::SocketAddr> {
     (1..=3).map(|n| (format!("n{n}").as_str().into(), at(n, link))).collect()
 }
 
-/// All members say that they can do it.
+/// All members report a successful link test.
 fn all_agree(log: &mut Log) {
     let number = log.state.links.as_ref().expect("a trial").number;
     for node in log.state.view.members.keys().copied().collect::<Vec<_>>() {
@@ -91,7 +91,7 @@ fn links_of(log: &Log, node: u32) -> Vec<std::net::SocketAddr> {
 }
 
 #[test]
-fn links_are_changed_when_every_member_can_and_keep_their_numbers() {
+fn links_change_when_every_member_agrees_and_keep_their_numbers() {
     let mut log = Log::new();
     let wish = |log: &mut Log, wish| log.propose(Entry::LinksWanted(wish)).0;
     assert!(matches!(wish(&mut log, LinkWish::Remove(0)), Answer::Refused(_)), "the last one");
@@ -109,7 +109,7 @@ fn links_are_changed_when_every_member_can_and_keep_their_numbers() {
 }
 
 #[test]
-fn one_who_cannot_use_a_link_or_is_away_stops_it_for_all() {
+fn a_failed_test_or_an_offline_node_cancels_a_link_change() {
     let mut log = Log::new();
     log.propose(Entry::LinksWanted(LinkWish::Add(on_all(1))));
     let tried = |refused: Option<&str>| {

@@ -1,11 +1,11 @@
-//! What the cluster does while hosts with other programs come and go.
+//! The feature level across membership changes.
 
 use rota_node::level::{LEVEL, LOCKS};
 
 use super::log::{Log, life};
 
 #[test]
-fn what_all_have_understood_holds_while_somebody_comes_and_has_not_said_it_yet() {
+fn the_level_is_kept_while_a_new_incarnation_has_not_announced_its_own() {
     let mut log = Log::new();
     log.all_understand(LEVEL);
     log.view(&[(1, life(1, 1)), (2, life(2, 2)), (3, life(3, 1))], &[]);
@@ -14,7 +14,7 @@ fn what_all_have_understood_holds_while_somebody_comes_and_has_not_said_it_yet()
 }
 
 #[test]
-fn who_is_away_is_waited_for() {
+fn the_level_is_not_recorded_while_a_node_is_offline() {
     let mut log = Log::new();
     log.all_understand(LOCKS);
     log.view(&[(1, life(1, 1)), (2, life(2, 1))], &[]);

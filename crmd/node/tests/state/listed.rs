@@ -1,4 +1,4 @@
-//! What fence devices have listed is for the device that listed it.
+//! A host list belongs to the device definition that produced it.
 
 use rota_cib::change::{Change, Configure, diff};
 use rota_cib::xml;
@@ -8,7 +8,7 @@ use rota_node::level;
 use super::cost::stop_ended;
 use super::log::Log;
 
-/// The same cluster with these resources.
+/// Replaces the cluster's resources.
 fn configure(log: &mut Log, resources: &str) {
     let text = format!(
         "<cib><configuration><crm_config/><nodes/><resources>{resources}</resources><constraints/>\
@@ -28,7 +28,7 @@ fn strip(ip: &str, meta: &str) -> String {
     )
 }
 
-/// A cluster whose members understand this, with a strip that has listed n2.
+/// A cluster at this level, with a PDU that has listed n2.
 fn listed(level: u32) -> Log {
     let mut log = Log::new();
     log.all_understand(level);
@@ -42,7 +42,7 @@ fn listed(level: u32) -> Log {
 }
 
 #[test]
-fn the_hosts_of_a_device_that_is_another_now_are_forgotten() {
+fn the_host_list_of_a_changed_device_is_discarded() {
     let meta = r#"<meta_attributes id="m"><nvpair id="m1" name="priority" value="1"/>
                   </meta_attributes>"#;
     for (resources, stays) in
@@ -55,7 +55,7 @@ fn the_hosts_of_a_device_that_is_another_now_are_forgotten() {
 }
 
 #[test]
-fn members_that_would_not_forget_keep_all_from_it() {
+fn host_lists_are_kept_at_older_feature_levels() {
     let mut log = listed(level::KEYS);
     configure(&mut log, "");
     assert!(log.state.listed.contains_key("pdu"));

@@ -1,4 +1,4 @@
-//! Whose life began, and whose is proven over.
+//! Incarnations and fencing verdicts.
 
 use std::collections::BTreeMap;
 
@@ -11,14 +11,14 @@ use rota_node::state::{Answer, News};
 use super::log::{Log, life};
 
 #[test]
-fn a_newcomer_has_never_run_anything_and_need_not_be_fenced() {
+fn a_new_node_needs_no_fencing() {
     let mut log = Log::new();
     log.admit("n4", 4);
     assert_eq!(log.words("n4"), ["false", "down", "down"]);
 }
 
 #[test]
-fn who_leaves_without_goodbye_is_unclean_until_the_verdict_on_that_very_life() {
+fn a_lost_node_is_unclean_until_its_incarnation_is_fenced() {
     let mut log = Log::new();
     log.view(&[(1, life(1, 1)), (3, life(3, 1))], &[]);
     assert_eq!(log.state.unclean, BTreeMap::from([(NodeId(2), life(2, 1))]));
@@ -30,7 +30,7 @@ fn who_leaves_without_goodbye_is_unclean_until_the_verdict_on_that_very_life() {
 }
 
 #[test]
-fn who_says_goodbye_is_clean_at_once() {
+fn a_node_that_shuts_down_is_clean_at_once() {
     let mut log = Log::new();
     log.view(&[(1, life(1, 1)), (3, life(3, 1))], &[(2, life(2, 1))]);
     assert!(log.state.unclean.is_empty());
@@ -47,10 +47,9 @@ fn a_new_boot_proves_that_the_old_one_is_over() {
     assert!(news.contains(&News::Ended { node: NodeName::from("n2"), proof }), "{news:?}");
 }
 
-/// The original was frozen behind a dead fence device, its backup booted on other hardware: both held
-/// the address when the first one woke up.
+/// The original may be frozen behind a dead fence device while its backup boots on other hardware.
 #[test]
-fn a_boot_of_another_machine_proves_nothing_and_is_let_in_when_the_first_is_proven_off() {
+fn a_boot_on_another_machine_joins_only_after_the_original_is_fenced() {
     let on = |machine: u16, boot: u64| Incarnation {
         boot: BootId::of(Machine(machine), boot),
         start: StartId(1),
@@ -71,7 +70,7 @@ fn a_boot_of_another_machine_proves_nothing_and_is_let_in_when_the_first_is_prov
 }
 
 #[test]
-fn a_verdict_on_an_old_life_does_not_touch_the_new_one() {
+fn a_verdict_on_an_old_incarnation_does_not_affect_the_new_one() {
     let mut log = Log::new();
     log.view(&[(1, life(1, 1)), (3, life(3, 1))], &[]);
     log.view(&[(1, life(1, 1)), (2, life(22, 1)), (3, life(3, 1))], &[]);
@@ -79,9 +78,9 @@ fn a_verdict_on_an_old_life_does_not_touch_the_new_one() {
     assert_eq!(log.words("n2"), ["true", "member", "member"]);
 }
 
-/// The word was given while the node was unheard; it came back before the log held the word.
+/// The node returns before the confirmation is committed.
 #[test]
-fn a_word_for_a_node_that_came_back_meanwhile_is_refused() {
+fn a_manual_confirmation_for_a_returned_node_is_refused() {
     for level in [0, LEVEL] {
         let mut log = Log::new();
         log.view(&[(1, life(1, 1)), (3, life(3, 1))], &[]);
@@ -96,9 +95,9 @@ fn a_word_for_a_node_that_came_back_meanwhile_is_refused() {
     }
 }
 
-/// It is silent, and a copy of its disk speaks from another machine.
+/// The member is unreachable, and a copy of its disk runs on another machine.
 #[test]
-fn a_word_for_a_member_in_whose_place_another_machine_speaks_counts() {
+fn a_manual_confirmation_for_a_displaced_member_is_accepted() {
     let mut log = Log::new();
     let copy = Incarnation { boot: BootId::of(Machine(9), 7), start: StartId(1) };
     let original = Incarnation { boot: BootId::of(Machine(8), 7), start: StartId(1) };
@@ -113,7 +112,7 @@ fn a_word_for_a_member_in_whose_place_another_machine_speaks_counts() {
 }
 
 #[test]
-fn a_request_to_fence_is_about_the_life_of_its_moment() {
+fn a_fencing_request_applies_only_to_the_incarnation_that_it_names() {
     let mut log = Log::new();
     let wish = rota_fencing::Wish::Reboot;
     let asked = |life| Entry::FenceAsked { target: "n2".into(), wish, by: "test".into(), life };
@@ -126,7 +125,7 @@ fn a_request_to_fence_is_about_the_life_of_its_moment() {
 }
 
 #[test]
-fn a_node_found_off_without_a_known_life_does_not_lose_one_it_began_since() {
+fn a_verdict_without_an_incarnation_does_not_end_a_later_one() {
     let mut log = Log::new();
     log.view(&[(1, life(1, 1)), (3, life(3, 1))], &[]);
     log.verdict("n2", life(2, 1));
@@ -154,7 +153,7 @@ fn a_daemon_restarted_in_its_boot_is_no_loss() {
 }
 
 #[test]
-fn who_loses_the_source_of_a_migration_looks_at_its_target() {
+fn a_migration_target_is_probed_when_the_source_is_lost() {
     let mut log = Log::new();
     let (source, target) = (NodeName::from("n2"), NodeName::from("n3"));
     log.view(&[(1, life(1, 1)), (2, life(2, 1)), (3, life(3, 1))], &[]);
@@ -174,9 +173,9 @@ fn who_loses_the_source_of_a_migration_looks_at_its_target() {
     assert!(doubt.is_some() && doubt < ended, "orders of the old plan must not go on: {news:?}");
 }
 
-/// A view was on its way when the proof came: the same death must not be answered twice.
+/// The membership was proposed before the verdict. The incarnation must not be fenced twice.
 #[test]
-fn a_life_that_was_proven_over_does_not_come_back_by_a_view_from_before() {
+fn an_outdated_membership_does_not_revive_a_fenced_incarnation() {
     let mut log = Log::new();
     log.view(&[(1, life(1, 1)), (3, life(3, 1))], &[]);
     log.verdict("n2", life(2, 1));
@@ -185,15 +184,14 @@ fn a_life_that_was_proven_over_does_not_come_back_by_a_view_from_before() {
     assert!(log.state.unclean.is_empty(), "{:?}", log.state.unclean);
 }
 
-/// Who proved the first life over was cut off before the log had it, and came back when the second one was
-/// lost.
+/// A partition delays the first incarnation's verdict until the second is lost.
 #[test]
-fn a_late_verdict_on_one_life_does_not_end_another_that_was_lost_since() {
+fn a_late_verdict_does_not_end_a_later_lost_incarnation() {
     let verdict = |life| {
         let proof = Proof::PoweredOff { devices: Vec::new() };
         Entry::Verdict(Verdict::new("n2".into(), Some(life), proof))
     };
-    // A member that would strike it keeps all at doing so: the state is the same everywhere.
+    // At an older level all replicas keep the old rule, so that their states agree.
     for (level, is_unclean) in [(LEVEL, true), (LOCKS, false)] {
         let mut log = Log::new();
         log.view(&[(1, life(1, 1)), (3, life(3, 1))], &[]);
@@ -209,15 +207,14 @@ fn a_late_verdict_on_one_life_does_not_end_another_that_was_lost_since() {
     }
 }
 
-/// The new boot is heard and no member yet when somebody wants it off; then the end of the lost one comes into the log.
-/// Whoever asked was told that it is done, and the host ran on.
+/// A power-off is requested for a new boot that has not joined yet, and then the verdict on the lost boot is committed.
 #[test]
-fn the_end_of_one_boot_does_not_answer_a_wish_for_the_next() {
+fn the_end_of_one_boot_does_not_satisfy_a_fencing_request_for_the_next() {
     let off = || Proof::PoweredOff { devices: Vec::new() };
     for (proof, level, stands) in [
         (Proof::NewBoot { seen: life(22, 1) }, LEVEL, true),
         (off(), LEVEL, true),
-        // That says of the host that it is off now, whatever it had booted.
+        // A manual confirmation says that the host is off, in whichever boot.
         (Proof::Administrator { who: "test".into() }, LEVEL, false),
         (off(), LOCKS, false),
     ] {
@@ -234,9 +231,9 @@ fn the_end_of_one_boot_does_not_answer_a_wish_for_the_next() {
     }
 }
 
-/// Somebody began it by hand in maintenance, the monitor of the stopped role found it, and the host left.
+/// It was started by hand in maintenance, and a monitor for the stopped role found it.
 #[test]
-fn who_leaves_has_left_running_what_a_monitor_has_sighted() {
+fn a_resource_that_a_monitor_found_active_counts_as_left_running() {
     let leaves_something = |rc| {
         let mut log = Log::new();
         log.all_understand(rota_node::level::SIGHTINGS);

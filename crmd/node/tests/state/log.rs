@@ -1,4 +1,4 @@
-//! A cluster of n1, n2, n3, and how its log goes on.
+//! A test cluster of n1, n2 and n3 to which entries are applied.
 
 use std::collections::BTreeMap;
 
@@ -17,12 +17,12 @@ pub fn life(boot: u64, start: u32) -> Incarnation {
     Incarnation { boot: BootId(boot), start: StartId(start) }
 }
 
-/// A cluster of n1, n2, n3, and how its log goes on.
+/// The cluster state and its proposal counter.
 #[derive(Clone)]
 pub struct Log {
     pub state: ClusterState,
     pub number: u64,
-    /// What time it is.
+    /// The time of the next proposal.
     pub at: WallTime,
 }
 
@@ -47,7 +47,7 @@ impl Log {
         (applied.answer.expect("a new proposal is answered"), applied.news)
     }
 
-    /// All nodes have said that their programs understand this.
+    /// All nodes announce this feature level.
     pub fn all_understand(&mut self, level: u32) {
         for node in ["n1", "n2", "n3"] {
             let (name, value) = (ATTRIBUTE.into(), NewValue::Set(level.to_string().into()));

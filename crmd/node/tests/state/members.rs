@@ -1,4 +1,4 @@
-//! Who is a node: joining, removing, strangers.
+//! Adding and removing nodes, and unknown nodes in imported configurations.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use rota_node::state::{Answer, News};
 use super::log::{Log, NOW, life};
 
 #[test]
-fn a_secret_opens_the_door_once_and_not_for_ever() {
+fn a_join_token_is_single_use_and_expires() {
     let mut log = Log::new();
     let digest = [7; 32];
     let links = || vec![([10, 0, 0, 7], 7610).into()];
@@ -56,9 +56,9 @@ fn a_node_that_is_up_or_unclean_cannot_be_removed() {
     ));
 }
 
-/// The next host of that name is another one.
+/// The next node with that name is a different host.
 #[test]
-fn what_was_asked_of_a_node_goes_with_it() {
+fn removing_a_node_drops_its_fencing_request() {
     let mut log = Log::new();
     log.view(&[(1, life(1, 1)), (3, life(3, 1))], &[(2, life(2, 1))]);
     let wish = rota_fencing::Wish::Off;
@@ -68,7 +68,7 @@ fn what_was_asked_of_a_node_goes_with_it() {
     assert!(log.state.fence_asked.is_empty(), "the newcomer would be switched off");
 }
 
-/// As other clusters number and name them, the second of ours not among them.
+/// A configuration with another cluster's node IDs and names, which lacks n2.
 fn imported(log: &Log) -> Change {
     let entry =
         |id: &str, name: &str| Node { id: id.into(), uname: name.into(), ..Node::default() };
@@ -80,7 +80,7 @@ fn imported(log: &Log) -> Change {
 }
 
 #[test]
-fn a_configuration_from_elsewhere_makes_no_stranger_a_node() {
+fn an_imported_configuration_adds_no_unknown_nodes() {
     let mut log = Log::new();
     let change = imported(&log);
     let (answer, news) = log.propose(Entry::Change(change));
@@ -93,7 +93,7 @@ fn a_configuration_from_elsewhere_makes_no_stranger_a_node() {
 }
 
 #[test]
-fn the_state_of_a_stranger_goes_with_its_entry() {
+fn the_status_of_an_unknown_node_is_dropped_with_its_entry() {
     let mut log = Log::new();
     let update = NodeUpdate { id: "9".into(), uname: Some("old".into()), ..NodeUpdate::default() };
     log.propose(Entry::Change(Change::NodeState(update)));
@@ -105,7 +105,7 @@ fn the_state_of_a_stranger_goes_with_its_entry() {
 }
 
 #[test]
-fn a_newcomer_with_an_odd_name_is_refused() {
+fn a_new_node_with_an_invalid_name_is_refused() {
     for name in ["", "../../etc/x", "a\nb", "<x>&", "\u{1b}[31mred", "..", "-x", &"x".repeat(65)] {
         let mut log = Log::new();
         let answer = log.admit(name, 9);
@@ -120,7 +120,7 @@ fn a_newcomer_with_an_odd_name_is_refused() {
 }
 
 #[test]
-fn a_survivor_goes_on_with_what_its_log_holds_and_without_the_others() {
+fn recovery_keeps_the_log_and_removes_the_other_nodes() {
     let mut log = Log::new();
     log.admit("n4", 4);
     let snapshot = log.state.encode().expect("a state");
@@ -136,14 +136,13 @@ fn a_survivor_goes_on_with_what_its_log_holds_and_without_the_others() {
     assert_eq!(alone.view.members, BTreeMap::from([(NodeId(3), life(3, 1))]));
     assert!(alone.unclean.is_empty());
     assert_eq!(alone.cib.config.nodes.len(), 1);
-    // Numbers are never given again, or a host that comes back would be taken for another.
+    // IDs are never reused, or a returning host would be mistaken for another.
     assert_eq!(alone.highest_id, 4);
 }
 
-/// The leader had proposed a view with a node that was removed before the view came into the log: a later
-/// leader waited for that node for ever, and there was no quorum.
+/// A node is removed after a membership with it was proposed. A later leader would wait for it forever.
 #[test]
-fn a_view_names_nodes_only() {
+fn a_membership_excludes_removed_nodes() {
     let mut log = Log::new();
     log.view(&[(1, life(1, 1)), (2, life(2, 1))], &[(3, life(3, 1))]);
     let (answer, _) = log.propose(Entry::Removed { node: NodeId(3), keys: None });

@@ -1,4 +1,4 @@
-//! What the cluster's state makes of entries: one test a rule.
+//! How entries are applied to the cluster state, with one test per rule.
 
 mod cost;
 mod keys;

@@ -1,4 +1,4 @@
-//! Attributes that are in no Cib.
+//! Private attributes.
 
 use rota_cib::change::{AttributeChange, AttributeKind, Change, Lifetime, NewValue};
 use rota_node::entry::Entry;
@@ -29,10 +29,10 @@ impl Log {
 
 /// PostgreSQL's agent writes one in each notification before a promotion.
 #[test]
-fn a_private_attribute_is_in_no_cib_and_no_news() {
+fn a_private_attribute_changes_no_cib_and_triggers_no_transition() {
     let mut log = Log::new();
     let before = log.state.cib.clone();
-    // A name that plans read, if it is public.
+    // The scheduler would read this attribute if it were public.
     let (answer, news) = log.propose(private("n2", "master-db", NewValue::Set("5".into())));
     assert_eq!((answer, news), (Answer::Done(before.header.version), vec![]));
     assert_eq!(log.private("n2", "master-db"), Some("5"));
@@ -44,7 +44,7 @@ fn a_private_attribute_is_in_no_cib_and_no_news() {
 }
 
 #[test]
-fn a_private_attribute_that_is_so_changes_nothing() {
+fn rewriting_a_private_attribute_with_its_value_is_a_no_op() {
     let mut log = Log::new();
     let write = || private("n2", "lsn", NewValue::Set("5".into()));
     assert!(!log.state.changes_nothing(&write()));
@@ -57,7 +57,7 @@ fn a_private_attribute_that_is_so_changes_nothing() {
 
 /// attrd_updater(8): "If this creates a new attribute, never write the attribute to CIB".
 #[test]
-fn an_attribute_stays_what_its_first_writer_made_it() {
+fn the_first_write_decides_whether_an_attribute_is_private() {
     let mut log = Log::new();
     let before = log.state.cib.clone();
     log.propose(private("n1", "lsn", NewValue::Set("5".into())));
@@ -68,13 +68,13 @@ fn an_attribute_stays_what_its_first_writer_made_it() {
     log.propose(public(1, "master-db", "5"));
     let (_, news) = log.propose(private("n2", "master-db", NewValue::Set("6".into())));
     assert_eq!((news, log.private("n2", "master-db")), (vec![News::Status], None));
-    // Nobody would see that the node wants to leave.
+    // The scheduler would not see a private shutdown request.
     log.propose(private("n2", "shutdown", NewValue::Set("1".into())));
     assert_eq!(log.private("n2", "shutdown"), None);
 }
 
 #[test]
-fn private_attributes_die_with_their_node_and_not_before() {
+fn private_attributes_are_cleared_when_their_node_leaves_or_is_fenced() {
     let mut log = Log::new();
     for node in ["n1", "n2", "n3"] {
         log.propose(private(node, "lsn", NewValue::Set("5".into())));
@@ -90,7 +90,7 @@ fn private_attributes_die_with_their_node_and_not_before() {
 }
 
 #[test]
-fn a_private_attribute_of_nobody_or_that_nothing_can_show_is_refused() {
+fn a_private_attribute_with_an_unknown_node_or_invalid_value_is_refused() {
     let mut log = Log::new();
     let before = log.state.private.clone();
     for (node, value) in [("far", "5"), ("n1", "a\u{1}b")] {

@@ -1,4 +1,4 @@
-//! What is applied once, what is refused, and what a snapshot holds.
+//! Deduplication, refusals and snapshots.
 
 use rota_cib::change::{AttributeChange, AttributeKind, Change, Lifetime, NewValue};
 use rota_ids::{NodeId, WallTime};
@@ -27,9 +27,9 @@ fn a_proposal_that_comes_twice_is_applied_once() {
     assert_eq!(log.state, after_first);
 }
 
-/// A daemon restarts, and what its last life had sent arrives once more after what its new one says.
+/// A duplicate from the previous incarnation arrives after a proposal of the new one.
 #[test]
-fn a_proposal_of_an_older_life_that_comes_late_is_applied_once_and_forgets_nothing() {
+fn a_late_duplicate_from_an_older_incarnation_is_ignored() {
     let mut log = Log::new();
     let propose = |log: &mut Log, start, number, standby: &str| {
         let id = ProposalId { node: NodeId(2), life: life(2, start), number };
@@ -61,9 +61,9 @@ fn the_state_survives_a_snapshot() {
     assert_eq!(ClusterState::decode(&bytes).unwrap(), log.state);
 }
 
-/// An agent writes its score at each monitor: a plan each time would never let anything end.
+/// Agents write their score in every monitor, and each write would abort the transition.
 #[test]
-fn an_entry_that_changes_nothing_is_no_news() {
+fn a_no_op_entry_triggers_no_transition() {
     let mut log = Log::new();
     let set = |name: &str, value: &str| {
         Entry::Change(Change::SetAttribute(AttributeChange {
@@ -78,6 +78,6 @@ fn an_entry_that_changes_nothing_is_no_news() {
     assert_eq!(log.propose(set("master-db", "5")).1, [News::Status]);
     let (answer, news) = log.propose(set("master-db", "5"));
     assert_eq!((answer, news), (Answer::Done(log.state.cib.header.version), vec![]));
-    // Nor is what no plan reads.
+    // Neither does an attribute that the scheduler does not read.
     assert_eq!(log.propose(set("lsn_location", "0/3000060")).1, []);
 }

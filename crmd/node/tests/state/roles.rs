@@ -1,5 +1,5 @@
-//! Whatever befalls a primary that never lets go of its role, in whichever order: no plan promotes another one and
-//! leaves it alone.
+//! After any sequence of events on a primary that keeps its role, no transition promotes a second instance without
+//! dealing with the first.
 
 use rota_cib::change::{Change, Configure, OperationFilter, diff};
 use rota_cib::status::{Mark, OperationRecord};
@@ -13,7 +13,7 @@ use rota_transition::Task;
 use super::log::{Log, NOW, life};
 use super::private::public;
 
-/// What befalls the instance on n1.
+/// An event of the instance on n1.
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Step {
     Reloads,
@@ -51,13 +51,13 @@ const STEPS: [Step; 14] = [
     Step::HasNoRoles,
 ];
 
-/// When the plans are made.
+/// The time at which the scheduler runs.
 const LATER: WallTime = WallTime(NOW.0 + 100);
 
 /// The interval of the primary's monitor, in milliseconds.
 const EVERY: u32 = 1000;
 
-/// Writes down how an operation has ended: its name and interval, the exit code that was expected, and the one it had.
+/// Records an operation result, with the expected and the actual exit code.
 fn ended(log: &mut Log, node: u32, (operation, interval_ms): (&str, u32), expected: i32, rc: i32) {
     let is_reloaded = operation == "reload-agent" && rc == 0;
     let mut record = OperationRecord {
@@ -121,7 +121,7 @@ fn befall(log: &mut Log, step: Step) {
     log.propose(Entry::Change(Change::ForgetOperations { resource, node, filter }));
 }
 
-/// The primary is on n1, the best score on n2. Nobody is fenced: what does not stop is blocked.
+/// The primary is on n1 and the best score on n2. Fencing is disabled, so a failed stop blocks.
 fn cluster(level: u32, options: &str) -> Log {
     let mut log = Log::new();
     log.all_understand(level);
@@ -143,7 +143,7 @@ fn cluster(level: u32, options: &str) -> Log {
     log
 }
 
-/// Whether n2 is promoted, and whether anything ends or finds out the role on n1.
+/// Whether n2 is promoted, and whether an action ends or determines the role on n1.
 fn planned(log: &Log) -> (bool, bool) {
     let options = Restraint::default().into_options(zone::UTC.clone());
     let plan = rota_policy::plan(&log.state.cib, LATER, &options);
@@ -156,7 +156,7 @@ fn planned(log: &Log) -> (bool, bool) {
     (on("n2").any(|op| op.operation == "promote"), settles)
 }
 
-/// Whether a second one is promoted: as things are, or when n1 goes into maintenance now.
+/// Whether a second instance is promoted, now or if n1 enters maintenance.
 fn has_two(log: &Log) -> bool {
     let mut log = log.clone();
     make_promotable(&mut log, "true");
@@ -165,13 +165,13 @@ fn has_two(log: &Log) -> bool {
     [&log, &resting].into_iter().any(|log| planned(log) == (true, false))
 }
 
-/// The ways of so many more steps that lead to two primaries.
+/// Collects the sequences of up to `more` further steps that lead to two primaries.
 fn search(log: &Log, so_far: &[Step], more: usize, found: &mut Vec<Vec<Step>>) {
     if has_two(log) {
         return found.push(so_far.to_vec());
     }
     for step in STEPS.into_iter().filter(|_| more > 0) {
-        // What has failed so is stopped or blocked, and not reloaded.
+        // After such a failure the instance is stopped or blocked, not reloaded.
         let is_broken =
             so_far.iter().any(|it| matches!(it, Step::FailsInAProbe | Step::FailsToStop));
         if is_broken && matches!(step, Step::Reloads | Step::FailsToReload) {
@@ -190,14 +190,14 @@ fn ways_to_two(level: u32, options: &str, steps: usize) -> Vec<Vec<Step>> {
 }
 
 #[test]
-fn nobody_is_promoted_beside_a_primary_whatever_befalls_it() {
+fn no_event_sequence_leads_to_two_primaries() {
     assert_eq!(planned(&cluster(LEVEL, "")), (true, true), "n2 is next");
     let found = ways_to_two(LEVEL, "", 4);
     assert!(found.is_empty(), "{} ways, such as {:?}", found.len(), &found[..found.len().min(20)]);
 }
 
 #[test]
-fn nor_with_other_words_on_failures() {
+fn no_failure_policy_leads_to_two_primaries() {
     let on_fail = |operation: &str, word: &str| {
         let when =
             if operation == "monitor" { "interval='1s' role='Promoted'" } else { "interval='0'" };
@@ -219,9 +219,9 @@ fn nor_with_other_words_on_failures() {
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
-/// The search finds what people have found.
+/// Checks that the search finds the known bugs.
 #[test]
-fn the_level_before_had_ways_to_two_primaries() {
+fn the_search_finds_two_primaries_at_an_older_level() {
     let found = ways_to_two(DOUBTS, "", 2);
     for way in [
         &[Step::FailsToReload][..],

@@ -1,4 +1,4 @@
-//! Who is fenced for a service that does not stop, and who is not.
+//! Which nodes are fenced for a failed stop, and which are spared.
 
 use std::time::Duration;
 
@@ -14,12 +14,12 @@ use super::log::{Log, life};
 
 const HOUR: Duration = Duration::from_secs(3600);
 
-/// Nodes that are not fenced though it did not stop there.
+/// The nodes that are spared despite a failed stop.
 fn spared(log: &Log) -> Vec<String> {
     log.state.spared().iter().map(|(resource, node)| format!("{resource} on {node}")).collect()
 }
 
-/// An operation ended in the present life of a node.
+/// Records a result from the node's current incarnation.
 fn ended(log: &mut Log, node: &str, operation: &str, rc: i32, call_id: i64) {
     let Entry::Result(mut result) = stop_ended(node, rc, call_id) else { panic!("a result") };
     let id = log.state.node_named(&node.into()).expect("a node").id;
@@ -28,18 +28,18 @@ fn ended(log: &mut Log, node: &str, operation: &str, rc: i32, call_id: i64) {
     log.propose(Entry::Result(result));
 }
 
-/// It does not stop there.
+/// The stop fails on this node.
 fn sticks(log: &mut Log, node: &str) {
     ended(log, node, "stop", 1, 5);
 }
 
-/// It does not stop there, and the node is fenced for it and comes back.
+/// The stop fails, and the node is fenced and returns.
 fn costs(log: &mut Log, node: &str) {
     sticks(log, node);
     ends(log, node);
 }
 
-/// The node is proven off and comes back.
+/// The node is fenced and returns.
 fn ends(log: &mut Log, node: &str) {
     let id = u32::from(node.as_bytes()[1] - b'0');
     let all = log.state.view.members.clone();
@@ -57,7 +57,7 @@ fn after(log: &mut Log, time: Duration) {
 }
 
 #[test]
-fn what_cost_a_node_its_life_is_remembered_until_somebody_looks_into_it() {
+fn nodes_are_spared_until_a_manual_cleanup() {
     let mut log = Log::new();
     costs(&mut log, "n2");
     sticks(&mut log, "n3");
@@ -65,7 +65,7 @@ fn what_cost_a_node_its_life_is_remembered_until_somebody_looks_into_it() {
     let forget = |filter| {
         Entry::Change(Change::ForgetOperations { resource: "web".into(), node: None, filter })
     };
-    // As plans do when `failure-timeout` is over.
+    // As the scheduler does after `failure-timeout`.
     log.propose(forget(OperationFilter::Failures));
     assert_eq!(spared(&log), ["web on n3"], "nobody has looked into it");
     // As 'rota resource cleanup' does.
@@ -74,9 +74,8 @@ fn what_cost_a_node_its_life_is_remembered_until_somebody_looks_into_it() {
     assert_eq!(spared(&log), [""; 0]);
 }
 
-/// One of two wrecks was rebuilt and cleaned up after, and the other one's host was fenced in the middle of its copy.
 #[test]
-fn to_look_into_it_on_one_node_costs_no_other_one() {
+fn a_cleanup_on_one_node_causes_no_fencing_of_another() {
     let mut log = Log::new();
     costs(&mut log, "n2");
     sticks(&mut log, "n2");
@@ -87,7 +86,7 @@ fn to_look_into_it_on_one_node_costs_no_other_one() {
 }
 
 #[test]
-fn what_stops_again_has_got_over_it() {
+fn a_successful_stop_ends_the_sparing() {
     let mut log = Log::new();
     costs(&mut log, "n2");
     ended(&mut log, "n3", "stop", 0, 1);
@@ -96,7 +95,7 @@ fn what_stops_again_has_got_over_it() {
 }
 
 #[test]
-fn a_node_that_lost_its_power_was_not_cost_by_what_ran_there() {
+fn fencing_without_a_failed_stop_spares_no_node() {
     let mut log = Log::new();
     log.looked_for("n2", "web");
     ends(&mut log, "n2");
@@ -105,16 +104,15 @@ fn a_node_that_lost_its_power_was_not_cost_by_what_ran_there() {
 }
 
 #[test]
-fn what_sticks_everywhere_at_once_costs_one() {
+fn a_stop_that_fails_on_several_nodes_fences_only_one() {
     let mut log = Log::new();
     sticks(&mut log, "n3");
     costs(&mut log, "n2");
     assert_eq!(spared(&log), ["web on n3"]);
 }
 
-/// A database hung twice in a year, and stayed down the second time.
 #[test]
-fn another_misfortune_long_after_costs_again_but_not_the_same_node() {
+fn a_much_later_failed_stop_fences_again_but_not_the_same_node() {
     let mut log = Log::new();
     costs(&mut log, "n2");
     after(&mut log, HOUR);
@@ -142,10 +140,9 @@ fn database() -> Log {
     log
 }
 
-/// The first primary died, then the second, and the first one came back alone with the best score of all: what had
-/// been written since was lost.
+/// A former primary could otherwise return with the best score and outdated data.
 #[test]
-fn who_is_away_has_no_lasting_score_after_a_promotion() {
+fn a_promotion_deletes_the_permanent_scores_of_offline_nodes() {
     let mut log = database();
     for node in ["1", "2"] {
         let score = AttributeChange {
@@ -167,7 +164,7 @@ fn who_is_away_has_no_lasting_score_after_a_promotion() {
     assert_eq!(scored.map(|node| node.uname.as_str()).collect::<Vec<_>>(), ["n2"]);
 }
 
-/// An instance runs as a replica, and its agent would have it promoted.
+/// Starts a replica with a positive promotion score.
 fn follows(log: &mut Log, node: &str) {
     ended(log, node, "start", 0, 1);
     let id = log.state.node_named(&node.into()).expect("a node").id;
@@ -181,9 +178,9 @@ fn follows(log: &mut Log, node: &str) {
     })));
 }
 
-/// The primary hung, and the next one a minute later: nobody took over, though a replica waited.
+/// Two primaries hang in quick succession.
 #[test]
-fn a_service_is_not_down_for_want_of_a_proof_while_a_replica_waits() {
+fn a_second_node_is_fenced_if_a_replica_can_take_over() {
     let mut log = database();
     costs(&mut log, "n1");
     follows(&mut log, "n1");
@@ -197,7 +194,7 @@ fn a_service_is_not_down_for_want_of_a_proof_while_a_replica_waits() {
     assert_eq!(spared(&log), ["web on n3"], "that has no end");
 }
 
-/// Of the two that hold data one was still booting when the other one hung: its return changed nothing.
+/// The replica is still booting when the primary hangs.
 #[test]
 fn a_replica_that_comes_later_takes_over_as_well() {
     let mut log = database();
@@ -212,7 +209,7 @@ fn a_replica_that_comes_later_takes_over_as_well() {
 }
 
 #[test]
-fn a_wreck_costs_no_second_node_while_its_successor_serves() {
+fn a_failed_stop_fences_no_second_node_while_a_primary_is_running() {
     let mut log = database();
     costs(&mut log, "n1");
     ended(&mut log, "n2", "promote", 0, 2);
@@ -221,7 +218,7 @@ fn a_wreck_costs_no_second_node_while_its_successor_serves() {
 }
 
 #[test]
-fn what_older_versions_remember_counts() {
+fn the_spared_resources_of_older_releases_are_converted() {
     #[derive(serde::Serialize)]
     struct Older<'a> {
         #[serde(flatten)]

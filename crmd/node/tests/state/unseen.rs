@@ -1,4 +1,4 @@
-//! What ran on a node when its history was forgotten.
+//! Instances that were active when their history was deleted.
 
 use rota_cib::change::{Change, Configure, OperationFilter, Recorded, diff};
 use rota_cib::status::{OperationRecord, ResourceHistory};
@@ -7,7 +7,7 @@ use rota_node::level::UNSEEN;
 
 use super::log::Log;
 
-/// A clone of so many instances that are told apart.
+/// Configures a globally unique clone with this many instances.
 fn configure(log: &mut Log, instances: u32) {
     let document = format!(
         "<cib><configuration><resources><clone id='c'><meta_attributes id='m'>
@@ -38,16 +38,16 @@ fn refresh(log: &mut Log) {
 }
 
 #[test]
-fn it_is_doubted_until_its_node_has_looked() {
+fn a_refreshed_instance_may_be_active_until_it_is_probed() {
     let mut log = with_three_instances();
     refresh(&mut log);
     assert!(!log.has_history("n3", "db:2"));
     assert_eq!(log.state.doubted(), [("db:2".into(), "n3".into())].into());
 }
 
-/// No plan looks for it. It stayed promoted beside its successor.
+/// The scheduler does not probe it, so it could stay promoted beside its successor.
 #[test]
-fn an_instance_that_its_clone_has_no_more_counts_as_found() {
+fn a_refreshed_instance_beyond_clone_max_counts_as_active() {
     let mut log = with_three_instances();
     configure(&mut log, 2);
     refresh(&mut log);

@@ -1,4 +1,4 @@
-//! Nodes that are there for their vote.
+//! Witnesses.
 
 use rota_cib::change::{
     AttributeChange, AttributeKind, Change, Configure, Edit, Item, Lifetime, NewValue, Place,
@@ -11,7 +11,7 @@ use rota_node::state::Answer;
 
 use super::log::{Log, life};
 
-/// n1, n2, n3, and n4 as a witness; all are there.
+/// A cluster of n1, n2, n3 and the witness n4, all online.
 fn with_witness() -> Log {
     let mut log = Log::new();
     let answer = log.admit_as("n4", 4, true);
@@ -46,32 +46,32 @@ fn standby(lifetime: Lifetime, value: NewValue) -> Entry {
     }))
 }
 
-/// A clone had an instance there before anybody could type 'standby'.
+/// A clone instance would start there before an administrator could set standby.
 #[test]
-fn a_witness_is_in_standby_from_its_first_moment() {
+fn a_witness_joins_in_standby() {
     let mut log = Log::new();
     log.admit_as("n4", 4, true);
     log.admit("n5", 5);
     assert!(is_in_standby(&log, "n4") && !is_in_standby(&log, "n5"));
 }
 
-/// Its end could not be proven, for it had no fence device, and nothing started any more on any host.
+/// A witness has no fence device, so waiting for its fencing would block all starts.
 #[test]
-fn nobody_waits_for_the_end_of_a_lost_witness() {
+fn a_lost_witness_needs_no_fencing() {
     let mut log = with_witness();
     log.looked_for("n4", "vip");
     lose_the_witness(&mut log);
     assert_eq!(log.words("n4"), ["false", "down", "down"]);
     assert!(log.state.runs_nothing(NodeId(4)));
 
-    // It was merely cut off.
+    // It was only partitioned.
     log.view(&all(), &[]);
     assert_eq!(log.words("n4"), ["true", "member", "member"]);
 }
 
-/// Somebody had it started when the host boots.
+/// The service may be enabled at boot.
 #[test]
-fn a_witness_on_which_a_service_was_found_has_to_be_proven_off_like_others() {
+fn a_lost_witness_with_an_active_resource_needs_fencing() {
     let mut log = with_witness();
     let record = OperationRecord {
         id: "vip_last_0".into(),
@@ -101,7 +101,7 @@ fn a_lost_witness_can_be_replaced_at_once() {
 }
 
 #[test]
-fn nobody_takes_a_witness_out_of_standby() {
+fn a_witness_cannot_leave_standby() {
     let mut log = with_witness();
     for lifetime in [Lifetime::Forever, Lifetime::UntilReboot] {
         let (answer, _) = log.propose(standby(lifetime, NewValue::Set("off".into())));

@@ -1,7 +1,7 @@
-//! What is owed outlives the daemon: it is in the memory of this boot before a device has its order.
+//! Saves pending power-ons in the runtime state before a device gets the power-off.
 //!
-//! (Of two nodes one had the other one switched off and was killed. Started again it had no quorum and knew of
-//! nothing, and all services stayed down.)
+//! Otherwise, one of two nodes whose daemon died after powering off its peer would restart without quorum, and all
+//! resources would stay down.
 
 use rota_ids::{Moment, WallTime};
 use rota_replica::LogIndex;
@@ -11,35 +11,36 @@ use super::{Owed, Stage};
 use crate::limits::{ON_AGAIN_WITHIN_S, OWED_ON_PATIENCE, OWED_ON_RENEWED_S};
 use crate::protocol::message::DeviceOrder;
 
-/// What a restarted daemon finds of it.
+/// The saved power-ons.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Kept {
     debts: Vec<KeptDebt>,
-    /// When it was true.
+    /// When they were saved.
     at: WallTime,
-    /// The last entry of the log that was known then. The log is read again at each start, and what came before
-    /// says nothing of these debts: the host was back from an earlier fencing, or somebody wanted it off long ago.
+    /// The applied index at that time. The log is replayed at each start, and earlier entries concern earlier fencing.
     applied: u64,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 struct KeptDebt {
     order: Box<DeviceOrder>,
-    /// The device had not said that the host is off.
+    /// The device had not confirmed the power-off.
     may_act: bool,
     stage: Stage,
     is_seen_to: bool,
 }
 
 impl Owed {
-    /// What an earlier life of this boot has left, unless that was long ago: somebody may have the host open by now.
+    /// Loads the state of an earlier incarnation. Old state is ignored, because the host may be under maintenance by
+    /// now.
     pub fn recalled(kept: Kept, now: Moment, wall: WallTime) -> Self {
         let is_new = wall.0.abs_diff(kept.at.0) <= ON_AGAIN_WITHIN_S.unsigned_abs();
         let recalled_at = (is_new && !kept.debts.is_empty()).then_some(now);
         Self { kept, recalled_at, ..Self::default() }
     }
 
-    /// The log is read as far as this. Without a quorum it may not come as far as it was, and is not waited for long.
+    /// Adopts the saved state once the log is replayed to its index, or after a timeout: without quorum the replay may
+    /// not get that far.
     pub fn has_read(&mut self, applied: LogIndex, now: Moment) {
         let is_late = self.recalled_at.is_some_and(|at| now.since(at) >= OWED_ON_PATIENCE);
         if is_late || applied.0 >= self.kept.applied {
@@ -47,7 +48,7 @@ impl Owed {
         }
     }
 
-    /// Makes the debts of the earlier life those of this one.
+    /// Adopts the pending power-ons of the earlier incarnation.
     pub fn take_up(&mut self) {
         let Some(began) = self.recalled_at.take() else { return };
         for KeptDebt { order, may_act, stage, is_seen_to } in self.kept.debts.clone() {
@@ -62,8 +63,8 @@ impl Owed {
         }
     }
 
-    /// Brings [`Self::kept`] up to date; whether it has to be written. `shots` are the orders to switch a host off at
-    /// which devices are, or are about to be.
+    /// Updates [`Self::kept`], and returns whether it must be saved. `shots` are the power-offs that are running or
+    /// about to.
     pub fn keep_with<'a>(
         &mut self,
         shots: impl Iterator<Item = &'a DeviceOrder>,
@@ -94,7 +95,7 @@ impl Owed {
         has_changed
     }
 
-    /// What a restarted daemon is to find.
+    /// The state to save.
     pub fn kept(&self) -> &Kept {
         &self.kept
     }

@@ -1,4 +1,4 @@
-//! What is owed, and when it is paid.
+//! Tests of pending power-ons.
 
 use rota_ids::WallTime;
 use rota_replica::LogIndex;
@@ -17,7 +17,7 @@ const SILENT: Seen = Seen {
 };
 const SUPPLY: Seen = Seen { is_supply: true, ..HEARD };
 
-/// An "off" by another device.
+/// A power-off by this device.
 fn off_by(device: &str) -> Box<DeviceOrder> {
     let mut order = off(true);
     order.device = device.into();
@@ -53,7 +53,7 @@ fn begun(owed: &mut Owed, seconds: u64) -> Option<AttemptId> {
 }
 
 #[test]
-fn who_switched_off_switches_on_when_nobody_leads() {
+fn the_executor_powers_the_host_on_when_there_is_no_leader() {
     let mut owed = Owed::default();
     owed.switched_off(off(true), at(0));
     assert_eq!(begun(&mut owed, 1), None, "a leader may yet do it");
@@ -66,7 +66,7 @@ fn who_switched_off_switches_on_when_nobody_leads() {
 }
 
 #[test]
-fn what_was_called_off_in_the_middle_is_switched_on_though_somebody_leads() {
+fn a_cancelled_power_off_is_followed_by_a_power_on_despite_a_leader() {
     let begun = |owed: &mut Owed, seconds, is_heard| {
         let mut todo = Vec::new();
         let seen = Seen { is_heard, ..SILENT };
@@ -85,7 +85,7 @@ fn what_was_called_off_in_the_middle_is_switched_on_though_somebody_leads() {
 }
 
 #[test]
-fn a_card_may_switch_off_a_host_that_is_on_again_and_heard() {
+fn a_delayed_power_off_of_a_reachable_host_is_followed_by_a_power_on() {
     let mut owed = Owed::default();
     owed.called_off(off(true), at(0));
     owed.led(&off(true), at(0));
@@ -97,7 +97,7 @@ fn a_card_may_switch_off_a_host_that_is_on_again_and_heard() {
 }
 
 #[test]
-fn what_a_slow_card_may_do_yet_is_made_good_until_the_target_is_heard() {
+fn power_on_after_a_cancelled_power_off_is_repeated_a_limited_number_of_times() {
     let mut owed = Owed::default();
     owed.called_off(off(true), at(0));
     let times = (1..=60).filter(|minute| {
@@ -114,10 +114,10 @@ fn a_node_that_is_to_stay_off_stays_off() {
     assert_eq!(begun(&mut owed, 600), None);
 }
 
-/// One supply was late and is off by now; the leader waits for the other one. The host never lost its
-/// power, and both were seen off.
+/// A power-on of one supply while the leader waits for the other would let both report off although the host never lost
+/// power.
 #[test]
-fn what_a_leader_has_proven_off_is_not_switched_on_meanwhile() {
+fn a_host_is_not_powered_on_while_a_leader_is_fencing_it() {
     let mut owed = Owed::default();
     owed.called_off(off(true), at(0));
     owed.led(&off(true), at(0));
@@ -132,7 +132,7 @@ fn what_a_leader_has_proven_off_is_not_switched_on_meanwhile() {
 }
 
 #[test]
-fn what_no_leader_wants_proven_any_more_is_switched_on() {
+fn a_host_is_powered_on_when_its_fencing_is_abandoned() {
     let mut owed = Owed::default();
     owed.switched_off(off(true), at(0));
     let mut todo = Vec::new();
@@ -145,7 +145,7 @@ fn what_no_leader_wants_proven_any_more_is_switched_on() {
 }
 
 #[test]
-fn what_the_log_never_learns_of_is_switched_on() {
+fn a_host_is_powered_on_if_the_log_never_records_its_power_off() {
     let unknown = Seen { is_noted: false, ..SILENT };
     let begun = |first: Seen| {
         let (mut owed, mut todo) = (Owed::default(), Vec::new());
@@ -161,7 +161,7 @@ fn what_the_log_never_learns_of_is_switched_on() {
 }
 
 #[test]
-fn an_order_that_is_said_again_leaves_the_debt_and_one_to_stay_off_ends_it() {
+fn a_repeated_reboot_keeps_the_pending_power_on_and_an_off_request_drops_it() {
     for then_on in [true, false] {
         let mut owed = Owed::default();
         owed.switched_off(off(true), at(0));
@@ -173,7 +173,7 @@ fn an_order_that_is_said_again_leaves_the_debt_and_one_to_stay_off_ends_it() {
 }
 
 #[test]
-fn a_moment_without_a_leader_switches_nobody_on() {
+fn an_election_triggers_no_power_on() {
     let mut owed = Owed::default();
     owed.switched_off(off(true), at(0));
     owed.alone(at(599), true, |_| SILENT, AttemptId(0), &mut Vec::new());
@@ -181,9 +181,9 @@ fn a_moment_without_a_leader_switches_nobody_on() {
     assert!(begun(&mut owed, 606).is_some(), "there is none");
 }
 
-/// Another node had switched it on. Weeks later it was off for maintenance.
+/// Another node may have powered it on, and it may be shut down for maintenance later.
 #[test]
-fn a_node_that_came_back_is_owed_nothing() {
+fn a_returned_node_has_no_pending_power_on() {
     let mut owed = Owed::default();
     owed.switched_off(off(true), at(0));
     owed.is_back(&"n3".into(), |_| false);
@@ -192,7 +192,7 @@ fn a_node_that_came_back_is_owed_nothing() {
 }
 
 #[test]
-fn nothing_is_done_with_a_device_that_is_another_one_now() {
+fn a_pending_power_on_is_dropped_when_its_device_changes() {
     let mut owed = Owed::default();
     owed.called_off(off(true), at(0));
     owed.keep(|order| order.device != "bmc");
@@ -210,9 +210,9 @@ fn both_supplies_of_a_host_are_switched_on_again() {
     assert_eq!(devices(&todo), strips);
 }
 
-/// The fencing was called off with both at work. One did nothing, so the host is heard.
+/// The fencing is cancelled while both PDUs are working. One has no effect, so the host stays reachable.
 #[test]
-fn a_supply_that_may_be_off_is_switched_on_though_the_host_is_heard() {
+fn a_supply_that_may_be_off_is_switched_on_although_the_host_is_reachable() {
     let mut owed = Owed::default();
     let strips = ["strip-a", "strip-b"];
     strips.iter().for_each(|strip| owed.called_off(off_by(strip), at(0)));
@@ -225,7 +225,7 @@ fn a_supply_that_may_be_off_is_switched_on_though_the_host_is_heard() {
     assert_eq!(todo.len(), 2, "once");
 }
 
-/// Of two nodes one drove both strips, and nobody led. The host never lost its power, and both were seen off.
+/// Otherwise both PDUs could report off although the host never lost power.
 #[test]
 fn a_supply_is_not_switched_on_while_the_other_one_is_waited_for() {
     let (mut owed, mut todo) = (Owed::default(), Vec::new());
@@ -239,7 +239,7 @@ fn a_supply_is_not_switched_on_while_the_other_one_is_waited_for() {
 }
 
 #[test]
-fn a_supply_is_asked_until_it_is_on_though_the_host_is_back_by_the_other_one() {
+fn power_on_of_a_supply_is_retried_after_the_host_returns_on_the_other() {
     let begun = |owed: &mut Owed, seconds| {
         let mut todo = Vec::new();
         owed.alone(at(seconds), true, |_| SUPPLY, AttemptId(0), &mut todo);
@@ -257,9 +257,9 @@ fn a_supply_is_asked_until_it_is_on_though_the_host_is_back_by_the_other_one() {
     assert!(owed.is_empty());
 }
 
-/// Somebody had it switched off for good while this node was away.
+/// It may have been powered off on purpose while this node was offline.
 #[test]
-fn a_supply_of_a_host_that_was_back_is_not_switched_on_while_it_is_silent() {
+fn a_supply_of_a_returned_host_is_not_switched_on_while_the_host_is_unreachable() {
     let mut owed = Owed::default();
     owed.switched_off(off_by("strip-b"), at(0));
     owed.is_back(&"n3".into(), |_| true);
@@ -268,14 +268,14 @@ fn a_supply_of_a_host_that_was_back_is_not_switched_on_while_it_is_silent() {
 }
 
 #[test]
-fn a_look_at_the_power_ends_no_debt() {
+fn a_status_query_keeps_the_pending_power_on() {
     let mut owed = Owed::default();
     owed.switched_off(off(true), at(0));
     owed.led(&DeviceOrder { action: Action::Status, ..*off(false) }, at(1));
     assert!(!owed.is_empty());
 }
 
-/// What a daemon leaves that is killed at the second 1000 of the wall, with 50 entries read and a device at work.
+/// The state saved at wall time 1000 and log index 50, during a power-off.
 fn left_behind() -> Kept {
     let mut owed = Owed::default();
     assert!(owed.keep_with([&*off(true)].into_iter(), LogIndex(50), WallTime(1000)));
@@ -284,7 +284,7 @@ fn left_behind() -> Kept {
 }
 
 #[test]
-fn what_the_log_said_before_the_shot_does_not_end_the_debt_of_an_earlier_life() {
+fn entries_from_before_the_power_off_do_not_cancel_a_saved_power_on() {
     for (read, is_owed) in [(49, true), (50, false)] {
         let mut owed = Owed::recalled(left_behind(), at(0), WallTime(1002));
         owed.has_read(LogIndex(read), at(0));
@@ -296,13 +296,13 @@ fn what_the_log_said_before_the_shot_does_not_end_the_debt_of_an_earlier_life() 
 }
 
 #[test]
-fn a_daemon_that_was_away_for_long_switches_nobody_on() {
+fn an_old_saved_power_on_is_ignored() {
     let mut owed = Owed::recalled(left_behind(), at(0), WallTime(1000 + 3600));
     owed.has_read(LogIndex(50), at(5));
     assert!(owed.is_empty());
 }
 
-/// Those that are to switch something on.
+/// The devices of these power-on requests.
 fn devices(todo: &[Effect]) -> Vec<&str> {
     todo.iter()
         .map(|effect| match effect {

@@ -1,4 +1,4 @@
-//! When it is the leader that does not hear.
+//! Handles nodes that the leader cannot reach, but others can.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,9 +10,8 @@ use crate::state::ClusterState;
 use super::{Neighbours, is_being_fenced};
 
 impl Neighbours {
-    /// The same with nodes that others hear and we do not. Such a one may be back and well, and it is us who
-    /// are deaf: before another member is given up for not hearing us, somebody else had better lead. (Two of
-    /// five did not hear the DC. It had them shot, one after the other.)
+    /// Adds the nodes that only others reach to the matrix. The fault may be the leader's, and then it should hand over
+    /// instead of fencing one member after another.
     pub(super) fn with_whom_others_hear(
         &self,
         hearing: &Hearing,
@@ -34,7 +33,7 @@ impl Neighbours {
             let hears = rows().filter(|(_, row)| row.hears.get(node) == Some(life));
             let mut hears: BTreeMap<_, _> =
                 hears.map(|(other, row)| (*other, row.incarnation)).collect();
-            // Whether these hear each other whoever leads next will know.
+            // Assume that these reach each other; the next leader will know.
             hears.extend(unheard.iter().filter(|(other, _)| *other != node));
             all.rows.insert(*node, Row { hears, ..Row::deaf(*life) });
         }

@@ -1,4 +1,4 @@
-//! How long those are waited for whom a view would give up, and who may be back in a moment.
+//! Grace periods before a member that may return soon is removed.
 
 use std::time::Duration;
 
@@ -12,9 +12,8 @@ use crate::state::ClusterState;
 use super::{Neighbours, Standing};
 
 impl Neighbours {
-    /// Whether a view would give somebody up who may be about to return, as others just did. Whom the others
-    /// go on hearing after we were deaf has only to be heard steadily by us. And a cable that is out for 0.4 s
-    /// between us and one of them is waited for once: whoever is dead is lost to the others a moment later.
+    /// Whether a membership would remove a node that may be about to return: others have just returned, or others still
+    /// reach it. A short link outage is awaited once; a dead node is soon lost to the others too.
     pub fn may_return(&mut self, now: Moment, state: &ClusterState, view: &View) -> bool {
         let is_given_up = |(node, life): &(&NodeId, &Incarnation)| {
             self.standing.get(node) == Some(&Standing::Lost)
@@ -35,8 +34,8 @@ impl Neighbours {
         was_deaf || now.since(*self.distrusted.get_or_insert(now)) < HEARS_AGAIN
     }
 
-    /// Whether a view would give up a member that is heard here and may hear the others again in a moment. A
-    /// cable that is broken in one direction stays so, and is waited for once.
+    /// Whether a membership would remove a reachable member that may soon reach the others again. It is awaited only
+    /// once, because a one-way link failure can persist.
     pub fn may_trust_soon(&mut self, now: Moment, state: &ClusterState, view: &View) -> bool {
         let members = state.view.members.iter();
         let patience = members.filter_map(|member| self.patience_with(now, member, state, view));
@@ -47,21 +46,19 @@ impl Neighbours {
         now.since(*self.distrusted.get_or_insert(now)) < patience
     }
 
-    /// Whether others that belong together without this node, which leads them, may count it among them again
-    /// in a moment: who stood still, or was not heard by some for 0.4 s, would be given up by the next DC.
+    /// Whether the group that excludes this leader may soon accept it again. After a stall or a short outage, the next
+    /// DC would otherwise remove it.
     pub fn may_be_trusted_soon(&mut self, now: Moment) -> bool {
         let has_slept = self.woke.is_some_and(|at| now.since(at) < TRUSTS_WITHIN);
         let patience = if has_slept { TRUSTS_WITHIN } else { HEARS_AGAIN };
         now.since(*self.distrusted.get_or_insert(now)) < patience
     }
 
-    /// How long a member that a view would give up is waited for, if it is heard here.
+    /// The grace period of a reachable member that a membership would remove.
     ///
-    /// One that has outlived newcomers may have seen them fail again and again, and counts them only when they
-    /// have been steady for a while. (Daemons that crashed on two of three hosts and came back together shot
-    /// the third one.) The same holds when it is us that it does not hear, and we have stood still a moment
-    /// ago. And a cable that is out for 0.4 s is noticed by some and not by others. (Who had noticed it was
-    /// shot.) Whoever hears nobody is deaf.
+    /// The member may have seen new nodes, or this stalled leader, fail repeatedly, and accepts them only after a
+    /// probation. It may also be the only one that noticed a short link outage. A member that reaches no other gets no
+    /// grace period.
     fn patience_with(
         &self,
         now: Moment,
@@ -71,7 +68,7 @@ impl Neighbours {
     ) -> Option<Duration> {
         let row = self.hearing.rows.get(node).filter(|row| row.incarnation == *life)?;
         let has_slept = self.woke.is_some_and(|at| now.since(at) < TRUSTS_WITHIN);
-        // Who has just woken, or come back, is a member still where there was no majority to give it up.
+        // A node that has just resumed or returned is still a member if no majority could remove it.
         let came_late = |other: &NodeId| {
             let both = self.heard_since.get(other).zip(self.heard_since.get(node));
             both.is_some_and(|(at, known)| {
@@ -99,11 +96,10 @@ impl Neighbours {
         }
     }
 
-    /// Whether hosts that were all alone are finding each other again, so that who is lost by the log
-    /// may be back in a moment: raft knows a leader before heartbeats have been steady again, and a host
-    /// that is heard in the very life that was lost may have to learn the log first. Somebody leads since
-    /// `led_since`. A leader that was deaf for a moment is in the same place: what it proposed when it had
-    /// lost the first of them is committed when it hears again.
+    /// Whether isolated hosts are reconnecting, so that a node that the log has as lost may return soon. Raft elects a
+    /// leader before heartbeats are steady, and a returning node may have to catch up first. A briefly isolated leader
+    /// is in the same position: the loss that it proposed is committed when it reconnects. `led_since` is the start of
+    /// the term.
     pub fn are_regrouping(
         &self,
         now: Moment,

@@ -1,4 +1,4 @@
-//! Who may stay in a view, or come into one, whoever is heard.
+//! Conditions for staying in or joining the membership.
 
 use std::collections::BTreeSet;
 
@@ -10,8 +10,7 @@ use crate::membership::following::Following;
 use crate::state::ClusterState;
 
 impl Neighbours {
-    /// Whether all members hear each other and follow, and nobody else is heard: so it is in nearly every round
-    /// of the loop, and there is no group to look for.
+    /// The fast path of nearly every round: all members reach each other and keep up, and no other node is reachable.
     pub(super) fn is_as_it_was(
         &self,
         state: &ClusterState,
@@ -37,7 +36,7 @@ impl Neighbours {
     }
 }
 
-/// Whether this life is being ended, or was: it is not taken back in.
+/// Whether this incarnation is being fenced or was, and so may not rejoin.
 pub(super) fn is_being_fenced(
     state: &ClusterState,
     node: NodeId,
@@ -46,8 +45,8 @@ pub(super) fn is_being_fenced(
 ) -> bool {
     let same_boot = |old: Option<Incarnation>| old.is_some_and(|old| old.boot == life.boot);
     let named = state.name_of(node).is_some_and(|name| being_fenced.contains(name));
-    // A goodbye is no sentence: a daemon that was stopped in good order may be started again. It may have
-    // come and gone once more since, without ever being a member.
+    // A daemon may restart after a clean shutdown. It may also have started and stopped again without becoming a
+    // member.
     let went_well = state.view.left.get(&node).is_some_and(|old| {
         let is_of_it = |ended: Incarnation| ended.boot == old.boot && ended.start <= old.start;
         old.start < life.start && state.last_ended(node).is_some_and(is_of_it)

@@ -1,4 +1,4 @@
-//! Who stays, and who is waited for.
+//! Tests of membership choice and grace periods.
 
 use rota_ids::{BootId, Machine, StartId};
 
@@ -10,7 +10,7 @@ fn on(machine: u16, boot: u64) -> Incarnation {
     Incarnation { boot: BootId::of(Machine(machine), boot), start: StartId(1) }
 }
 
-/// n1, n2, n3 are members; n1 and n2 are heard in these lives.
+/// Whether n1 and n2 in these incarnations form a group, in a cluster of n1, n2 and n3.
 fn is_whole(first: Incarnation, second: Incarnation, is_vouched_for: bool) -> bool {
     let mut state = ClusterState::default();
     for n in 1..=3 {
@@ -34,7 +34,7 @@ fn is_whole(first: Incarnation, second: Incarnation, is_vouched_for: bool) -> bo
     Neighbours::new(NodeId(1), first).group(&hearing, &state, &members).is_some()
 }
 
-/// n1 decides, and gives up n3 for not hearing n2. For how long it is waited for.
+/// How long the leader n1 delays the removal of n3, which reaches these nodes.
 fn waited_for(hears: &[u32]) -> Duration {
     let lives: BTreeMap<NodeId, Incarnation> =
         (1..=3).map(|n: u16| (NodeId(n.into()), on(n, 1))).collect();
@@ -55,17 +55,17 @@ fn waited_for(hears: &[u32]) -> Duration {
     Duration::from_millis(100) * u32::try_from(waits.by_ref().count()).unwrap_or(0)
 }
 
-/// A cable was out for 0.4 s. One host had noticed it, and was shot for not hearing the other one yet.
+/// The only host that noticed a short link outage must not be fenced for it.
 #[test]
-fn who_hears_some_and_not_all_is_waited_for_and_who_hears_nobody_is_not() {
+fn a_partly_connected_member_gets_a_grace_period_and_an_isolated_one_does_not() {
     assert_eq!(waited_for(&[1]), HEARS_AGAIN);
     assert_eq!(waited_for(&[]), Duration::ZERO);
     assert_eq!(waited_for(&[1, 2]), Duration::ZERO, "that is not why it is given up");
 }
 
-/// The DC's machine was frozen for a moment each night. The second time nobody was patient.
+/// The DC's machine may freeze briefly every night.
 #[test]
-fn whoever_hears_all_again_is_waited_for_the_next_time_as_well() {
+fn the_grace_period_resets_when_connectivity_recovers() {
     let (me, life) = (NodeId(1), on(1, 1));
     let mut state = ClusterState::default();
     let mut neighbours = Neighbours::new(me, life);
@@ -78,9 +78,9 @@ fn whoever_hears_all_again_is_waited_for_the_next_time_as_well() {
     assert_eq!(neighbours.distrusted, None);
 }
 
-/// n1 leads and is a witness; it and n3 do not hear each other.
+/// n1 leads and is a witness; it and n3 cannot reach each other.
 #[test]
-fn a_witness_goes_before_a_host_that_serves() {
+fn a_witness_is_excluded_before_a_full_node() {
     let lives = [1, 2, 3].map(|n: u16| (NodeId(n.into()), on(n, 1)));
     let row = |(node, life): (NodeId, Incarnation)| {
         let hears = lives.into_iter().filter(|(other, _)| node.0 + other.0 != 4 || node == *other);
@@ -99,10 +99,9 @@ fn a_witness_goes_before_a_host_that_serves() {
     assert_eq!(stays(&state), [2, 3]);
 }
 
-/// Two of three hung. A copy of one of them was started beside the third, which took it for the proof that
-/// the original was off.
+/// Two of three nodes hang. Starting a copy of one does not prove that the original is off.
 #[test]
-fn a_copy_is_no_majority_with_who_has_been_up_all_the_time() {
+fn a_copy_forms_no_majority_with_a_node_that_has_not_rebooted() {
     let (up, copy) = (on(1, 1), on(8, 5));
     assert!(!is_whole(up, copy, false));
     assert!(is_whole(up, copy, true), "somebody has vouched for it");

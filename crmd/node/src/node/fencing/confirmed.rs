@@ -1,4 +1,4 @@
-//! Somebody vouches that a host is off.
+//! Manual confirmation of fencing.
 
 use rota_fencing::Verdict;
 use rota_ids::{NodeName, Text};
@@ -7,7 +7,7 @@ use rota_replica::LogStore;
 use crate::node::Node;
 
 impl<S: LogStore> Node<S> {
-    /// A word of an administrator counts for what is not alive: whoever is heard is not off.
+    /// The verdict for a manual confirmation. It is refused for a node that is still alive.
     pub(in crate::node) fn confirmation(
         &self,
         target: &NodeName,

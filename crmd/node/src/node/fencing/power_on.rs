@@ -1,4 +1,4 @@
-//! Hosts that were switched off for a reboot, and that nobody has switched on again.
+//! Powers on the hosts whose reboot was left incomplete.
 
 use rota_fencing::lifecycle::PowerState;
 use rota_fencing::{AttemptId, DeviceId, Request, RequestDelay, Wish};
@@ -30,8 +30,8 @@ fn is_up(target: &NodeName, state: &ClusterState, neighbours: &Neighbours) -> bo
 }
 
 impl<S: LogStore> Node<S> {
-    /// An "on" that is owed is asked of the device as it is configured now, or not at all: behind an old address
-    /// may be another host, and an old password locks its user out.
+    /// Updates pending power-ons to the current device configuration, or drops them. An old address may belong to
+    /// another host, and an old password causes a lockout.
     pub(in crate::node) fn owe_by_the_devices_of_now(&mut self, now: Now) {
         if self.fencing.power_on.is_empty() {
             return;
@@ -51,7 +51,7 @@ impl<S: LogStore> Node<S> {
         });
     }
 
-    /// What this node has not seen of the log may have said that somebody wants a host off.
+    /// Updates pending power-ons after a snapshot, which may include requests to keep a host off.
     pub(in crate::node) fn owe_by_the_snapshot(&mut self, now: Now) {
         let asked = self.state.fence_requests().filter(|(_, asked)| asked.wish == Wish::Off);
         let held = self.state.power_changes().filter(|(_, power)| *power == PowerState::HeldOff);
@@ -62,7 +62,7 @@ impl<S: LogStore> Node<S> {
         self.owe_by_the_devices_of_now(now);
     }
 
-    /// A host has joined: nothing is owed to it, but for a supply that was not seen to go on.
+    /// Drops the pending power-ons of a host that has joined, except for supplies not confirmed on.
     pub(in crate::node) fn owe_for_one_that_is_back(&mut self, target: &NodeName) {
         self.fencing.power_on.is_back(target, |device| is_supply(&self.state, target, device));
     }
@@ -84,7 +84,7 @@ impl<S: LogStore> Node<S> {
         stays.is_some()
     }
 
-    /// Switches on what was switched off for a reboot and was left so.
+    /// Starts the pending power-ons that are due.
     pub(in crate::node) fn switch_on_what_is_owed(&mut self, now: Now) {
         let first = AttemptId(u64::from(self.config.life.start.0) << 32);
         let (state, neighbours, zone) = (&self.state, &self.neighbours, &self.zone);
@@ -103,7 +103,7 @@ impl<S: LogStore> Node<S> {
         if self.controller.is_none() {
             return;
         }
-        // Not weeks later under another DC: somebody may have it open by then.
+        // Repeat only a recent power-on: later, the host may be off for maintenance.
         let is_new =
             |at: WallTime| (0..=ON_AGAIN_WITHIN_S).contains(&now.wall.0.saturating_sub(at.0));
         let owed = self.state.power_changes().filter_map(|(target, power)| match power {

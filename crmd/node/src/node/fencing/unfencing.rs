@@ -1,4 +1,4 @@
-//! The DC's fencing as it moves on by itself, and nodes that fence devices have to let in.
+//! Periodic fencing work, and unfencing.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -22,7 +22,7 @@ use rota_executor::order::Token;
 use crate::node::Node;
 
 impl<S: LogStore> Node<S> {
-    /// What is due of fencing.
+    /// Does the fencing work that is due.
     pub(in crate::node) fn advance_fencing(&mut self, now: Now) {
         if self.fencing.needs_refresh && self.fencing.fencer.jobs().next().is_some() {
             self.tell_fencer_the_world(now);
@@ -38,8 +38,7 @@ impl<S: LogStore> Node<S> {
         }
     }
 
-    /// What the DCs before this one have found out of devices that switch another host, and whom they have
-    /// switched off to stay off.
+    /// Loads what earlier DCs recorded: devices that control the wrong host, and hosts that are to stay off.
     pub(in crate::node) fn recall_fencing(&mut self, now: Now) {
         let held = self.state.power_changes().filter(|(_, power)| *power == PowerState::HeldOff);
         for target in held.map(|(target, _)| target.clone()).collect::<Vec<_>>() {
@@ -51,8 +50,8 @@ impl<S: LogStore> Node<S> {
         }
     }
 
-    /// Who is heard has power. A device that shows it off is for another host, and is asked no more; until it shows
-    /// what it should. (The status had said so for days, and its word was a proof all the same.)
+    /// Takes power status reports. A device that reports a reachable node as off controls another host, and is not used
+    /// until it reports correctly.
     pub(in crate::node) fn devices_looked(&mut self, now: Now, shown: Vec<Shown>) {
         let devices = configured::devices(&self.state, now.wall, &self.zone);
         let topology = configured::topology(&self.state);
@@ -90,7 +89,7 @@ impl<S: LogStore> Node<S> {
         }
     }
 
-    /// Has the log hold what the fencer knows of them, and no more.
+    /// Updates the log's record of devices that control the wrong host to match the fencer's.
     fn note_strangers(&mut self, now: Now) {
         if self.controller.is_none() || !self.retries.is_due(Retry::TellStrangers, now.moment) {
             return;
@@ -119,7 +118,7 @@ impl<S: LogStore> Node<S> {
         }
     }
 
-    /// A device that this node asked for as the DC has answered.
+    /// Takes the reply to a device request that this node made as the DC.
     pub(in crate::node) fn device_replied(&mut self, now: Now, attempt: AttemptId, reply: Reply) {
         if let Some((target, why)) = self.fencing.unfencing.answered(attempt, &reply, now.moment) {
             self.note_letting_in(now, &target, Outcome::OnFailed { why });
@@ -187,7 +186,7 @@ impl<S: LogStore> Node<S> {
     }
 }
 
-/// The order to a device to let a node in.
+/// The device request that unfences a node.
 fn to_let_in(attempt: AttemptId, token: Token, device: &Device, target: &NodeName) -> DeviceOrder {
     DeviceOrder {
         attempt,
