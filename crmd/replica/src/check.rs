@@ -1,5 +1,5 @@
-//! Checks of foreign messages. Peers are authenticated, but raft-rs ends the process on what it
-//! holds for impossible, so what it holds for impossible is turned away here.
+//! Validates messages from peers. They are authenticated, but raft-rs panics on input that it considers impossible, so
+//! such input is rejected here.
 
 use prost::Message as _;
 
@@ -9,7 +9,7 @@ use crate::record::{
     MessageType, SnapshotBody,
 };
 
-/// Decodes an envelope and checks what can be checked without knowing the own state.
+/// Decodes an envelope, and runs the checks that need no local state.
 pub(crate) fn decode(
     from: u64,
     me: u64,
@@ -33,7 +33,7 @@ pub(crate) fn decode(
 fn check_message(message: &Message) -> Result<(), &'static str> {
     let kind = MessageType::try_from(message.msg_type)
         .map_err(|_| "a Raft message has an unknown type")?;
-    // raft takes a message of term 0 for one of its own.
+    // raft-rs treats a message with term 0 as a local one.
     if kind == MessageType::Hup || message.term == 0 {
         return Err("a Raft message from a peer is invalid: its type is never sent between nodes");
     }
@@ -64,7 +64,7 @@ fn check_message(message: &Message) -> Result<(), &'static str> {
 
 fn check_entries(message: &Message) -> Result<(), &'static str> {
     let (mut index, mut term) = (message.index, message.log_term);
-    // raft finds term 0 wherever its log holds nothing, and would take these for a match.
+    // raft-rs reports term 0 for missing entries, and would consider these a match.
     if (index == 0) != (term == 0) {
         return Err(
             "a Raft message from a peer is malformed: it does not say where its entries belong in the log",
@@ -139,7 +139,7 @@ pub(crate) fn body(data: &[u8]) -> Result<SnapshotBody, &'static str> {
     }
 }
 
-/// Whether raft can take this membership: it ends the process if not.
+/// Checks a Raft configuration. raft-rs panics on an invalid one.
 pub(crate) fn check_conf(conf: &ConfState) -> Result<(), &'static str> {
     let all = [&conf.voters, &conf.learners, &conf.voters_outgoing, &conf.learners_next];
     for set in all {

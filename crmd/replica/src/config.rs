@@ -4,7 +4,7 @@ use rota_ids::{NodeId, Term};
 
 use crate::{Members, limits};
 
-/// A place in the log, counted from 1. 0 stands for "before everything".
+/// A log index, counted from 1. Index 0 precedes all entries.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct LogIndex(pub u64);
 
@@ -20,7 +20,7 @@ impl std::fmt::Display for LogIndex {
 pub struct Position {
     /// Term of the leader that took it.
     pub term: Term,
-    /// Its place in the log.
+    /// Its log index.
     pub index: LogIndex,
 }
 
@@ -29,7 +29,7 @@ pub struct Position {
 pub struct Config {
     /// This node.
     pub me: NodeId,
-    /// Feeds the repeatable election timer; must differ between nodes.
+    /// Seeds the deterministic election timer; must differ between nodes.
     pub seed: u64,
     /// See [`limits::ELECTION_TICKS`].
     pub election_ticks: u32,
@@ -62,7 +62,7 @@ impl Config {
     }
 }
 
-/// Everything that can happen to a replica.
+/// An input of a replica.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Input {
     /// [`limits::TICK_MS`] have passed.
@@ -70,30 +70,30 @@ pub enum Input {
     /// Bytes of an [`Effect::Send`] of another replica have arrived. `from` is the authenticated
     /// sender, not what the bytes claim.
     Received {
-        /// Who sent it.
+        /// The sender.
         from: NodeId,
-        /// What it sent.
+        /// The message.
         message: Vec<u8>,
     },
-    /// The detector is sure that `leader` is gone. Given on every node that lost it. `rank` counts
-    /// from 0 among the survivors and keeps their campaigns apart; the best candidate gets 0.
+    /// The failure detector has declared `leader` lost. Every node that lost it gets this input. `rank` staggers the
+    /// survivors' campaigns; the best candidate has rank 0.
     LeaderLost {
-        /// Who was lost; ignored when this replica follows another one already. With no leader
-        /// known any node will do: the detector sees that an election can succeed.
+        /// The lost node; ignored if this replica already follows another. If no leader is known, any value signals
+        /// that an election can succeed.
         leader: NodeId,
-        /// Place of this node among those that will campaign.
+        /// This node's position among those that will campaign.
         rank: u32,
     },
     /// A message to this peer could not be delivered.
     PeerUnreachable(NodeId),
 }
 
-/// What a replica plays in its term.
+/// A replica's Raft role.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Role {
     /// Follows, with or without a known leader.
     Follower,
-    /// Asks whether it could win, or campaigns.
+    /// In the pre-vote or the election.
     Candidate,
     /// Leads, but has committed nothing of its term yet: it may not act.
     Elected,
@@ -101,17 +101,17 @@ pub enum Role {
     Leader,
 }
 
-/// Everything that a replica asks of the world, in the order in which it must be carried out.
+/// An output of a replica. Effects must be executed in order.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Effect {
-    /// Give these bytes to that peer. May be lost, repeated or reordered.
+    /// Send a message. It may be lost, duplicated or reordered.
     Send {
-        /// To whom.
+        /// The recipient.
         to: NodeId,
         /// [`Input::Received`] there.
         message: Vec<u8>,
     },
-    /// Forget the state and take this one. The first effect after an open, but for newcomers.
+    /// Replace the state. This is the first effect after an open, unless the store is empty.
     Restore {
         /// The last entry that the state includes.
         at: Position,
@@ -121,13 +121,13 @@ pub enum Effect {
     /// Apply this entry. Each comes once per open, in order of index; indexes have gaps where the
     /// log holds raft's own entries.
     Committed {
-        /// Where it stands.
+        /// Its position.
         at: Position,
         /// What was proposed.
         data: Vec<u8>,
     },
-    /// A newcomer needs a snapshot that is younger than its joining: call
-    /// [`crate::Replica::compact`] with the present state. Repeated until that is done.
+    /// A new member needs a snapshot taken after it joined: call [`crate::Replica::compact`] with the current state.
+    /// Repeated until that is done.
     SnapshotWanted,
     /// Leader, term or own role have changed.
     Role {

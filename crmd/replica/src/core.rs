@@ -49,7 +49,7 @@ pub struct Replica<S: LogStore> {
     may_elect_itself: bool,
     /// The membership in force, and as it was at each index that a snapshot may still name.
     rolls: BTreeMap<u64, Roll>,
-    /// The newest of them as others see it, who ask in every round.
+    /// The latest of them in its public form, cached because callers read it in every round.
     members: Arc<Members>,
     /// The newest store that was seen of each peer, in the log or on a message.
     seen_stores: BTreeMap<u64, StoreId>,
@@ -68,10 +68,10 @@ pub struct Replica<S: LogStore> {
     /// Bytes handed out since the last snapshot.
     bytes_since_snapshot: u64,
     wishes: BTreeMap<u64, Wish>,
-    /// Who was left out of the voters without an entry; see [`Replica::vote_alone`].
+    /// A voter's removal that has no log entry yet; see [`Replica::vote_alone`].
     unwritten: Option<ConfChange>,
     transfers: Transfers,
-    /// Newcomers that wait for a snapshot in which they are members.
+    /// New members that wait for a snapshot that includes them.
     waiting: BTreeSet<u64>,
     reads: BTreeSet<u64>,
     told: Option<(Option<NodeId>, Term, Role)>,
@@ -82,10 +82,10 @@ pub struct Replica<S: LogStore> {
 }
 
 impl<S: LogStore> Replica<S> {
-    /// Takes in one event. What follows from it comes with the next [`Replica::flush`].
+    /// Takes one input. Its effects come with the next [`Replica::flush`].
     ///
     /// # Errors
-    /// All errors are final; see [`Error`]. Bad bytes from a peer are counted, not an error.
+    /// Every error is fatal; see [`Error`]. Invalid messages from a peer are only counted.
     pub fn step(&mut self, input: Input) -> Result<(), Error> {
         if self.begun.is_some() {
             return Err(Error::Raft(
@@ -108,7 +108,7 @@ impl<S: LogStore> Replica<S> {
     /// with the position returned here.
     ///
     /// # Errors
-    /// See [`ProposeError`]; then the proposal is nowhere.
+    /// See [`ProposeError`]. The proposal is then not in the log.
     pub fn propose(&mut self, data: Vec<u8>) -> Result<Position, ProposeError> {
         self.leading()?;
         if self.begun.is_some() {
@@ -139,11 +139,11 @@ impl<S: LogStore> Replica<S> {
         }
     }
 
-    /// Writes what must be written, and hands out everything that has become due. Call it after
-    /// each batch of inputs and proposals: all of them share one sync.
+    /// Passes pending writes to the store, and returns all effects that are due. Call it after each batch of inputs and
+    /// proposals, which then share one sync.
     ///
     /// # Errors
-    /// All errors are final; effects handed out before are still valid.
+    /// Every error is fatal. Effects returned earlier remain valid.
     pub fn flush(&mut self, out: &mut Vec<Effect>) -> Result<(), Error> {
         out.append(&mut self.to_tell);
         self.send_early(out);
@@ -191,7 +191,7 @@ impl<S: LogStore> Replica<S> {
         let hard = types::hard_from_raft(&self.raw.raft.hard_state());
         let has_snapshot = !ready.snapshot().is_empty();
         if !has_snapshot && ready.entries().is_empty() && !ready.must_sync() {
-            // A commit index alone waits for the next write: raft finds it again by itself.
+            // A changed commit index alone waits for the next write, because Raft can rediscover it.
             return Ok(());
         }
         if has_snapshot {
@@ -204,7 +204,7 @@ impl<S: LogStore> Replica<S> {
 
     fn save(&mut self, entries: &[Entry], mut hard: HardState) -> Result<(), Error> {
         let store = &mut self.raw.mut_store().store;
-        // raft counts what this write brings as committed at times; the disk must not run ahead.
+        // The stored commit index must not exceed the stored entries.
         let last = entries.last().map_or(store.bounds().last, |entry| entry.index);
         hard.commit = hard.commit.min(last);
         store.append(entries, Some(hard))?;
@@ -262,7 +262,7 @@ impl<S: LogStore> Replica<S> {
                 }
                 self.adopt(entry.index, roll);
             }
-            // The same on every replica, as all of them hold the same membership here.
+            // Every replica rejects it, because all have the same configuration at this index.
             Err(error) => tracing::error!(index = entry.index, %error, "impossible change"),
         }
         Ok(())
@@ -336,7 +336,7 @@ impl<S: LogStore> Replica<S> {
         }
     }
 
-    /// Who leads, as far as this replica knows.
+    /// The leader, as far as this replica knows.
     #[must_use]
     pub fn leader(&self) -> Option<NodeId> {
         node_id(self.raw.raft.leader_id)
@@ -348,7 +348,7 @@ impl<S: LogStore> Replica<S> {
         Term(self.raw.raft.term)
     }
 
-    /// What this replica plays now.
+    /// This replica's role.
     #[must_use]
     pub fn role(&self) -> Role {
         match self.raw.raft.state {
@@ -359,7 +359,7 @@ impl<S: LogStore> Replica<S> {
         }
     }
 
-    /// The membership in force; empty for a newcomer.
+    /// The Raft configuration in effect; empty while the store is empty.
     #[must_use]
     pub fn members(&self) -> Arc<Members> {
         Arc::clone(&self.members)
@@ -389,31 +389,31 @@ impl<S: LogStore> Replica<S> {
         Position { term: Term(self.raw.raft.raft_log.last_term()), index: self.last_index() }
     }
 
-    /// Which life of the store this replica runs on.
+    /// The ID of this replica's store.
     #[must_use]
     pub fn store_id(&self) -> StoreId {
         self.store_id
     }
 
-    /// Messages of peers that were refused: damaged, or for another life of a store.
+    /// The number of peer messages that were rejected as invalid or meant for another store.
     #[must_use]
     pub fn refused_messages(&self) -> u64 {
         self.refused
     }
 
-    /// The store, to look at.
+    /// The store.
     #[must_use]
     pub fn store(&self) -> &S {
         &self.raw.store().store
     }
 
-    /// The store, when this replica has ended.
+    /// Ends the replica and returns its store.
     #[must_use]
     pub fn into_store(self) -> S {
         self.raw.raft.r.raft_log.store.store
     }
 
-    /// The store, to break it in tests.
+    /// The store, for fault injection in tests.
     pub fn store_mut(&mut self) -> &mut S {
         &mut self.raw.mut_store().store
     }

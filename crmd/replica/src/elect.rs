@@ -1,7 +1,7 @@
-//! When to campaign.
+//! Decides when to campaign.
 //!
-//! raft's own timer is random and slow. Ours is repeatable (a generator seeded by the node), and the
-//! detector overrules it: a leader that is known to be lost is not waited for.
+//! The timer of raft-rs is random and slow. This one is deterministic (seeded by the node), and does not wait for a
+//! leader that the failure detector has declared lost.
 
 use crate::limits;
 
@@ -14,7 +14,7 @@ pub(crate) struct Elector {
     hunt: Option<Hunt>,
     /// Ticks for which this replica does not campaign.
     held_back: u32,
-    /// Candidacies in a row that came to nothing for want of answers.
+    /// Consecutive candidacies that timed out without answers.
     unanswered: u32,
 }
 
@@ -31,16 +31,16 @@ struct Hunt {
 /// What the elector must know about raft.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Situation {
-    /// Nobody else votes.
+    /// This replica is the only voter.
     pub alone: bool,
     pub leading: bool,
     pub leader_known: bool,
     pub may_campaign: bool,
-    /// Ticks since a leader was heard or a vote given.
+    /// Ticks since the last message from a leader, or the last vote granted.
     pub quiet: u32,
-    /// It stands for election, nobody has refused it, and votes may be on their way.
+    /// It is a candidate, has not been rejected, and votes may be in transit.
     pub waits_for_votes: bool,
-    /// A real vote was given to another one in this term.
+    /// It has voted for another node in this term; pre-votes do not count.
     pub voted_for_other: bool,
     pub term: u64,
 }
@@ -66,7 +66,7 @@ impl Elector {
             .saturating_add(u32::try_from(2 * extension).unwrap_or(u32::MAX));
     }
 
-    /// Others may have to lead. What is due meanwhile is done afterwards.
+    /// Delays campaigns briefly, so that another node can lead.
     pub fn stand_back(&mut self) {
         self.held_back = self.held_back.max(limits::STAND_BACK_TICKS);
     }
@@ -78,7 +78,7 @@ impl Elector {
         self.hunt = Some(Hunt { lost, lost_term: term, rank, wait, attempts_left });
     }
 
-    /// Whether words of this leader come from before its loss: they would only renew its lease.
+    /// Whether a message is from the lost leader's term. It would only renew that leader's lease.
     pub fn is_ghost(&self, from: u64, term: u64) -> bool {
         self.hunt.is_some_and(|hunt| hunt.lost == from && term <= hunt.lost_term)
     }
@@ -100,8 +100,7 @@ impl Elector {
             self.hunt = None;
             self.unanswered = 0;
         }
-        // To stand again is to throw away the votes that are on their way. (With slow disks nobody was ever
-        // elected.)
+        // A new candidacy discards the votes in transit, so with slow disks no election would finish.
         if now.waits_for_votes {
             let patience =
                 limits::CANDIDACY_TICKS << self.unanswered.min(limits::CANDIDACY_DOUBLINGS);
@@ -122,7 +121,7 @@ impl Elector {
         let due = hunt.wait == 0 && !other_is_ahead;
         if due {
             hunt.attempts_left = hunt.attempts_left.saturating_sub(1);
-            // Uneven, so that two that met once do not meet again.
+            // Jitter keeps two candidates from colliding again.
             hunt.wait = limits::RETRY_TICKS + hunt.rank % 8 + u32::from(self.draw() % 2 == 1);
         }
         self.hunt = (hunt.attempts_left > 0).then_some(hunt);

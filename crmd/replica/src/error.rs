@@ -1,10 +1,10 @@
-//! What can fail.
+//! The errors of a replica.
 
 use rota_ids::NodeId;
 
 use crate::StoreError;
 
-/// A replica that says this is dead: drop it, let the process end, its peers recover.
+/// A fatal error. Drop the replica and exit; the peers recover.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// The disk failed. What was being written may or may not be there.
@@ -13,12 +13,12 @@ pub enum Error {
     /// The store contradicts itself. Nothing was changed; it must be set aside.
     #[error("the Raft log on disk is inconsistent: {0}")]
     Inconsistent(String),
-    /// A leader sent another entry for a place that is committed here. Nothing was changed.
+    /// A leader sent a different entry for an index that is committed here. Nothing was changed.
     #[error(
         "this node's copy of the cluster state conflicts with the DC's: their Raft logs differ at entry {0}"
     )]
     Diverged(u64),
-    /// raft refused its own state. Nothing can be said about memory; the disk is as last synced.
+    /// raft-rs rejected its own state. The memory state is undefined; the disk is as last synced.
     #[error("the Raft library reported an error: {0}")]
     Raft(String),
     /// `bootstrap` was called on a store that already holds a log. Nothing was changed.
@@ -26,15 +26,15 @@ pub enum Error {
     NotEmpty,
 }
 
-/// The one to ask instead.
+/// This replica is not the leader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("this node cannot handle the request, because it is not the DC (the Raft leader)")]
 pub struct NotLeader {
-    /// Who leads, if known.
+    /// The leader, if known.
     pub leader: Option<NodeId>,
 }
 
-/// Why a proposal was not taken. It is in no log and never will be.
+/// Why a proposal was refused. It will never be in the log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ProposeError {
     /// Ask the leader.
@@ -50,7 +50,7 @@ pub enum ProposeError {
     Size,
 }
 
-/// Why a change of membership was not taken. Nothing was changed.
+/// Why a configuration change was refused. Nothing was changed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Refused {
     /// Ask the leader.

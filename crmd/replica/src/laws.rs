@@ -1,8 +1,7 @@
-//! The laws of [`LogStore`], as one test for every implementation.
+//! The contract of [`LogStore`], as one test for every implementation.
 //!
-//! Random steps are done to the store and to a plain model of it; after each the two must agree.
-//! Every so often the store is closed and opened again, as after a crash: then it must agree with
-//! the model after *some* step that is not before the last sync.
+//! Random steps are applied to the store and to a simple model, which must agree after each. The store is periodically
+//! reopened as after a crash, and must then match the model at *some* step since the last sync.
 
 use std::collections::BTreeMap;
 
@@ -40,7 +39,7 @@ pub fn check<S: LogStore>(
     }
 }
 
-/// What a store must look like.
+/// The expected content of a store.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Model {
     hard: HardState,
@@ -194,7 +193,7 @@ impl<S: LogStore> Run<S> {
     fn snapshot(&mut self, index: u64, term: u64) -> Snapshot {
         let mut data = self.random.bytes();
         if self.random.below(4) == 0 {
-            // Larger than one piece of any store.
+            // Larger than any store's chunk size.
             data = data.iter().copied().cycle().take(150_000).collect();
         }
         let conf = ConfState { voters: vec![1, 2, index], ..ConfState::default() };
@@ -262,7 +261,7 @@ mod tests {
     use crate::MemStore;
 
     #[test]
-    fn the_store_in_memory_keeps_the_laws_when_everything_unsynced_is_lost() {
+    fn the_memory_store_meets_the_contract_when_all_unsynced_writes_are_lost() {
         check(200, MemStore::new, |mut store| {
             store.power_cut(0);
             store
@@ -270,7 +269,7 @@ mod tests {
     }
 
     #[test]
-    fn the_store_in_memory_keeps_the_laws_when_half_of_the_unsynced_is_lost() {
+    fn the_memory_store_meets_the_contract_when_half_of_the_unsynced_writes_are_lost() {
         check(200, MemStore::new, |mut store| {
             let keep = store.unsynced() / 2;
             store.power_cut(keep);

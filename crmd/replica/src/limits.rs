@@ -8,8 +8,8 @@ pub const TICK_MS: u64 = 50;
 /// time for which a follower that heard its leader refuses others, and raft's quorum check.
 pub const ELECTION_TICKS: u32 = 20;
 
-/// The leader's heartbeat (250 ms). Death is detected elsewhere, so this only has to keep
-/// the lease alive: four chances within one election time.
+/// The leader's heartbeat interval (250 ms). Failures are detected elsewhere, so it only renews the lease, four times
+/// per election timeout.
 pub const HEARTBEAT_TICKS: u32 = 5;
 
 /// A snapshot is lost if its receiver answers heartbeats for this long (5 s) without acknowledging it.
@@ -21,8 +21,8 @@ pub const STAGGER_TICKS: u32 = 1;
 /// Ticks between two attempts of one replica while the leader is known to be lost.
 pub const RETRY_TICKS: u32 = 2;
 
-/// Whoever stands for election, and was not refused by anybody, waits for the votes for so long (1 s), and twice as
-/// long each time that they do not come. A slow disk has to write each of them.
+/// How long a candidate that was not rejected waits for votes (1 s). It doubles after each timeout, because every vote
+/// must be written to a possibly slow disk.
 pub const CANDIDACY_TICKS: u32 = 20;
 
 /// How often that wait is doubled: 16 s.
@@ -31,12 +31,12 @@ pub const CANDIDACY_DOUBLINGS: u32 = 4;
 /// Fast attempts after the loss of a leader; then raft's slow timer takes over.
 pub const FAST_ATTEMPTS: u32 = 10;
 
-/// Who gave up the leadership because nothing of it arrived does not campaign for this long (4 s):
-/// the others wait one to two election times before they do.
+/// How long a leader that stepped aside does not campaign (4 s). The others campaign after one to two election
+/// timeouts.
 pub const HOLD_BACK_TICKS: u32 = 80;
 
-/// Whoever may belong to a cluster that has gone on without it leaves it to others to lead for this long
-/// (1 s), again and again: the time in which the others can be asked.
+/// How long a node that may have been removed from the cluster does not campaign (1 s). That gives it time to ask its
+/// peers, and can be renewed.
 pub const STAND_BACK_TICKS: u32 = 20;
 
 /// A learner this close behind the commit index has caught up and may vote.
@@ -75,10 +75,9 @@ pub const COMMITTED_BYTES: u64 = 1 << 20;
 /// A message from a peer, snapshot included; larger ones are dropped before decoding.
 pub const MESSAGE_BYTES_MAX: usize = 256 << 20;
 
-/// A new leader has agreed on something with a majority after so many ticks, or it has none. Some seconds: its
-/// followers' disks may be slow.
+/// A new leader that has not committed within this time has no majority. It allows for slow disks.
 pub const LEADS_WITHIN_TICKS: u64 = 5_000 / TICK_MS;
 
-/// A leader and its followers say something to each other at least so often, some letters may be lost, and whoever
-/// has been silent for the time of detection (0.4 s) has been so for longer.
+/// The window for recent Raft messages from a peer. It is longer than the heartbeat interval, and shorter than the
+/// failure detection time (0.4 s).
 pub const LETTERS_COME_WITHIN_TICKS: u64 = 6;

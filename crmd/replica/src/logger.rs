@@ -1,4 +1,4 @@
-//! raft logs by slog; here its words go to tracing.
+//! Forwards the slog output of raft-rs to tracing.
 
 use slog::{Drain, Level, Logger, OwnedKVList, Record};
 
@@ -12,7 +12,7 @@ impl Drain for ToTracing {
         match record.level() {
             Level::Critical | Level::Error => tracing::error!(target: "raft", "{}", record.msg()),
             Level::Warning => tracing::warn!(target: "raft", "{}", record.msg()),
-            // raft's "info" tells of single votes; the replica's own effects tell the story.
+            // raft-rs logs single votes at "info"; the replica's effects report what matters.
             Level::Info | Level::Debug => tracing::debug!(target: "raft", "{}", record.msg()),
             Level::Trace => {}
         }

@@ -32,7 +32,7 @@ impl MemStore {
         self.unsynced.len()
     }
 
-    /// Cuts the power: of the un-synced steps the first `keep` survive, the others never were.
+    /// Simulates a power cut, which only the first `keep` unsynced steps survive.
     pub fn power_cut(&mut self, keep: usize) {
         let steps = std::mem::take(&mut self.unsynced);
         for step in steps.into_iter().take(keep) {

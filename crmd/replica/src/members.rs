@@ -1,8 +1,7 @@
-//! Who votes, who learns, and which change comes next.
+//! The Raft configuration, and the choice of its next change.
 //!
-//! A newcomer learns first and votes when it has caught up. A node that lost its disk is taken out
-//! and comes in again as a learner: its vote and its acknowledgements died with its store. Changes
-//! of several nodes at once go through joint consensus.
+//! A new node is a learner until it has caught up. A node that lost its disk is removed and added again as a learner,
+//! because its votes and acknowledgements were lost with its store. Changes of several nodes use joint consensus.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,7 +10,7 @@ use rota_ids::NodeId;
 use crate::record::{ChangeContext, ChangeSingle, ChangeType, ConfChange, ConfState, Person};
 use crate::{LogIndex, StoreId, limits};
 
-/// What a member is meant to be.
+/// The intended role of a member.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Seat {
     /// Votes, once it has caught up.
@@ -20,16 +19,16 @@ pub enum Seat {
     Learner,
 }
 
-/// A membership, as the log has it.
+/// A Raft configuration.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Members {
-    /// Who votes (the incoming half while joint).
+    /// The voters (the incoming half while joint).
     pub voters: BTreeSet<NodeId>,
-    /// Who receives the log without a vote.
+    /// The learners.
     pub learners: BTreeSet<NodeId>,
     /// The outgoing half; empty unless a change of several nodes is under way.
     pub outgoing: BTreeSet<NodeId>,
-    /// The newest store of everyone who is or was a member.
+    /// The newest store of every current or former member.
     pub stores: BTreeMap<NodeId, StoreId>,
     /// Members whose seat is [`Seat::Voter`], caught up or not.
     pub meant_to_vote: BTreeSet<NodeId>,
@@ -64,20 +63,20 @@ fn most(are_there: impl ExactSizeIterator<Item = bool>) -> bool {
     are_there.filter(|is_there| *is_there).count() > all / 2
 }
 
-/// One that follows a leader, as the leader knows it.
+/// The leader's view of a follower.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Follower {
-    /// Who.
+    /// The node.
     pub node: NodeId,
-    /// It has acknowledged everything up to here; 0 before its first word in this term.
+    /// The last index that it has acknowledged; 0 before its first response in this term.
     pub has: LogIndex,
-    /// The leader's tick at which it was heard last; grows with each answer.
+    /// The leader's tick at its last response.
     pub answered: Option<u64>,
-    /// A snapshot is on its way to it: until that has arrived there is nothing to acknowledge.
+    /// A snapshot is in transit, so it can acknowledge nothing yet.
     pub takes_snapshot: bool,
 }
 
-/// raft's membership with our records beside it, as of one index.
+/// The Raft configuration at one index, with Rota's record of each node.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Roll {
     pub conf: ConfState,
@@ -98,14 +97,14 @@ impl Roll {
         [&conf.voters, &conf.learners, &conf.voters_outgoing].iter().any(|set| set.contains(&node))
     }
 
-    /// As [`Members::is_quorum`], for who asks all the time.
+    /// [`Members::is_quorum`] without the conversion, for frequent calls.
     pub fn is_quorum(&self, here: impl Fn(u64) -> bool) -> bool {
         let most = |half: &[u64]| most(half.iter().map(|node| here(*node)));
         most(&self.conf.voters)
             && (self.conf.voters_outgoing.is_empty() || most(&self.conf.voters_outgoing))
     }
 
-    /// Takes over new records; returns who came with a store that was not known before.
+    /// Applies new records, and returns the nodes that have a new store.
     pub fn learn(&mut self, context: &ChangeContext) -> Vec<u64> {
         let mut joined = Vec::new();
         for person in &context.people {
@@ -137,8 +136,7 @@ pub(crate) fn node_id(id: u64) -> Option<NodeId> {
     u32::try_from(id).ok().filter(|id| *id != 0).map(NodeId)
 }
 
-/// What the leader was asked to bring about for one node. Lost with the leadership: whoever asked
-/// looks at the membership and asks again.
+/// A requested change for one node. It is dropped when the leadership ends, and the caller repeats it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Wish {
     Be { store: StoreId, seat: Seat },
@@ -151,7 +149,7 @@ pub(crate) struct Standing {
     pub caught_up: bool,
 }
 
-/// The next change towards the wishes, if one is due; wishes that are fulfilled are dropped.
+/// The next configuration change, if one is due. Completed requests are dropped.
 pub(crate) fn next_change(
     me: u64,
     roll: &Roll,
@@ -159,7 +157,7 @@ pub(crate) fn next_change(
     standing: impl Fn(u64) -> Standing,
 ) -> Option<ConfChange> {
     if !roll.conf.voters_outgoing.is_empty() {
-        // Left behind by a leader that fell between entering and leaving the joint state.
+        // The previous leader failed before it left the joint state.
         return Some(ConfChange::default());
     }
     wishes.retain(|node, wish| !is_fulfilled(roll, *node, *wish));
@@ -204,7 +202,7 @@ struct Plan {
 impl Plan {
     fn towards(&mut self, me: u64, roll: &Roll, node: u64, wish: Wish) {
         match wish {
-            // The leader never takes itself out: raft-rs could not go on counting.
+            // The leader never removes itself, which raft-rs does not support.
             Wish::BeGone if node == me => {}
             Wish::BeGone => self.push(ChangeType::Remove, node),
             Wish::Be { store, .. } if roll.has(node) && roll.store_of(node) != Some(store) => {

@@ -15,8 +15,8 @@ use crate::record::{
 };
 use crate::{LogStore, StoreError, limits};
 
-/// raft's view of our store. A read that fails is remembered, raft is told to come back later, and
-/// the replica ends at the next flush: raft itself would end the process.
+/// Adapts the store to raft-rs, which would panic on a read error. The error is saved and reported as temporary, and
+/// the next flush fails with it.
 pub(crate) struct Disk<S> {
     pub store: S,
     /// At which entry a node joined with the store it has now; missing for those that did before
@@ -36,12 +36,12 @@ impl<S: LogStore> Disk<S> {
         }
     }
 
-    /// Peers that need a snapshot and cannot use the one that is here, since asked last.
+    /// Takes the peers that need a newer snapshot than the stored one.
     pub fn take_waiting(&self) -> BTreeSet<u64> {
         self.waiting.take()
     }
 
-    /// The first read that failed, once.
+    /// Takes the first read error.
     pub fn take_failure(&self) -> Option<StoreError> {
         self.failure.borrow_mut().take()
     }
@@ -93,8 +93,8 @@ impl<S: LogStore> Storage for Disk<S> {
     fn snapshot(&self, request_index: u64, to: u64) -> raft::Result<pb::Snapshot> {
         let later = StorageError::SnapshotTemporarilyUnavailable;
         let meta = self.store.snapshot_meta();
-        // A newcomer needs one that is younger than its joining: in an older one it is no member,
-        // or worse, still the voter whose disk it lost.
+        // A new member needs a snapshot taken after it joined. In an older one it is missing, or is still the voter
+        // whose disk was lost.
         let joined = self.joined.get(&to).copied().unwrap_or(0);
         if meta.index < request_index.max(joined).max(1) {
             self.waiting.borrow_mut().insert(to);
@@ -204,7 +204,7 @@ pub(crate) fn snapshot_to_raft(snapshot: Snapshot) -> pb::Snapshot {
     out
 }
 
-/// Without the kinds that do not travel: raft forwards transfers and reads, we do not.
+/// Converts messages, and drops the transfers and reads that raft-rs would forward.
 pub(crate) fn messages_from_raft(messages: Vec<pb::Message>) -> Vec<Message> {
     messages.into_iter().filter_map(message_from_raft).collect()
 }

@@ -1,8 +1,7 @@
 //! The records on the wire and on disk.
 //!
-//! Field numbers are those of raft's own `eraftpb.proto`, so that a dump can be read with its
-//! schema. Numbers are bare here because these are bytes about to be written; the types with
-//! meaning stand in the crate's root. Fields are only ever added.
+//! Field numbers are those of `eraftpb.proto` in raft-rs, so that its schema can read a dump. The fields are plain
+//! integers; the typed equivalents are in the crate root. Fields are only ever added.
 
 /// What an entry is for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, prost::Enumeration)]
@@ -25,7 +24,7 @@ pub struct Entry {
     /// Term of the leader that made it.
     #[prost(uint64, tag = "2")]
     pub term: u64,
-    /// Its place.
+    /// Its index.
     #[prost(uint64, tag = "3")]
     pub index: u64,
     /// The proposal.
@@ -36,13 +35,13 @@ pub struct Entry {
     pub context: Vec<u8>,
 }
 
-/// What a replica must never forget.
+/// The Raft state that must be durable.
 #[derive(Clone, Copy, PartialEq, Eq, prost::Message)]
 pub struct HardState {
     /// The newest term seen.
     #[prost(uint64, tag = "1")]
     pub term: u64,
-    /// Who got the vote in that term, 0 for nobody.
+    /// The node voted for in that term; 0 for none.
     #[prost(uint64, tag = "2")]
     pub vote: u64,
     /// The last index known to be committed; may lag behind.
@@ -50,7 +49,7 @@ pub struct HardState {
     pub commit: u64,
 }
 
-/// Who takes part.
+/// The Raft configuration.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct ConfState {
     /// Voters (of the incoming half while joint).
@@ -98,7 +97,7 @@ pub struct Snapshot {
 /// The data of a snapshot.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct SnapshotBody {
-    /// Everyone who is or was a member.
+    /// All current and former members.
     #[prost(message, repeated, tag = "1")]
     pub people: Vec<Person>,
     /// The caller's state.
@@ -141,7 +140,7 @@ pub struct ChangeSingle {
     /// A [`ChangeType`].
     #[prost(enumeration = "ChangeType", tag = "1")]
     pub change_type: i32,
-    /// Whom it concerns.
+    /// The node.
     #[prost(uint64, tag = "2")]
     pub node: u64,
 }
@@ -185,13 +184,13 @@ pub enum MessageType {
     RequestVoteResponse = 6,
     /// A state instead of entries.
     Snapshot = 7,
-    /// The leader lives.
+    /// The leader's heartbeat.
     Heartbeat = 8,
-    /// So does the follower.
+    /// The answer.
     HeartbeatResponse = 9,
     /// Leadership is handed over: campaign now.
     TimeoutNow = 14,
-    /// Could I win?
+    /// A pre-vote request.
     RequestPreVote = 17,
     /// The answer.
     RequestPreVoteResponse = 18,
@@ -242,11 +241,11 @@ pub struct Envelope {
     /// The sender's store.
     #[prost(uint64, tag = "2")]
     pub from_store: u64,
-    /// The store that the sender believes to talk to, 0 if it does not know.
+    /// The receiver's store as the sender knows it; 0 if unknown.
     #[prost(uint64, tag = "3")]
     pub to_store: u64,
-    /// Checksum of the entry that those of an append follow. Raft compares its index and term only,
-    /// and after a majority was restored from a backup the same term may have been led twice.
+    /// The checksum of the entry that precedes an append. Raft compares only its index and term, but a term can be
+    /// reused after a majority was restored from a backup.
     #[prost(fixed32, optional, tag = "4")]
     pub before: Option<u32>,
 }

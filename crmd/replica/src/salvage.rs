@@ -1,4 +1,4 @@
-//! What one copy of the log holds, for a cluster that has lost the majority of its copies for good.
+//! Reads one copy of the log, for a cluster that has permanently lost its majority.
 
 use rota_ids::Term;
 
@@ -6,21 +6,21 @@ use crate::core::open_snapshot;
 use crate::record::EntryType;
 use crate::{Effect, Error, LogIndex, LogStore};
 
-/// The state and what came after it, as the caller once handed it in.
+/// The snapshot and the later entries, as the caller's bytes.
 #[derive(Debug)]
 pub struct Salvage {
     /// The last snapshot.
     pub snapshot: Vec<u8>,
-    /// The entries behind it, in their order.
+    /// The entries after it, in order.
     pub entries: Vec<Vec<u8>>,
-    /// The number of the last one.
+    /// The last index.
     pub last: LogIndex,
     /// The last term that this copy knows of.
     pub term: Term,
 }
 
-/// Reads all that a store holds, committed or not: with the others gone nobody can tell the two apart,
-/// and what was acknowledged is among it if this copy ever had it. Nothing is changed.
+/// Reads all entries of a store without changing it. Uncommitted ones are included, because without the peers they
+/// cannot be told from committed ones.
 ///
 /// # Errors
 /// [`Error::Inconsistent`] when the store never held a state; the disk's.

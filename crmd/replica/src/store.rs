@@ -4,11 +4,10 @@ use std::fmt;
 
 use crate::record::{Entry, HardState, Snapshot, SnapshotMeta};
 
-/// One life of a store: given when it is created, never changed, and larger than that of any
-/// earlier store of the same node (milliseconds since 1970 at creation will do). Never 0.
+/// Identifies a store. It is never 0, and is higher than that of any earlier store of the same node (the creation time
+/// in milliseconds will do).
 ///
-/// A node that lost its disk has a new one, so that nothing that was promised or sent under the
-/// old store counts for the new.
+/// A node that lost its disk gets a new ID, so that the old store's votes and messages do not count for the new one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct StoreId(pub u64);
 
@@ -48,19 +47,19 @@ pub enum StoreError {
 /// `sync` has returned, together with everything after it: **what survives is a prefix of the steps
 /// that includes all synced ones**. `laws::check` holds every implementation to this page.
 pub trait LogStore {
-    /// Which life of the store this is.
+    /// The store's ID.
     fn id(&self) -> StoreId;
 
-    /// Gives an empty store another number; it is durable after the next sync at the latest.
+    /// Changes the ID of an empty store. It is durable after the next sync at the latest.
     ///
     /// # Errors
-    /// [`StoreError::Missing`] when the store is not empty: what it holds belongs to its number.
+    /// [`StoreError::Missing`] when the store is not empty.
     fn renumber(&mut self, id: StoreId) -> Result<(), StoreError>;
 
     /// The last hard state written.
     fn hard_state(&self) -> HardState;
 
-    /// What the snapshot stands for; index 0 without one.
+    /// The snapshot's metadata; index 0 without a snapshot.
     fn snapshot_meta(&self) -> SnapshotMeta;
 
     /// The snapshot with its data.
@@ -144,7 +143,7 @@ impl SyncProgress {
     }
 }
 
-/// Counts out the entries of one [`LogStore::entries`]: the first always fits.
+/// The size limit of one [`LogStore::entries`] call. The first entry always fits.
 #[derive(Debug)]
 pub struct Budget {
     left: u64,
@@ -158,7 +157,7 @@ impl Budget {
         Budget { left: bytes_max, first: true }
     }
 
-    /// Whether this entry goes with those admitted before.
+    /// Whether this entry still fits.
     pub fn admits(&mut self, entry: &Entry) -> bool {
         let size = entry.data.len() as u64;
         let fits = self.first || size <= self.left;

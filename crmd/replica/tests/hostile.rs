@@ -1,7 +1,6 @@
-//! A peer that is authenticated and out of its mind: well-formed messages with wrong numbers.
+//! A faulty authenticated peer sends well-formed messages with wrong values.
 //!
-//! raft-rs ends the process on much of this. Here the replica may refuse, or say that it cannot go on
-//! (an error), but it must not panic.
+//! raft-rs panics on many of them. The replica may reject them or return an error, but must not panic.
 
 use prost::Message as _;
 use rota_ids::NodeId;
@@ -13,7 +12,7 @@ use rota_replica::{Input, Members};
 use crate::world;
 use crate::world::{Random, World};
 
-/// Half of the time a number near the truth, where the edges are.
+/// A random number, usually near the correct one, where the edge cases are.
 fn number(random: &mut Random, near: u64) -> u64 {
     match random.below(8) {
         0 => 0,
@@ -87,7 +86,7 @@ fn nonsense(world: &mut World, from: NodeId, to: NodeId) -> Vec<u8> {
 }
 
 #[test]
-fn a_peer_out_of_its_mind_does_not_make_a_replica_panic() {
+fn invalid_messages_from_a_peer_cause_no_panic() {
     let seeds = std::env::var("ROTA_SEEDS").map_or(1_500, |text| text.parse().unwrap());
     for seed in 0..seeds {
         let mut world = World::cluster(seed, 3);
@@ -105,7 +104,7 @@ fn a_peer_out_of_its_mind_does_not_make_a_replica_panic() {
             if stepped.and_then(|()| replica.step(Input::Tick)).is_err()
                 || replica.flush(&mut out).is_err()
             {
-                // It said that it cannot go on: its process ends, others recover.
+                // A fatal error is acceptable: the process exits, and the others recover.
                 break;
             }
         }

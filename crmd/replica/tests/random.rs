@@ -1,8 +1,7 @@
-//! Many seeds of a bad day: loss, delay, reordering, duplication, partitions, power-cuts in the
-//! middle of writes, lost disks, false alarms of the detector.
+//! Randomized faults: loss, delay, reordering, duplication, partitions, power cuts during writes, lost disks and false
+//! failure detection.
 //!
-//! `world` checks each step. At the end the network heals, everyone is switched on, and all must
-//! agree on everything that was ever committed.
+//! `world` checks each step. At the end all faults are healed, and all replicas must agree on every committed entry.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +10,7 @@ use rota_replica::{Input, Seat};
 
 use crate::world::World;
 
-/// One seed: `count` voters, `ticks` of trouble.
+/// Runs one seed with `count` voters and `ticks` of faults.
 fn bad_day(seed: u64, count: u32, ticks: u64) -> u64 {
     let mut world = World::cluster(seed, count);
     world.loss = world.random.below(25);
@@ -67,7 +66,7 @@ fn trouble(world: &mut World, count: u32, n: u64, loses_disks: bool) {
     }
 }
 
-/// The detector of one node, or of all that follow the same leader, speaks up; rightly or not.
+/// One node or all declare the leader lost, correctly or not.
 fn suspect(world: &mut World, me: NodeId) {
     let Some(leader) = world.replica(me).leader() else { return };
     let everyone = world.random.percent(50);
@@ -78,7 +77,7 @@ fn suspect(world: &mut World, me: NodeId) {
     }
 }
 
-/// A disk dies, if everyone else is a voter with a good disk: raft promises nothing beyond.
+/// Loses a disk if all other voters are healthy. Raft guarantees nothing beyond that.
 fn lose_disk(world: &mut World, me: NodeId, count: u32) {
     let Some(leader) = world.leader() else { return };
     let members = world.replica(leader).members();
@@ -91,7 +90,7 @@ fn lose_disk(world: &mut World, me: NodeId, count: u32) {
     }
 }
 
-/// Whoever is empty asks the leader again and again to be let in; `for_all`: also who has no vote.
+/// Asks the leader to add the nodes with an empty store and, with `for_all`, those without a vote.
 fn rejoin(world: &mut World, for_all: bool) {
     let Some(leader) = world.leader() else { return };
     for me in world.up() {
@@ -113,7 +112,7 @@ fn heal(world: &mut World, count: u32) {
     world.cut.clear();
     for me in world.nodes.keys().copied().collect::<Vec<_>>() {
         if let Some(replica) = world.nodes.get_mut(&me).unwrap().replica.as_mut() {
-            // Takes back a crash that was still to come.
+            // Cancels a pending crash.
             replica.store_mut().fail_after(u64::MAX);
         }
         world.power_on(me);
@@ -135,8 +134,8 @@ fn heal(world: &mut World, count: u32) {
     }
 }
 
-/// The same trouble for three whose votes come and go, and of whom one goes on alone when two vote and the other one
-/// is off. How often that happened.
+/// The same faults on three nodes with changing voters. One of two voters continues alone when the other is off.
+/// Returns how often that happened.
 fn shrinking_day(seed: u64) -> u64 {
     let mut world = World::cluster(seed, 3);
     world.loss = world.random.below(25);
@@ -149,14 +148,14 @@ fn shrinking_day(seed: u64) -> u64 {
             reseat(&mut world);
         }
         for me in world.up() {
-            // Together with the others in its present life: it has what was proposed since it began.
+            // It has an entry proposed since its start, so it has been in contact with the others.
             let since = off_until.get(&me).copied().unwrap_or(0);
             let number = |data: &Vec<u8>| String::from_utf8_lossy(data).parse::<u64>().unwrap_or(0);
             if world.nodes[&me].state.values().any(|data| number(data) > since) {
                 times += u64::from(go_on_alone(&mut world, me));
             }
         }
-        // No disk is lost: with a vote on its way out that is a second loss of three.
+        // No disk is lost: during a voter's removal, that would be a second failure.
         trouble(&mut world, 3, n, false);
         world.tick();
     }
@@ -164,7 +163,7 @@ fn shrinking_day(seed: u64) -> u64 {
     times
 }
 
-/// The leader takes somebody's vote away, or gives it back.
+/// The leader demotes or promotes a random node.
 fn reseat(world: &mut World) {
     let Some(leader) = world.leader() else { return };
     let node = NodeId(1 + world.random.below(3) as u32);
@@ -202,19 +201,19 @@ fn five_replicas_never_lose_what_was_committed() {
 }
 
 #[test]
-fn who_goes_on_alone_is_the_only_leader_and_loses_nothing() {
+fn a_sole_voter_is_the_only_leader_and_loses_no_commit() {
     let seeds = std::env::var("ROTA_SEEDS").map_or(300, |text| text.parse().unwrap());
     let times: u64 = (20_000..20_000 + seeds).map(shrinking_day).sum();
     assert!(times > seeds / 2, "only {times} went on alone: nothing was tested");
 }
 
 #[test]
-fn the_same_seed_is_the_same_day() {
+fn a_seed_gives_a_reproducible_run() {
     assert_eq!(bad_day(77, 3, 300), bad_day(77, 3, 300));
 }
 
-/// A newcomer was sent a snapshot from its earlier life: it found itself the only voter, and led.
+/// With a snapshot from before its disk was lost, a node could consider itself the only voter.
 #[test]
-fn a_lost_disk_never_comes_back_as_the_voter_it_was_when_the_cluster_was_founded() {
+fn a_node_with_a_lost_disk_does_not_regain_its_initial_vote_from_a_snapshot() {
     bad_day(10_207, 5, 400);
 }

@@ -1,4 +1,4 @@
-//! What a replica promises, told as stories.
+//! Scenario tests of a replica's guarantees.
 
 use rota_ids::NodeId;
 use rota_replica::{
@@ -32,7 +32,7 @@ fn ticks_until(world: &mut World, limit: u64, done: impl Fn(&mut World) -> bool)
 }
 
 #[test]
-fn one_node_founds_a_cluster_and_commits_alone() {
+fn one_node_creates_a_cluster_and_commits_alone() {
     let mut world = World::new(1);
     world.found(ALICE);
     ticks_until(&mut world, 2, |world| world.leader() == Some(ALICE));
@@ -142,7 +142,7 @@ fn when_the_detector_loses_the_leader_a_new_one_acts_within_one_tick() {
 }
 
 #[test]
-fn the_second_survivor_may_be_told_later() {
+fn an_election_succeeds_when_the_second_survivor_detects_the_loss_later() {
     for late in 1..15 {
         let mut world = World::cluster(7, 3);
         let old = world.leader().unwrap();
@@ -168,7 +168,7 @@ fn without_a_detector_the_slow_timer_elects() {
 }
 
 #[test]
-fn who_still_hears_the_leader_refuses_to_depose_it() {
+fn a_false_loss_report_does_not_depose_a_reachable_leader() {
     let mut world = World::cluster(8, 3);
     let leader = world.leader().unwrap();
     let term = world.replica(leader).term();
@@ -181,7 +181,7 @@ fn who_still_hears_the_leader_refuses_to_depose_it() {
 }
 
 #[test]
-fn a_node_that_was_alone_does_not_disturb_when_it_returns() {
+fn an_isolated_node_causes_no_election_when_it_returns() {
     let mut world = World::cluster(9, 3);
     let leader = world.leader().unwrap();
     let term = world.replica(leader).term();
@@ -236,7 +236,7 @@ fn a_vote_survives_the_power_cut_of_the_voter() {
 }
 
 #[test]
-fn a_restarted_node_gets_its_state_back_before_it_hears_anyone() {
+fn a_restarted_node_restores_its_state_before_any_contact() {
     let mut world = World::cluster(12, 3);
     for n in 0..30 {
         world.commit(&format!("{n}"));
@@ -258,7 +258,7 @@ fn a_restarted_node_gets_its_state_back_before_it_hears_anyone() {
 }
 
 #[test]
-fn a_newcomer_learns_first_and_votes_when_it_has_caught_up() {
+fn a_new_node_is_a_learner_until_it_has_caught_up() {
     let mut world = World::cluster(13, 3);
     for n in 0..40 {
         world.commit(&format!("{n}"));
@@ -281,7 +281,7 @@ fn a_newcomer_learns_first_and_votes_when_it_has_caught_up() {
 }
 
 #[test]
-fn a_learner_by_choice_never_votes() {
+fn a_permanent_learner_never_votes() {
     let mut world = World::new(14);
     world.found(ALICE);
     world.run(1);
@@ -300,7 +300,7 @@ fn a_learner_by_choice_never_votes() {
 }
 
 #[test]
-fn several_newcomers_become_voters_together_through_joint_consensus() {
+fn several_new_nodes_become_voters_through_joint_consensus() {
     let mut world = World::new(15);
     world.found(ALICE);
     world.run(1);
@@ -316,7 +316,7 @@ fn several_newcomers_become_voters_together_through_joint_consensus() {
 }
 
 #[test]
-fn a_removed_node_is_not_heard_any_more() {
+fn a_removed_node_cannot_disrupt_or_rejoin_with_its_old_store() {
     let mut world = World::cluster(16, 3);
     let leader = world.leader().unwrap();
     let term = world.replica(leader).term();
@@ -374,8 +374,8 @@ fn a_node_with_an_empty_store_neither_votes_nor_answers_for_its_lost_disk() {
     let (amnesiac, lagging) = (others[0], others[1]);
     world.isolate(lagging);
     world.commit("only the leader and the amnesiac have this");
-    // Now the disk of the amnesiac dies, and the leader's power. With the amnesiac's vote the
-    // lagging node could win, and a committed change would be lost.
+    // Now the amnesiac loses its disk and the leader its power. With the amnesiac's vote the lagging node could win,
+    // and a committed change would be lost.
     world.newcomer(amnesiac);
     world.power_off(leader, 0);
     world.cut.clear();
@@ -396,7 +396,7 @@ fn a_node_with_an_empty_store_neither_votes_nor_answers_for_its_lost_disk() {
 }
 
 #[test]
-fn of_two_the_one_that_has_its_log_lets_the_other_one_learn_again() {
+fn one_of_two_voters_resynchronises_a_peer_that_lost_its_log() {
     for leads in [true, false] {
         let mut world = World::cluster(23, 2);
         for n in 0..10 {
@@ -415,14 +415,14 @@ fn of_two_the_one_that_has_its_log_lets_the_other_one_learn_again() {
         assert_eq!(not_lost, Err(Refused::StaleStore));
         assert_eq!(world.replica(keeps).go_on_without(loses, store), Ok(true));
         ticks_until(&mut world, 60, |world| world.leader() == Some(keeps));
-        // It may never come back: that it was taken out is in the log.
+        // The removal is in the log, in case the peer never returns.
         world.power_off(keeps, 0);
         world.power_on(keeps);
         ticks_until(&mut world, 60, |world| world.leader() == Some(keeps));
         world.replica(keeps).add_member(loses, store, Seat::Voter).unwrap();
         world.run(60);
         assert_eq!(world.replica(keeps).members().voters.len(), 2);
-        // Whoever reads the log again comes to the same.
+        // A log replay gives the same configuration.
         world.power_off(keeps, 0);
         world.power_on(keeps);
         ticks_until(&mut world, 200, |world| world.leader().is_some());
@@ -434,7 +434,7 @@ fn of_two_the_one_that_has_its_log_lets_the_other_one_learn_again() {
 }
 
 #[test]
-fn of_two_the_one_that_is_left_votes_alone_until_the_other_one_has_caught_up() {
+fn the_survivor_of_two_votes_alone_until_its_peer_has_caught_up() {
     let mut world = World::cluster(25, 2);
     let leader = world.leader().unwrap();
     let dead = world.up().into_iter().find(|id| *id != leader).unwrap();
@@ -444,14 +444,14 @@ fn of_two_the_one_that_is_left_votes_alone_until_the_other_one_has_caught_up() {
     for n in 0..10 {
         world.commit(&format!("{n}"));
     }
-    // The other one is back, and its log says that both vote: alone it is nobody.
+    // The peer's log still has two voters, so it cannot lead alone.
     world.power_off(leader, 0);
     world.power_on(dead);
     world.run(200);
     assert_eq!(world.leader(), None);
     world.power_on(leader);
     ticks_until(&mut world, 60, |world| world.leader() == Some(leader));
-    // When it has a vote again its leader says.
+    // The leader decides when the peer regains its vote.
     let store = world.replica(dead).store_id();
     world.replica(leader).add_member(dead, store, Seat::Voter).unwrap();
     ticks_until(&mut world, 60, |world| world.replica(dead).members().voters.len() == 2);
@@ -459,10 +459,9 @@ fn of_two_the_one_that_is_left_votes_alone_until_the_other_one_has_caught_up() {
     all_agree(&world);
 }
 
-/// The one alone committed the newcomer's vote; and the newcomer and the one that was left out, who knew nothing of
-/// that, were two of three.
+/// If the sole voter committed that promotion, the new node and the excluded one could form a majority.
 #[test]
-fn who_goes_on_alone_takes_back_the_vote_that_it_was_giving_to_a_third() {
+fn a_sole_voter_discards_the_uncommitted_promotion_of_a_third_node() {
     for seed in 0..20 {
         let mut world = World::cluster(seed, 2);
         let leader = world.leader().unwrap();
@@ -470,7 +469,7 @@ fn who_goes_on_alone_takes_back_the_vote_that_it_was_giving_to_a_third() {
         let store = world.newcomer(CAROL);
         world.replica(leader).add_member(CAROL, store, Seat::Learner).unwrap();
         world.run(20);
-        // It is given its vote when it is heard again.
+        // Its promotion is proposed once it is reachable again.
         world.isolate(CAROL);
         world.run(60);
         world.replica(leader).add_member(CAROL, store, Seat::Voter).unwrap();
@@ -479,7 +478,7 @@ fn who_goes_on_alone_takes_back_the_vote_that_it_was_giving_to_a_third() {
         world.cut.clear();
         world.run(10);
         assert!(world.replica(leader).vote_alone(dead));
-        // The newcomer hears a part of what follows.
+        // The new node receives only part of what follows.
         world.loss = 50;
         world.run(1);
         world.loss = 0;
@@ -492,7 +491,7 @@ fn who_goes_on_alone_takes_back_the_vote_that_it_was_giving_to_a_third() {
 }
 
 #[test]
-fn of_three_nobody_goes_on_alone() {
+fn one_of_three_voters_cannot_continue_alone() {
     let mut world = World::cluster(24, 3);
     let leader = world.leader().unwrap();
     let others: Vec<_> = world.up().into_iter().filter(|id| *id != leader).collect();
@@ -513,7 +512,7 @@ fn a_follower_that_lags_too_far_gets_a_snapshot_even_if_the_first_is_lost() {
         world.commit(&format!("{n}"));
     }
     world.compact(leader);
-    // The way there works, the way back does not: it is contacted, and the snapshot goes astray.
+    // The link works in one direction only, so the snapshot is lost.
     world.cut.remove(&(late, leader));
     world.run(15);
     world.cut.clear();
@@ -564,7 +563,7 @@ fn a_barrier_is_answered_only_by_a_leader_that_still_leads() {
 }
 
 #[test]
-fn foreign_bytes_are_refused_and_change_nothing() {
+fn random_bytes_are_rejected_and_change_nothing() {
     let mut world = World::cluster(23, 3);
     let (term, refused) = (world.replica(ALICE).term(), world.replica(ALICE).refused_messages());
     for size in 0..300_usize {
@@ -577,7 +576,7 @@ fn foreign_bytes_are_refused_and_change_nothing() {
 }
 
 #[test]
-fn a_store_whose_log_went_back_is_found_before_it_does_harm() {
+fn a_commit_index_beyond_the_log_is_detected_on_open() {
     let mut world = World::cluster(24, 3);
     world.commit("something");
     world.run(10);
@@ -590,7 +589,7 @@ fn a_store_whose_log_went_back_is_found_before_it_does_harm() {
 }
 
 #[test]
-fn a_log_in_the_place_of_another_one_counts_on() {
+fn a_replacement_log_continues_indexes_and_terms() {
     let (config, store) = (rota_replica::Config::new(ALICE), MemStore::new(StoreId(2)));
     let old = rota_replica::LogIndex(41);
     let term = rota_ids::Term(7);
@@ -599,11 +598,11 @@ fn a_log_in_the_place_of_another_one_counts_on() {
     assert_eq!(replica.term(), rota_ids::Term(8), "orders of term 7 are remembered");
 }
 
-/// A disk of an earlier time is put back: the others talk to its successor only, and it would be deaf for
-/// ever. The daemon sets it aside for this error.
+/// The peers talk only to the newer store, so the node could never rejoin. The daemon sets the store aside on this
+/// error.
 #[test]
 #[should_panic(expected = "previously had a newer Raft log")]
-fn an_older_store_than_the_one_that_the_others_know_says_so() {
+fn a_restored_outdated_store_reports_an_error() {
     let mut world = World::cluster(26, 3);
     let old = world.replica(CAROL).store().clone();
     world.power_off(CAROL, 0);
@@ -625,10 +624,9 @@ fn bootstrap_needs_an_empty_store() {
     assert!(matches!(again, Err(rota_replica::Error::NotEmpty)));
 }
 
-/// A majority was restored from a backup, and led the same term as before: index and term agree, the
-/// entries do not.
+/// A majority was restored from a backup and reused a term, so entries with the same index and term differ.
 #[test]
-fn a_log_that_was_decided_twice_in_one_term_is_noticed() {
+fn different_entries_with_the_same_index_and_term_are_detected() {
     for is_behind in [false, true] {
         let (mut before, mut after) = (World::cluster(5, 3), World::cluster(5, 3));
         let leader = after.leader().unwrap();
@@ -663,9 +661,9 @@ fn a_log_that_was_decided_twice_in_one_term_is_noticed() {
     }
 }
 
-/// Which addresses the others have was agreed on last, and nothing after it.
+/// The last entry may hold the peers' new addresses.
 #[test]
-fn what_was_agreed_on_last_is_known_at_the_next_start() {
+fn the_last_commit_is_known_after_a_restart() {
     for (keeps, ticks, known) in [(false, 0, 1), (true, 0, 2), (false, 10, 2)] {
         let mut world = World::cluster(31, 3);
         world.commit("first");

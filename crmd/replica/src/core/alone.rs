@@ -1,7 +1,7 @@
-//! Two that vote, and one is gone: dead for certain, or without its log.
+//! Lets one of two voters continue when the other is certainly down or has lost its log.
 //!
-//! Whatever was ever committed had to be on both disks, and is on the one that is left. With three, two others
-//! may have agreed on something without it: then nothing is done here.
+//! With two voters, every committed entry is on both disks, so the survivor has it. With three, the others may have
+//! committed entries without it, so none of this applies.
 
 use prost::Message as _;
 use raft::GetEntriesContext;
@@ -15,11 +15,11 @@ use crate::record::{
 use crate::{LogStore, Refused, Role, StoreId, check, limits, raft_types as types};
 
 impl<S: LogStore> Replica<S> {
-    /// The other one of two that vote has come back with this new, empty store. This replica votes alone
-    /// from now on, so that somebody leads who can let it learn. Whether that was done.
+    /// Makes this replica the sole voter, because its only peer has returned with this empty store and needs a leader
+    /// to catch up from. Returns whether it did.
     ///
     /// # Errors
-    /// [`Refused::StaleStore`] when a store of this number, or a larger one, is known of the other one.
+    /// [`Refused::StaleStore`] when the peer is known to have had a store with this ID or a higher one.
     pub fn go_on_without(&mut self, other: NodeId, store: StoreId) -> Result<bool, Refused> {
         let id = u64::from(other.0);
         if !self.is_one_of_two_with(id) {
@@ -34,17 +34,17 @@ impl<S: LogStore> Replica<S> {
         Ok(self.leave_out(ChangeType::Remove, id))
     }
 
-    /// This replica votes alone until the other one of two that vote has caught up. Whether that was done.
+    /// Makes this replica the sole voter until its only peer has caught up. Returns whether it did.
     ///
-    /// Two may not do this to each other. So the caller needs a proof that the other one has ended, and must
-    /// have been together with it since its own host was started: else that one may have done the same before.
+    /// Both voters must never do this to each other. The caller needs confirmation that the peer is down, and must have
+    /// been in contact with it since its own boot: otherwise the peer may already have done the same.
     pub fn vote_alone(&mut self, other: NodeId) -> bool {
         let id = u64::from(other.0);
         self.is_one_of_two_with(id) && self.leave_out(ChangeType::AddLearner, id)
     }
 
-    /// Whether letters of this peer have arrived of late: heartbeats of one that was lost repeatedly count only
-    /// after a while.
+    /// Whether Raft messages from this peer have arrived recently. After repeated losses they arrive before its
+    /// heartbeats count again.
     #[must_use]
     pub fn hears_letters_of(&self, peer: NodeId) -> bool {
         let since = self.heard.get(&u64::from(peer.0)).map(|tick| self.ticks - tick);
@@ -71,14 +71,14 @@ impl<S: LogStore> Replica<S> {
         if !self.take_back_votes(node) {
             return false;
         }
-        // It is given a vote again by whoever decides that, and not for having caught up long ago.
+        // It regains its vote only on request, not because it was caught up earlier.
         let known = self.roll().people.get(&node).copied();
         let people = known.map(|known| Person { votes: false, ..known }).into_iter().collect();
         let context = ChangeContext { people };
         let changes = vec![ChangeSingle { change_type: change_type.into(), node }];
         let change =
             ConfChange { changes, context: context.encode_to_vec(), ..ConfChange::default() };
-        // Not by an entry: nobody could commit it.
+        // Apply it directly, because an entry could not be committed.
         let Ok(conf) = self.raw.apply_conf_change(&types::change_to_raft(&change)) else {
             return false;
         };
@@ -90,8 +90,7 @@ impl<S: LogStore> Replica<S> {
         true
     }
 
-    /// Writes down who was left out, before anything else that this replica decides alone: whoever reads the
-    /// log again must come to the same voters.
+    /// Logs the removal before any other decision of the sole voter, so that a replay arrives at the same voters.
     pub(super) fn write_who_is_left_out(&mut self) {
         let Some(change) = self.unwritten.take() else { return };
         if self.raw.propose_conf_change(Vec::new(), types::change_to_raft(&change)).is_err() {
@@ -99,9 +98,9 @@ impl<S: LogStore> Replica<S> {
         }
     }
 
-    /// Whether the log holds no change that may have been committed and by which others could have voted since.
+    /// Whether the log has no unapplied, possibly committed change that would have let other nodes vote.
     fn knows_who_votes(&self) -> bool {
-        // What a leader has not committed, nobody has.
+        // An entry that the leader has not committed is not committed anywhere.
         let leads = self.role() == Role::Leader;
         let is_harmless = |(index, one): &(u64, ChangeSingle)| {
             leads && *index > self.raw.raft.raft_log.committed
@@ -110,11 +109,11 @@ impl<S: LogStore> Replica<S> {
         self.changes_to_come().is_some_and(|changes| changes.iter().all(is_harmless))
     }
 
-    /// Ends the log before a vote that this leader was about to give to a third. Alone it would commit that; and
-    /// the third, having read so far, would be two of three with the one that is left out. Whether that was done.
+    /// Truncates the log before an uncommitted entry that adds a third voter, and returns whether that succeeded. A
+    /// sole voter would commit it, and the third node could then form a majority with the excluded one.
     ///
-    /// Entries are replaced only by those of a later term (Raft §5.3), so it takes an empty one of the next term
-    /// as if from a leader. That term has none, for nobody wins it without this replica's vote.
+    /// Only entries of a later term replace others (Raft §5.3), so this injects an empty entry of the next term. That
+    /// term has no leader, because none can be elected without this replica's vote.
     fn take_back_votes(&mut self, other: u64) -> bool {
         let changes = self.changes_to_come().unwrap_or_default();
         let Some(&(index, _)) = changes.iter().find(|(_, one)| gives_vote(one)) else {
@@ -137,8 +136,8 @@ impl<S: LogStore> Replica<S> {
         is_taken
     }
 
-    /// Whether a vote of `other` for this replica is to be counted. Where three vote and the log goes on to make them
-    /// two, that may be committed, and one of the two may have gone on alone: the third makes no majority any more.
+    /// Whether to count a vote from `other`. If an unapplied change reduces three voters to two, it may be committed
+    /// and one of the two may have continued alone, so the departing voter makes no majority.
     pub(super) fn counts_vote_of(&self, other: u64) -> bool {
         let conf = &self.roll().conf;
         let leaves = |(_, one): &(u64, ChangeSingle)| {
@@ -148,7 +147,7 @@ impl<S: LogStore> Replica<S> {
             || self.changes_to_come().is_some_and(|changes| !changes.iter().any(leaves))
     }
 
-    /// The changes of members that are in the log and not applied, with their indexes; none if they cannot be read.
+    /// The unapplied configuration changes and their indexes; none if they cannot be read.
     fn changes_to_come(&self) -> Option<Vec<(u64, ChangeSingle)>> {
         let log = &self.raw.raft.raft_log;
         let (next, end) = (self.applied + 1, log.last_index() + 1);

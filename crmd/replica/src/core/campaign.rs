@@ -1,4 +1,4 @@
-//! Time passes, a leader is lost: whether to campaign.
+//! Starts campaigns on ticks and when the leader is lost.
 
 use raft::StateRole;
 use rota_ids::NodeId;
@@ -54,7 +54,7 @@ impl<S: LogStore> Replica<S> {
         let is_forbidden =
             self.quarantine_forbids_campaign(ticked) || self.is_alone() && !self.may_elect_itself;
         let raft = &self.raw.raft;
-        // Alone it would lead at once, and raft-rs ends the process of a new leader with entries that are not written.
+        // A sole voter leads at once, and raft-rs panics if a new leader has unpersisted entries.
         if self.is_alone() && raft.raft_log.persisted < raft.raft_log.last_index() {
             return Ok(());
         }

@@ -1,4 +1,4 @@
-//! How far the log is committed, on the disk.
+//! Stores the commit index.
 
 use super::Replica;
 use crate::record::{Entry, EntryType};
@@ -8,9 +8,8 @@ use crate::{Error, LogStore, raft_types as types};
 const COMMIT_LAG_TICKS: u64 = 10;
 
 impl<S: LogStore> Replica<S> {
-    /// Has the next flush write down how far the log is committed. Else that waits for the next entry, and a
-    /// node that starts again knows no more until it hears the others. (The addresses by which it was to
-    /// hear them had changed.)
+    /// Makes the next flush store the commit index. Otherwise a restarted node may not apply the latest entries until
+    /// it reaches its peers, which is impossible if those entries changed their addresses.
     pub const fn keep_commit(&mut self) {
         self.keeps_commit = true;
     }
@@ -39,7 +38,7 @@ impl<S: LogStore> Replica<S> {
         Ok(())
     }
 
-    /// What is decided by an entry must not be forgotten by who has acted on it.
+    /// Stores the commit index if the stored one is below `index`.
     pub(super) fn save_commit_up_to(&mut self, index: u64) -> Result<(), Error> {
         if self.saved.commit < index {
             let hard = types::hard_from_raft(&self.raw.raft.hard_state());

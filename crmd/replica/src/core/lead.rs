@@ -1,4 +1,4 @@
-//! What a leader is asked for and does by itself: members, snapshots, barriers, the lease.
+//! The leader's tasks: configuration changes, snapshots, read barriers and the lease.
 
 use raft::{ProgressState, ReadState, SnapshotStatus, StateRole};
 use rota_ids::NodeId;
@@ -11,10 +11,10 @@ use crate::{
 };
 
 impl<S: LogStore> Replica<S> {
-    /// Brings a node in: it learns first and, with [`Seat::Voter`], votes when it has caught up. A
-    /// member that comes with a newer store is taken out first. Also changes a member's seat.
+    /// Adds a node as a learner and, with [`Seat::Voter`], promotes it once it has caught up. A member with a newer
+    /// store is removed first. This also changes an existing member's [`Seat`].
     ///
-    /// Forgotten when the leadership ends: look at [`Effect::Members`] and ask again.
+    /// The request is dropped when the leadership ends: check [`Effect::Members`] and repeat it.
     ///
     /// # Errors
     /// See [`Refused`].
@@ -46,8 +46,8 @@ impl<S: LogStore> Replica<S> {
         Ok(())
     }
 
-    /// The smallest number that a new, empty store of this node may have: larger than all that were
-    /// seen of it. Its clock may run behind, and with it the number that it chose.
+    /// The lowest acceptable ID for a new store of this node. The ID that it chose may be too low, because it derives
+    /// from the node's clock.
     #[must_use]
     pub fn least_store(&self, node: NodeId) -> StoreId {
         let id = u64::from(node.0);
@@ -55,7 +55,7 @@ impl<S: LogStore> Replica<S> {
         StoreId(seen.map_or(1, |seen| seen.0.saturating_add(1)))
     }
 
-    /// Gives the empty store of a newcomer another number. Nothing happens to one that holds a log.
+    /// Raises the ID of an empty store. A store with a log is unchanged.
     ///
     /// # Errors
     /// The disk's.
@@ -67,7 +67,7 @@ impl<S: LogStore> Replica<S> {
         Ok(())
     }
 
-    /// Takes a node out. It may come back only with a newer, empty store.
+    /// Removes a node. It can return only with a newer, empty store.
     ///
     /// # Errors
     /// See [`Refused`].
@@ -109,8 +109,8 @@ impl<S: LogStore> Replica<S> {
         Ok(())
     }
 
-    /// Whether this replica may believe to be with the majority: the leader has heard it, a
-    /// follower has heard the leader, within `lease_ticks`. Not a proof; see `read_barrier`.
+    /// Whether, within `lease_ticks`, this leader had contact with a majority, or this follower with its leader. For a
+    /// guarantee, use `read_barrier`.
     #[must_use]
     pub fn is_quorate(&self) -> bool {
         match self.role() {
@@ -123,14 +123,13 @@ impl<S: LogStore> Replica<S> {
         }
     }
 
-    /// No ticks were given for a long time: whoever was heard before that has to be heard again.
+    /// Expires all contacts, after a long time without ticks.
     pub fn forget_contacts(&mut self) {
         self.ticks += self.lease_ticks() + 1;
     }
 
-    /// Whether the leader that this replica follows has agreed on anything with a majority, or may yet. (The
-    /// words of one that had no majority arrived on a line that was cut the other way, and it was followed for
-    /// ever.)
+    /// Whether the leader has committed in its term, or is still new. Across a one-way link failure, a leader without a
+    /// majority would otherwise be followed forever.
     fn leads_to_something(&self) -> bool {
         let (term, since) = self.follows_since;
         let is_new = term != self.raw.raft.term
@@ -168,7 +167,7 @@ impl<S: LogStore> Replica<S> {
         let term = self.store().term(index)?;
         let made = make_snapshot(index, term, roll, snapshot);
         let bounds = self.store().bounds();
-        // Of large entries few are kept: who is behind gets the snapshot.
+        // Keep few entries if they are large; lagging followers get the snapshot.
         let is_large = self.bytes_since_snapshot >= limits::COMPACT_BYTES;
         let few = self.config.keep_entries.min(limits::CAUGHT_UP_ENTRIES);
         let keep = if is_large { few } else { self.config.keep_entries };
@@ -187,7 +186,7 @@ impl<S: LogStore> Replica<S> {
         Ok(())
     }
 
-    /// Says who leads, when that has changed.
+    /// Reports a change of leader, term or role.
     pub(super) fn tell_role(&mut self, out: &mut Vec<Effect>) {
         let now = (self.leader(), self.term(), self.role());
         if self.told != Some(now) {
@@ -197,7 +196,7 @@ impl<S: LogStore> Replica<S> {
         }
     }
 
-    /// Goes on with those that could not be served without a snapshot.
+    /// Resumes replication to the followers that waited for a snapshot.
     fn serve_who_waits(&mut self) {
         for peer in std::mem::take(&mut self.waiting) {
             if self.raw.raft.state == StateRole::Leader && self.raw.raft.prs().get(peer).is_some() {
@@ -206,7 +205,7 @@ impl<S: LogStore> Replica<S> {
         }
     }
 
-    /// What a leader knows of the others that have a seat; nothing when this replica does not lead.
+    /// The leader's view of the other voters and learners; empty on other replicas.
     #[must_use]
     pub fn followers(&self) -> Vec<Follower> {
         let raft = &self.raw.raft;
@@ -227,8 +226,8 @@ impl<S: LogStore> Replica<S> {
         found
     }
 
-    /// Gives the leadership up, since what this replica sends does not reach the others, and does
-    /// not campaign for a while: its log may well be the longest, and nobody has it.
+    /// Steps down because this replica cannot replicate, and suspends its campaigns for a while. It might otherwise win
+    /// again with the longest log.
     pub fn step_aside(&mut self) {
         let raft = &mut self.raw.raft;
         if raft.state == StateRole::Leader {
@@ -238,8 +237,7 @@ impl<S: LogStore> Replica<S> {
         }
     }
 
-    /// Leaves it to others to lead for [`limits::STAND_BACK_TICKS`]; votes for them all the same.
-    /// Whoever votes alone leads.
+    /// Suspends campaigns for [`limits::STAND_BACK_TICKS`], but still votes. A sole voter ignores this.
     pub fn stand_back(&mut self) {
         if self.is_alone() {
             return;
@@ -252,7 +250,7 @@ impl<S: LogStore> Replica<S> {
         self.elector.stand_back();
     }
 
-    /// Nobody else votes.
+    /// Whether this replica is the only voter.
     pub(super) fn is_alone(&self) -> bool {
         let conf = &self.roll().conf;
         conf.voters == [self.me] && conf.voters_outgoing.is_empty()
@@ -296,7 +294,7 @@ impl<S: LogStore> Replica<S> {
         let last_change = self.rolls.keys().next_back().copied();
         let needed = received.map(|index| index.0).max(last_change).unwrap_or(1);
         let caught_up = self.raw.raft.prs().get(node).is_some_and(|progress| {
-            // Not its state: it may stay in "probe" until there is a next entry.
+            // Do not use the progress state, which may stay at "probe" until the next entry.
             progress.matched >= needed && progress.matched + limits::CAUGHT_UP_ENTRIES >= committed
         });
         Standing { caught_up: caught_up && reachable }

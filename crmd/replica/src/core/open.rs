@@ -1,4 +1,4 @@
-//! Beginning: a new cluster, a newcomer, or what a store holds.
+//! Creates a replica for a new cluster, or opens one from a store.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,9 +22,8 @@ impl<S: LogStore> Replica<S> {
         Self::bootstrap_after(config, store, snapshot, LogIndex(0), Term(0))
     }
 
-    /// The same for a log that takes the place of another one: its entries are counted on, so that whoever
-    /// has noted the numbers of the old ones keeps them apart from the new. So are its terms: orders of old
-    /// ones are remembered, and newer ones would count as overtaken.
+    /// Like [`Self::bootstrap`], for a log that replaces another. Indexes and terms continue from the old log, because
+    /// other components remember them and would consider lower ones outdated.
     ///
     /// # Errors
     /// Those of [`Self::bootstrap`].
@@ -40,7 +39,7 @@ impl<S: LogStore> Replica<S> {
             return Err(Error::NotEmpty);
         }
         let founding = first_snapshot(u64::from(config.me.0), store.id(), (first, term), snapshot);
-        // The first term stands for the founding; nobody voted in it.
+        // The first term has no election.
         store.install(&founding, HardState { term, vote: 0, commit: first })?;
         store.sync()?;
         Self::open(config, store)
@@ -62,10 +61,10 @@ impl<S: LogStore> Replica<S> {
         is_restored.then_some(()).ok_or(Error::NotEmpty)
     }
 
-    /// Goes on from what the store holds. With an empty store this is a newcomer: it votes for
-    /// nobody and waits until a leader that has been told its [`StoreId`] sends the state.
+    /// Opens a replica from its store. With an empty store it does not vote, and waits until a leader that knows its
+    /// [`StoreId`] sends a snapshot.
     ///
-    /// The first [`Replica::flush`] returns [`Effect::Restore`] and the committed entries behind it.
+    /// The first [`Replica::flush`] returns [`Effect::Restore`] and the committed entries after it.
     ///
     /// # Errors
     /// [`Error::Inconsistent`] if the store contradicts itself; the disk's.
@@ -149,7 +148,7 @@ fn raft_config(config: &Config, applied: u64) -> raft::Config {
         max_inflight_msgs: limits::INFLIGHT_MESSAGES,
         check_quorum: true,
         pre_vote: true,
-        // raft's own random timer must never fire: `Elector` decides, repeatably.
+        // The random timer of raft-rs must never fire: `Elector` decides deterministically.
         min_election_tick: usize::MAX - 1,
         max_election_tick: usize::MAX,
         read_only_option: ReadOnlyOption::Safe,
@@ -161,7 +160,7 @@ fn raft_config(config: &Config, applied: u64) -> raft::Config {
     }
 }
 
-/// A log that went back must be found before raft-rs ends the process over it.
+/// Detects a log that has lost entries, before raft-rs panics on it.
 fn verify<S: LogStore>(store: &S, hard: HardState) -> Result<(), Error> {
     let (bounds, meta) = (store.bounds(), store.snapshot_meta());
     let wrong = |what: &str| {

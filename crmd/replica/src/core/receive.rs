@@ -1,4 +1,4 @@
-//! What comes from peers: for whom it is, and whether raft can bear it.
+//! Checks incoming messages against the store IDs and the local log.
 
 use raft::{GetEntriesContext, StateRole};
 use rota_ids::NodeId;
@@ -20,7 +20,7 @@ impl<S: LogStore> Replica<S> {
             }
         };
         if envelope.to_store > self.store_id.0 && !self.rolls.is_empty() {
-            // A disk of an earlier time was put back: nobody will talk to it any more.
+            // An old disk was restored, and no peer will accept its store again.
             return Err(Error::Inconsistent(format!(
                 "this node's disk may have been restored from a backup or snapshot: node {from} reports that this \
                  node previously had a newer Raft log"
@@ -42,13 +42,13 @@ impl<S: LogStore> Replica<S> {
             self.note_received(&message);
         }
         if let Some(message) = types::message_to_raft(message) {
-            // Errors here are answers of peers that raft no longer counts.
+            // The only errors here are responses from peers that Raft no longer tracks.
             let _ = self.raw.step(message);
         }
         Ok(())
     }
 
-    /// Whether the message travels between the two stores that exist now, and may be believed.
+    /// Whether the message is between the current stores of both nodes, and is acceptable.
     fn is_for_us(&mut self, from: u64, envelope: &Envelope, message: &record::Message) -> bool {
         let empty = self.rolls.is_empty();
         if envelope.to_store != self.store_id.0 && (empty || envelope.to_store != 0) {
@@ -62,14 +62,14 @@ impl<S: LogStore> Replica<S> {
         *seen = theirs;
         let leading = self.raw.raft.state == StateRole::Leader;
         if leading && self.roll().store_of(from).is_some_and(|known| known != theirs) {
-            // Progress belongs to the store that made it.
+            // Replication progress is valid only for the store that reported it.
             return false;
         }
         let kind = message.msg_type;
         let is = |one: MessageType| kind == i32::from(one);
         let asks_vote = is(MessageType::RequestVote) || is(MessageType::RequestPreVote);
         if empty && (asks_vote || is(MessageType::TimeoutNow)) {
-            // What this node promised before it lost its disk is unknown.
+            // This node's votes from before it lost its disk are unknown.
             return false;
         }
         let is_vote =
@@ -91,8 +91,7 @@ impl<S: LogStore> Replica<S> {
         !(leads && self.elector.is_ghost(from, message.term))
     }
 
-    /// A snapshot from before this store joined shows an earlier life of this node, with a vote that
-    /// died with its disk.
+    /// Whether a snapshot includes this store. An older one would give this node the vote of its lost store.
     fn is_our_snapshot(&self, message: &record::Message) -> bool {
         let data = message.snapshot.as_ref().map(|snapshot| snapshot.data.as_slice());
         let body = data.and_then(|data| check::body(data).ok()).unwrap_or_default();
@@ -100,7 +99,7 @@ impl<S: LogStore> Replica<S> {
         me.is_some_and(|person| person.store == self.store_id.0)
     }
 
-    /// raft-rs ends the process on these; they mean that a log has gone back, here or there.
+    /// Detects that either log has lost entries, which would make raft-rs panic.
     fn check_against_log(&mut self, message: &record::Message) -> Result<(), Error> {
         let log = &self.raw.raft.raft_log;
         let current = message.term >= self.raw.raft.term;
@@ -117,7 +116,7 @@ impl<S: LogStore> Replica<S> {
         }
         for entry in &message.entries {
             let held = entry.index <= log.committed && entry.index >= log.first_index();
-            // What cannot be read now is no other entry: the store says by itself that it fails.
+            // An unreadable entry is no conflict; the store reports that failure itself.
             let is_ours = || {
                 let ours = self.print_of(entry.index);
                 log.term(entry.index).map_or(true, |term| term == entry.term)
@@ -130,7 +129,7 @@ impl<S: LogStore> Replica<S> {
         Ok(())
     }
 
-    /// What a leader appends to must be what stands here; see [`Envelope::before`].
+    /// Checks that the entry before an append equals the leader's; see [`Envelope::before`].
     fn check_what_is_before(
         &self,
         message: &record::Message,
@@ -159,8 +158,7 @@ impl<S: LogStore> Replica<S> {
     }
 }
 
-/// Only what a leader and its followers say to each other: a candidate that can be heard need not
-/// hear us.
+/// Only traffic between a leader and its followers counts: a candidate's message does not show that it receives ours.
 fn counts_as_contact(message: &record::Message) -> bool {
     use MessageType::{Append, AppendResponse, Heartbeat, HeartbeatResponse};
     let kinds = [Append, AppendResponse, Heartbeat, HeartbeatResponse, MessageType::Snapshot];

@@ -10,7 +10,7 @@ use rota_replica::{
     Config, Effect, Error, Input, LogIndex, LogStore, MemStore, Position, Replica, Role, StoreId,
 };
 
-/// Cheap, repeatable chance.
+/// A cheap deterministic random generator.
 pub struct Random(pub u64);
 
 impl Random {
@@ -27,7 +27,7 @@ impl Random {
     }
 }
 
-/// What the log makes of a node: all entries so far, so that a snapshot can be compared.
+/// A node's state: all applied entries, so that snapshots can be compared.
 pub type State = BTreeMap<u64, Vec<u8>>;
 
 pub struct Node {
@@ -49,7 +49,7 @@ pub struct World {
     pub nodes: BTreeMap<NodeId, Node>,
     pub random: Random,
     pub now: u64,
-    /// Chances in percent, and ticks.
+    /// Probabilities are in percent, and delays in ticks.
     pub loss: u64,
     pub duplicates: u64,
     pub delay: u64,
@@ -83,7 +83,7 @@ impl World {
         }
     }
 
-    /// A cluster of `count` voters, grown as people would grow it.
+    /// A cluster of `count` voters, which join one by one.
     pub fn cluster(seed: u64, count: u32) -> Self {
         let mut world = World::new(seed);
         world.found(NodeId(1));
@@ -202,7 +202,7 @@ impl World {
             return;
         }
         if self.random.percent(50) {
-            // Half of the time as a daemon does it: what may leave early leaves before the disk.
+            // Half of the time, send entries before the local write, as the daemon does.
             self.replica(me).send_early(&mut out);
             for effect in std::mem::take(&mut out) {
                 self.carry_out(me, effect);
@@ -242,7 +242,7 @@ impl World {
         self.flush(me);
     }
 
-    /// Proposes on that node; where it went, if it leads.
+    /// Proposes on that node. Returns the position if it leads.
     pub fn propose(&mut self, me: NodeId, data: &str) -> Option<Position> {
         let at = self.replica(me).propose(data.as_bytes().to_vec()).ok();
         self.flush(me);
