@@ -1,7 +1,7 @@
-//! A bounded history on sled, for what is good to have and may be lost: who changed what, and when.
+//! A bounded, best-effort event history on sled.
 //!
-//! Not part of any decision. A power-cut may take the newest events, and an archive that is damaged is
-//! put beside its place and begun anew.
+//! No decision depends on it. A power cut may lose the newest events, and a damaged archive is set aside and replaced
+//! by an empty one.
 
 use std::fs;
 use std::io::ErrorKind::{InvalidData, NotFound, UnexpectedEof};
@@ -13,13 +13,13 @@ use sled::{Config, Db, IVec, Mode};
 
 use crate::{Error, Key, limits};
 
-/// Events in the order of their keys.
+/// Events in key order.
 ///
-/// A copy reads the same archive; it is for one of them to write.
+/// Clones read the same archive, but only one of them may write.
 #[derive(Clone)]
 pub struct Archive {
     db: Db,
-    /// Of all keys and events.
+    /// The total size of all keys and events.
     bytes: u64,
     key: Option<Key>,
 }
@@ -28,16 +28,16 @@ pub struct Archive {
 pub type Event = (Vec<u8>, Vec<u8>);
 
 impl Archive {
-    /// Opens the archive in `dir`, or begins one.
+    /// Opens or creates the archive in `dir`.
     ///
     /// # Errors
-    /// When the disk fails, or not even an empty one can be made.
+    /// When the disk fails, or an empty archive cannot be created.
     pub fn open(dir: &Path) -> Result<Self, Error> {
         match guarded(|| Self::start(dir)) {
             Err(error @ Error::Damaged(_)) => {
                 let moved_to = beside(dir);
                 tracing::warn!(%error, moved_to = %moved_to.display(), "starting a new history");
-                // Two of them would be two more than anybody reads.
+                // Keep only the latest damaged archive.
                 let _ = fs::remove_dir_all(&moved_to);
                 fs::rename(dir, &moved_to)?;
                 guarded(|| Self::start(dir))
@@ -64,8 +64,8 @@ impl Archive {
         Ok(Archive { db, bytes, key: None })
     }
 
-    /// The same with its events sealed: changes of fence devices hold their passwords. What this key does not open
-    /// reads as an empty event.
+    /// Enables encryption, because changes of fence devices contain passwords. An event that this key cannot decrypt
+    /// reads as empty.
     #[must_use]
     pub fn sealed_with(self, key: Option<Key>) -> Self {
         Self { key, ..self }
@@ -73,7 +73,7 @@ impl Archive {
 
     fn opened(&self, (key, event): (IVec, IVec)) -> Event {
         let open = |with: &Key| with.open(&key, &event).unwrap_or_default();
-        // Those from before there was a key begin as a map does.
+        // Events from before encryption begin with a map marker instead.
         let with = self.key.as_ref().filter(|_| event.first() == Some(&crate::value::SEALED));
         (key.to_vec(), with.map_or_else(|| event.to_vec(), open))
     }
@@ -98,7 +98,7 @@ impl Archive {
         })
     }
 
-    /// Drops the events of which the key is below this.
+    /// Drops the events with a lower key.
     ///
     /// # Errors
     /// The database's.

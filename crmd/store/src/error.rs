@@ -1,16 +1,15 @@
-//! What can fail, and whether the store is to blame.
+//! The errors of a store.
 
 /// Why a store was not opened, read or written.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
-    /// The operating system refused or failed. Nothing is known about the data; try again or let
-    /// the daemon die. Never a reason to set a store aside.
+    /// An I/O error, which says nothing about the data. It is never a reason to set a store aside.
     #[error("disk I/O failed: {0}")]
     Disk(#[from] std::io::Error),
     /// Another process has it open.
     #[error("the Raft log is in use by another process")]
     InUse,
-    /// What is there cannot be what was written.
+    /// The content is corrupt.
     #[error("store is damaged: {0}")]
     Damaged(String),
     /// Another version of Rota wrote it, and this one cannot read it. It was left as it is.
@@ -19,7 +18,7 @@ pub enum Error {
          install that version or a later one"
     )]
     OtherFormat(String),
-    /// It is whole, and sealed with another key than the one at hand. It was left as it is.
+    /// It is intact, but encrypted with another key. It was left unchanged.
     #[error(
         "the Raft log is encrypted with a key that this host does not have, and is left \
          unchanged. Restore the file store.key in the directory of rotad.toml. Alternatively, if \

@@ -6,16 +6,14 @@ pub use crate::compat::{ARCHIVE_EVENT_BYTES_MAX, ARCHIVE_EVENTS_MAX};
 /// has 40 MB.
 pub const CACHE_BYTES: usize = 4 << 20;
 
-/// A file that is larger is made as small as its content when the store is opened.
+/// A larger file is compacted when the store is opened.
 pub const SHRINK_OVER_BYTES: u64 = 32 << 20;
 
-/// Snapshots are stored in pieces of this size: no value needs a large contiguous run of pages, and
-/// a damaged one names its place.
+/// Snapshots are stored in chunks of this size, so that no value needs many contiguous pages and damage can be located.
 pub const PIECE_BYTES: usize = 64 << 10;
 
-/// How many damaged stores are kept beside the living one before we refuse to set another aside:
-/// something is wrong with that disk, and it must not be filled either.
+/// How many damaged stores are kept before no more are set aside. The disk is then faulty, and must not be filled.
 pub const DAMAGED_MAX: u32 = 100;
 
-/// Memory for the archive's cache; it is read only when somebody asks.
+/// The archive's cache size. It is read only on request.
 pub const ARCHIVE_CACHE_BYTES: u64 = 512 << 10;

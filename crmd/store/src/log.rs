@@ -12,12 +12,12 @@ use crate::sealed::{Key, Sealed};
 use crate::value::{self, Meta};
 use crate::{Error, limits};
 
-/// A [`LogStore`] on a database. Terms and links of the entries that are held stay in memory
-/// (12 bytes each), as raft asks for terms all the time.
+/// A [`LogStore`] on a database. The terms and chained checksums of the entries stay in memory (12 bytes each), because
+/// Raft reads terms constantly.
 pub struct KvLog<K> {
     kv: Sealed<K>,
     meta: Meta,
-    /// Term and link of each entry from `meta.before_index + 1` on.
+    /// The term and chained checksum of each entry from `meta.before_index + 1` on.
     held: VecDeque<(u64, u32)>,
 }
 
@@ -132,7 +132,7 @@ impl<K: Kv> KvLog<K> {
         }
     }
 
-    /// Does one step: the changes and the head that fits them, together.
+    /// Writes a batch atomically with its updated header.
     fn write(&mut self, mut batch: Batch, meta: Meta) -> Result<(), Error> {
         batch.push((value::META.to_vec(), Some(value::seal_meta(&meta))));
         self.kv.write(batch)?;
@@ -152,7 +152,7 @@ impl<K: Kv> KvLog<K> {
         batch.extend(range.map(|index| (value::entry_key(index), None)));
     }
 
-    /// The new snapshot's pieces in, the old one's out.
+    /// Replaces the snapshot's chunks.
     fn swap_snapshot(&self, batch: &mut Batch, meta: &mut Meta, snapshot: &Snapshot) {
         for piece in 0..meta.pieces {
             batch.push((value::piece_key(meta.generation, piece), None));

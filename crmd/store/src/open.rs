@@ -13,14 +13,13 @@ use crate::kv::Kv;
 use crate::log::KvLog;
 use crate::{Error, Key, RedbKv, limits};
 
-/// What was found. In all but the first case the store is new and empty, and the node must be let
-/// in again as a learner: it must not speak for the log that it no longer has.
+/// The result of an open. Except for `Ready`, the store is new and empty, and the node must rejoin as a learner.
 pub enum Opened<S> {
     /// The store as it was left, verified.
     Ready(S),
     /// There was none.
     Fresh(S),
-    /// There was one that does not verify. It is kept for people to look at.
+    /// The store failed verification, and is kept for inspection.
     Damaged {
         /// The empty store in its place.
         store: S,
@@ -40,14 +39,15 @@ impl<S> Opened<S> {
     }
 }
 
-/// Opens the store in `dir`, or makes an empty one with the id `fresh`, which must be larger than
-/// that of any earlier store of this node.
+/// Opens the store in `dir`, or creates an empty one with the ID `fresh`, which must be higher than that of any earlier
+/// store of this node.
 ///
-/// A new one is sealed with `key`. A store that does not open or verify is renamed to `<dir>.damaged-<n>`, never deleted.
+/// A new store is encrypted with `key`. One that fails to open or verify is renamed to `<dir>.damaged-<n>`, never
+/// deleted.
 ///
 /// # Errors
-/// [`Error::Disk`] and [`Error::InUse`] say nothing about the data, [`Error::OtherFormat`] says that it
-/// is good for another version of Rota, [`Error::OtherKey`] with another key; nothing was moved.
+/// [`Error::Disk`] and [`Error::InUse`] say nothing about the data. [`Error::OtherFormat`] needs another version of
+/// Rota, and [`Error::OtherKey`] another key. In all these cases nothing was moved.
 pub fn open(dir: &Path, fresh: StoreId, key: Option<&Key>) -> Result<Opened<KvLog<RedbKv>>, Error> {
     open_kv(dir, fresh, key)
 }
@@ -117,8 +117,7 @@ pub(crate) fn catch_damage<T, E: From<Error>>(run: impl FnOnce() -> Result<T, E>
     }
 }
 
-/// Makes the store beside its place and moves it there when it is complete and on disk: a crash in
-/// between leaves nothing that was ever used.
+/// Creates the store under a temporary name and renames it once it is durable, so that a crash leaves no partial store.
 fn create<K: Kv>(dir: &Path, id: StoreId, key: Option<&Key>) -> Result<(), Error> {
     let half = with_suffix(dir, ".creating");
     let parent = parent_of(dir);
@@ -126,7 +125,7 @@ fn create<K: Kv>(dir: &Path, id: StoreId, key: Option<&Key>) -> Result<(), Error
     if half.try_exists()? {
         fs::remove_dir_all(&half)?;
     }
-    // The log holds what the configuration holds: passwords of fence devices.
+    // The log contains the passwords of fence devices.
     DirBuilder::new().mode(0o700).create(&half)?;
     drop(KvLog::<K>::create(&half, id, key)?);
     File::open(&half)?.sync_all()?;
@@ -135,10 +134,10 @@ fn create<K: Kv>(dir: &Path, id: StoreId, key: Option<&Key>) -> Result<(), Error
     Ok(())
 }
 
-/// Renames a store that nobody can go on with to `<dir>.damaged-<n>`; gives that name.
+/// Renames an unusable store to `<dir>.damaged-<n>`, and returns that name.
 ///
 /// # Errors
-/// When there are too many already, or the disk does not let it.
+/// When there are too many already, or the rename fails.
 pub fn set_aside(dir: &Path) -> Result<PathBuf, Error> {
     set_aside_as(dir, "damaged")
 }
@@ -207,7 +206,7 @@ mod tests {
     }
 
     #[test]
-    fn a_store_tells_nothing_without_its_key() {
+    fn a_store_is_unreadable_without_its_key() {
         let (top, key) = (tempfile::tempdir().unwrap(), Key::from([1; 32]));
         let dir = top.path().join("log");
         assert!(!written(&dir, Some(&key)), "the password can be read in the file");
@@ -215,13 +214,13 @@ mod tests {
             assert!(matches!(open(&dir, StoreId(2), other), Err(Error::OtherKey)));
         }
         assert!(holds_it(open(&dir, StoreId(3), Some(&key)).unwrap()));
-        // As a Rota from before there were keys sees it.
+        // As a release without encryption reads it.
         let head = RedbKv::open(&dir).unwrap().get(crate::value::META).unwrap().unwrap();
         assert!(matches!(crate::value::open_meta(&head), Err(Error::OtherFormat(_))));
     }
 
     #[test]
-    fn a_store_from_before_there_were_keys_is_read_as_it_is() {
+    fn an_unencrypted_store_stays_readable() {
         let top = tempfile::tempdir().unwrap();
         let dir = top.path().join("log");
         assert!(written(&dir, None));

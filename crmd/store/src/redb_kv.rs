@@ -61,7 +61,7 @@ impl RedbKv {
 impl Kv for RedbKv {
     fn create(dir: &Path) -> Result<Self, Error> {
         let path = dir.join(FILE);
-        // Made here, as redb would let everybody read it.
+        // Create the file here, because redb would make it world-readable.
         OpenOptions::new().write(true).create_new(true).mode(0o600).open(&path)?;
         let db = builder().create(path).map_err(opening)?;
         let mut kv = RedbKv { db, open: None };
@@ -76,7 +76,7 @@ impl Kv for RedbKv {
             return Err(Error::damaged("its file is missing"));
         }
         let mut db = builder().open(&path).map_err(opening)?;
-        // The file never shrinks by itself: what one large configuration took would be gone for good.
+        // The file never shrinks by itself, so one large configuration would occupy the space forever.
         if std::fs::metadata(&path)?.len() > limits::SHRINK_OVER_BYTES
             && let Err(error) = db.compact()
         {
@@ -168,7 +168,7 @@ fn opening(error: DatabaseError) -> Error {
 
 fn storage(error: StorageError) -> Error {
     match error {
-        // redb says "invalid data" for a file that is none of its own, "unexpected end" for a short one.
+        // redb reports "invalid data" for a foreign file, and "unexpected end" for a truncated one.
         StorageError::Io(io) if is_about_content(io.kind()) => Error::damaged(io),
         StorageError::Io(io) => Error::Disk(io),
         other => Error::damaged(other),
@@ -202,7 +202,7 @@ mod tests {
             kv.write(vec![(key(n), Some(vec![n; 1 << 20]))]).unwrap();
         }
         kv.sync().unwrap();
-        // What stays lies at the end.
+        // The remaining value is at the end of the file.
         kv.write((0..39).map(|n| (key(n), None)).collect()).unwrap();
         kv.sync().unwrap();
         drop(kv);

@@ -1,9 +1,9 @@
-//! Values that nobody can read without the host's key: the log holds the configuration, and that the passwords of
-//! fence devices. A copy of the state directory (a backup, a disk that is sent back) gives none of them away.
+//! Encrypts values with the host's key, so that a copy of the state directory (a backup, a returned disk) reveals no
+//! fence device passwords.
 //!
-//! XChaCha20-Poly1305 with a random nonce, the record's key as associated data. The head of [`crate::value`] stands
-//! before it, so that an older Rota leaves such a store alone. A store is sealed whole or not at all: one that was
-//! made without a key stays so.
+//! The cipher is XChaCha20-Poly1305 with a random nonce, and the record's key as associated data. The header of
+//! [`crate::value`] precedes it, so that an older Rota leaves such a store unchanged. A store is encrypted entirely or
+//! not at all: one created without a key stays unencrypted.
 
 use std::ops::ControlFlow;
 
@@ -16,7 +16,7 @@ use crate::value::{self, META, SEALED};
 
 const NONCE_BYTES: usize = 24;
 
-/// What a store is sealed with.
+/// A store's encryption key.
 #[derive(Clone)]
 pub struct Key(XChaCha20Poly1305);
 
@@ -27,7 +27,7 @@ impl From<[u8; 32]> for Key {
 }
 
 impl Key {
-    /// A value that only this key opens, and only as that of this place.
+    /// Encrypts a value and binds it to `place`.
     ///
     /// # Errors
     /// When the system has no random numbers.
@@ -40,10 +40,10 @@ impl Key {
         Ok(value::with_head(SEALED, 0, &[&nonce, sealed.as_slice()].concat()).0)
     }
 
-    /// The value again.
+    /// Decrypts a value.
     ///
     /// # Errors
-    /// When it is damaged, or of another key or place.
+    /// When it is damaged, or was encrypted with another key or for another place.
     pub fn open(&self, place: &[u8], value: &[u8]) -> Result<Vec<u8>, Error> {
         let (payload, _) = value::behind_head(SEALED, 0, value)?;
         let (nonce, sealed) = payload
@@ -63,19 +63,19 @@ impl Key {
     }
 }
 
-/// A map whose values are sealed, if there is a key.
+/// A map that encrypts its values if it has a key.
 pub(crate) struct Sealed<K> {
     kv: K,
     key: Option<Key>,
 }
 
 impl<K: Kv> Sealed<K> {
-    /// Over an empty map.
+    /// Wraps an empty map.
     pub(crate) fn new(kv: K, key: Option<&Key>) -> Self {
         Self { kv, key: key.cloned() }
     }
 
-    /// Over one that was written before; its head says whether the key is needed.
+    /// Wraps an existing map. Its header says whether it is encrypted.
     pub(crate) fn as_found(kv: K, key: Option<&Key>) -> Result<Self, Error> {
         let is_sealed = kv.get(META)?.is_some_and(|head| head.first() == Some(&SEALED));
         match (is_sealed, key) {

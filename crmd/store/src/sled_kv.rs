@@ -1,7 +1,7 @@
-//! The map on sled 0.34, for the tests that show why it does not hold the log.
+//! The map on sled 0.34, only for the tests that show why sled does not hold the log.
 //!
-//! It is given the best chances we know: `fdatasync` after each flush, no half-written summaries,
-//! its own segment size. docs/decisions/0002-storage.md has what remains.
+//! It uses the safest known setup: `fdatasync` after each flush, no half-written summaries, and the default segment
+//! size. docs/decisions/0002-storage.md lists the remaining problems.
 
 use std::fs::File;
 use std::path::{Path, PathBuf};
@@ -20,7 +20,7 @@ pub struct SledKv {
     dir: PathBuf,
 }
 
-/// sled's default. With smaller segments it moves more pages to blob files, which nobody syncs.
+/// sled's default. With smaller segments it moves more pages to blob files, which are never synced.
 const SEGMENT_BYTES: usize = 512 << 10;
 
 /// Times 10 ms: how long to wait for the lock of a store that was just closed.

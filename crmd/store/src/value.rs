@@ -20,7 +20,7 @@ use crate::Error;
 
 /// The format of what is described above.
 const VERSION: u8 = 1;
-/// That of [`crate::sealed`], which holds such a value.
+/// The format of [`crate::sealed`], which wraps such a value.
 pub(crate) const SEALED: u8 = 2;
 const HEAD: usize = 5;
 
@@ -38,14 +38,14 @@ pub(crate) struct Meta {
     pub generation: u64,
     #[prost(uint32, tag = "5")]
     pub pieces: u32,
-    /// The last entry that was dropped, its term and its link.
+    /// The index, term and chained checksum of the last dropped entry.
     #[prost(uint64, tag = "6")]
     pub before_index: u64,
     #[prost(uint64, tag = "7")]
     pub before_term: u64,
     #[prost(fixed32, tag = "8")]
     pub before_link: u32,
-    /// The last entry, and its link.
+    /// The index and chained checksum of the last entry.
     #[prost(uint64, tag = "9")]
     pub last_index: u64,
     #[prost(fixed32, tag = "10")]
@@ -76,12 +76,12 @@ pub(crate) fn open_meta(value: &[u8]) -> Result<Meta, Error> {
     Meta::decode(payload).map_err(Error::damaged)
 }
 
-/// The value of an entry and its link for the next one.
+/// Encodes an entry, and returns its chained checksum too.
 pub(crate) fn seal_entry(link: u32, entry: &Entry) -> (Vec<u8>, u32) {
     seal(link, &entry.encode_to_vec())
 }
 
-/// The entry, and its link for the next one. Checks the entry, and that `link` is its forerunner's.
+/// Decodes an entry and verifies it against `link`, its predecessor's checksum. Returns its own checksum too.
 pub(crate) fn open_entry(link: u32, index: u64, value: &[u8]) -> Result<(Entry, u32), Error> {
     let (payload, own) = unseal(link, value)?;
     let entry = Entry::decode(payload).map_err(Error::damaged)?;
@@ -94,7 +94,7 @@ pub(crate) fn open_entry(link: u32, index: u64, value: &[u8]) -> Result<(Entry, 
     }
 }
 
-/// The entry, when its forerunner is not at hand: its bytes were checked when the store was opened.
+/// Decodes an entry without its checksum, which was verified when the store was opened.
 pub(crate) fn read_entry(index: u64, value: &[u8]) -> Result<Entry, Error> {
     let payload = value.get(HEAD..).ok_or_else(|| Error::damaged("truncated record"))?;
     let entry = Entry::decode(payload).map_err(Error::damaged)?;
@@ -107,7 +107,7 @@ pub(crate) fn read_entry(index: u64, value: &[u8]) -> Result<Entry, Error> {
     }
 }
 
-/// The link that a value claims for the next entry, unchecked.
+/// The unverified checksum in a value's header.
 pub(crate) fn link_of(value: &[u8]) -> Option<u32> {
     value.get(1..HEAD)?.try_into().ok().map(u32::from_be_bytes)
 }
@@ -162,7 +162,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_record_of_a_newer_rota_is_not_taken_for_damaged() {
+    fn a_record_of_a_newer_release_is_not_reported_as_damaged() {
         let mut value = seal_meta(&Meta::default());
         value[0] = SEALED + 1;
         assert!(matches!(open_meta(&value), Err(Error::Damaged(_))), "a byte that flipped");

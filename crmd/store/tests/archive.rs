@@ -1,4 +1,4 @@
-//! The archive keeps what fits, and survives its own loss.
+//! The archive's size limit, and its recovery from damage.
 
 use std::fs;
 use std::path::Path;
@@ -16,7 +16,7 @@ fn numbers(archive: &Archive) -> Vec<u32> {
 }
 
 #[test]
-fn the_oldest_events_go_first() {
+fn the_oldest_events_are_dropped_first() {
     let place = tempfile::tempdir().unwrap();
     let dir = place.path().join("history");
     let mut archive = Archive::open(&dir).unwrap();
@@ -26,7 +26,7 @@ fn the_oldest_events_go_first() {
     assert_eq!(numbers(&archive), (90..100).collect::<Vec<_>>());
     archive.flush().unwrap();
     drop(archive);
-    // What there is is known again after a restart; a larger event takes the place of several.
+    // The size is recomputed after a restart, and a large event displaces several.
     let mut archive = open(&dir);
     assert_eq!(archive.last().unwrap().unwrap().0, key(99));
     archive.add(&key(100), &[7; 496], 1_000).unwrap();
@@ -50,10 +50,10 @@ fn open(dir: &Path) -> Archive {
 }
 
 #[test]
-fn a_damaged_archive_is_begun_anew() {
+fn a_damaged_archive_is_replaced_by_an_empty_one() {
     let place = tempfile::tempdir().unwrap();
     let dir = place.path().join("history");
-    // The second time there is one beside it already.
+    // The second time, a damaged archive has already been set aside.
     for _ in 0..2 {
         let mut archive = open(&dir);
         assert_eq!(numbers(&archive), []);

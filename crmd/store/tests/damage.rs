@@ -41,7 +41,7 @@ fn is_set_aside(dir: &Path, what: &str) {
 }
 
 #[test]
-fn a_changed_byte_that_matters_is_noticed() {
+fn corruption_of_used_pages_is_detected() {
     let place = tempfile::tempdir().unwrap();
     let dir = place.path().join("raft");
     a_store_in_use(&dir);
@@ -78,7 +78,7 @@ fn a_changed_byte_that_matters_is_noticed() {
 }
 
 #[test]
-fn a_file_that_is_cut_short_is_noticed() {
+fn a_truncated_file_is_detected() {
     for keep in [0, 1, 100, 4096, 100_000] {
         let place = tempfile::tempdir().unwrap();
         let dir = place.path().join("raft");
@@ -90,7 +90,7 @@ fn a_file_that_is_cut_short_is_noticed() {
 }
 
 #[test]
-fn files_of_zeros_or_of_something_else_are_noticed() {
+fn a_zeroed_or_foreign_file_is_detected() {
     for content in [vec![0; 50_000], b"#!/bin/sh\n".to_vec()] {
         let place = tempfile::tempdir().unwrap();
         let dir = place.path().join("raft");
@@ -122,7 +122,7 @@ fn a_deleted_directory_is_a_fresh_store_with_the_new_id() {
 }
 
 #[test]
-fn a_store_that_was_half_made_is_made_again() {
+fn an_interrupted_creation_is_repeated() {
     let place = tempfile::tempdir().unwrap();
     let dir = place.path().join("raft");
     let half = place.path().join("raft.creating");
@@ -152,7 +152,7 @@ fn a_store_of_a_newer_rota_is_refused_and_left_alone() {
 }
 
 #[test]
-fn a_store_is_for_its_owner_only() {
+fn only_the_owner_can_access_a_store() {
     use std::os::unix::fs::PermissionsExt;
     let place = tempfile::tempdir().unwrap();
     let dir = place.path().join("raft");

@@ -1,4 +1,4 @@
-//! Both databases keep the laws of `LogStore`.
+//! Every store meets the contract of `LogStore`.
 
 use std::cell::Cell;
 use std::path::Path;
@@ -9,7 +9,7 @@ use rota_store::{Opened, open, open_sled};
 fn keeps_the_laws<S: LogStore>(open: impl Fn(&Path, StoreId) -> Opened<S>) {
     let root = tempfile::tempdir().unwrap();
     let dir = |id: StoreId| root.path().join(id.to_string());
-    // A store stays where it was made, whatever its number is later.
+    // A store keeps its directory when its ID changes.
     let made = Cell::new(StoreId(0));
     laws::check(
         25,
@@ -33,16 +33,16 @@ fn keeps_the_laws<S: LogStore>(open: impl Fn(&Path, StoreId) -> Opened<S>) {
 }
 
 #[test]
-fn redb_keeps_the_laws() {
+fn redb_meets_the_log_store_contract() {
     keeps_the_laws(|dir, id| open(dir, id, Some(&[7; 32].into())).unwrap());
 }
 
 #[test]
-fn sled_keeps_the_laws() {
+fn sled_meets_the_log_store_contract() {
     keeps_the_laws(|dir, id| open_sled(dir, id).unwrap());
 }
 
 #[test]
-fn slow_the_background_log_keeps_the_laws() {
+fn slow_the_background_log_meets_the_log_store_contract() {
     keeps_the_laws(|dir, id| crate::disk_faults::open_in_background(dir, id).unwrap());
 }

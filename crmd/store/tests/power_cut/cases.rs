@@ -1,4 +1,4 @@
-//! Which losses to try at each moment, and what to make of the results.
+//! Chooses the losses to simulate at each moment, and evaluates the results.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -19,7 +19,7 @@ const SAMPLES: u64 = 8;
 /// Moments with so many changes at risk get their single losses sampled, too.
 const SINGLES_MAX: usize = 24;
 
-/// What came out.
+/// The results of all cases.
 #[derive(Default)]
 pub struct Verdict {
     pub cases: usize,
@@ -77,7 +77,7 @@ pub fn run_all<S: LogStore>(
         seen: BTreeSet::new(),
         random: 0,
         verdict: Verdict::default(),
-        // Memory, where there is some: thousands of files are made and dropped.
+        // Prefer tmpfs, because thousands of files are created and deleted.
         place: match Path::new("/dev/shm").is_dir() {
             true => tempfile::tempdir_in("/dev/shm").unwrap(),
             false => tempfile::tempdir().unwrap(),
@@ -153,7 +153,7 @@ impl<F> Run<F> {
                 all.push(fates);
             }
         }
-        // The youngest change torn, with all before it there: the plainest of crashes.
+        // The simplest crash: the latest change is torn, and all earlier ones survive.
         for (unit, mask) in [(512, 1), (512, !1), (4096, 1), (4096, !1)] {
             let mut fates = vec![Kept; count];
             fates[count - 1] = Torn { unit, mask };

@@ -20,7 +20,7 @@ pub enum Change {
     SetLen { node: Node, len: u64 },
 }
 
-/// With the lines of the trace at which it began and ended.
+/// An operation, with the trace lines at which it began and ended.
 #[derive(Clone, Debug)]
 pub struct Op {
     pub began: usize,
@@ -33,12 +33,12 @@ pub enum What {
     Change(Change),
     /// All changes of this file, or of names in this directory, that ended before this began.
     Sync(Node),
-    /// The store has promised this step.
+    /// The store has acknowledged this step.
     Ack(u64),
 }
 
 impl Change {
-    /// Whose sync makes this safe; a rename needs both directories, which here are one.
+    /// The file or directory whose sync makes this durable. All renames here stay within one directory.
     pub fn synced_by(&self) -> Node {
         match self {
             Change::MakeDir { parent, .. }
@@ -92,7 +92,7 @@ impl Disk {
         file[start..end].copy_from_slice(data);
     }
 
-    /// Makes it real. Only names that can be reached from the root exist.
+    /// Creates the files that are reachable from the root.
     pub fn build(&self, root: &Path) {
         self.build_dir(0, root);
     }
@@ -107,7 +107,7 @@ impl Disk {
         }
     }
 
-    /// For leaving out what was seen already.
+    /// Identifies the content, so that duplicate cases can be skipped.
     pub fn fingerprint(&self) -> (u32, u32) {
         let (mut one, mut two) = (crc32fast::Hasher::new(), crc32fast::Hasher::new_with_initial(7));
         for ((parent, name), node) in &self.names {

@@ -89,8 +89,8 @@ fn redb_survives_every_power_cut() {
     assert!(verdict.damaged.is_empty(), "a power-cut costs the node its vote: {verdict}");
 }
 
-/// The counter-example of docs/decisions/0002-storage.md. If it ever fails, sled has changed, and
-/// the decision may be looked at again.
+/// The counterexample in docs/decisions/0002-storage.md. If this test fails, sled has changed, and the decision can be
+/// revisited.
 #[test]
 fn sled_loses_acknowledged_entries_even_with_fdatasync() {
     let work = Workload { steps: 5, scale: 20 };
@@ -99,7 +99,7 @@ fn sled_loses_acknowledged_entries_even_with_fdatasync() {
     assert!(!verdict.lost.is_empty(), "sled passed: {verdict}");
 }
 
-/// The test of the test: with its syncs taken out of the record, redb must be caught.
+/// Checks the test itself: it must fail when the syncs are removed from the trace.
 #[test]
 fn a_store_that_does_not_sync_is_caught() {
     let work = Workload { steps: 6, scale: 1 };

@@ -1,4 +1,4 @@
-//! From strace's lines to what happened to the disk.
+//! Parses strace output into disk operations.
 
 use std::collections::HashMap;
 use std::path::Path;
@@ -12,7 +12,7 @@ pub const SYSCALLS: &str = "trace=openat,creat,close,dup,dup2,dup3,write,writev,
     renameat,renameat2,unlink,unlinkat,mkdir,mkdirat,rmdir,link,linkat,symlink,lseek,\
     copy_file_range,sendfile,io_uring_enter";
 
-/// One call, put together from its halves.
+/// One system call, joined from its "unfinished" and "resumed" lines.
 struct Call {
     began: usize,
     ended: usize,
@@ -38,7 +38,7 @@ pub fn read(log: &Path, root: &Path) -> Vec<Op> {
         }
     }
     reader.ops.sort_by_key(|op| match op.what {
-        // A change may reach the disk as soon as it begins; a promise holds when it is given.
+        // A change may reach the disk as soon as it begins; a sync counts only when it ends.
         What::Change(_) => op.began,
         What::Sync(_) | What::Ack(_) => op.ended,
     });

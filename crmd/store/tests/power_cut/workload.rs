@@ -18,7 +18,7 @@ pub struct Workload {
     pub scale: usize,
 }
 
-/// Runs all steps, syncing after each but every seventh, and says what is safe.
+/// Runs all steps, and syncs and acknowledges all but every seventh.
 pub fn run<S: LogStore>(work: Workload, open: impl Fn() -> Opened<S>, acks: &Path) {
     let mut acks = File::create(acks).unwrap();
     let mut store = open().into_store();
@@ -103,7 +103,7 @@ fn compact(store: &mut impl LogStore, n: u64, scale: usize) -> Result<(), StoreE
     let bounds = store.bounds();
     let index = bounds.last - 1;
     let term = store.term(index)?;
-    // One of them is larger than one piece.
+    // One snapshot is larger than a chunk.
     let size = if n == 20 { 90_000 } else { 5_000 };
     store.compact(&snapshot(index, term, size * scale), bounds.first.max(index.saturating_sub(3)))
 }
