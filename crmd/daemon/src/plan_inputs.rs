@@ -1,6 +1,6 @@
-//! What this node's plans were made from, a file a plan: `rota simulate --plan` makes them again.
+//! Saves the scheduler input of each transition in a file, for `rota simulate --plan`.
 //!
-//! Good to have, and part of no decision: nobody waits for these files, and what cannot be written is missing.
+//! This is best effort: no decision depends on these files, and nothing waits for them.
 
 use std::os::unix::fs::DirBuilderExt as _;
 use std::path::PathBuf;
@@ -19,19 +19,19 @@ use tonic::Status;
 use crate::access::Access;
 use crate::rpc::run_blocking;
 
-/// On the disk: some hundred plans of a cluster of usual size, and the last few of a very large one.
+/// The disk space limit: some hundred inputs of a typical cluster, or a few of a very large one.
 const BYTES_MAX: u64 = 32 << 20;
 
-/// The directory is listed for each that comes.
+/// Limited because the directory is listed for each new file.
 const FILES_MAX: usize = 500;
 
 /// Inputs that may wait for the disk.
 const WAITING_MAX: usize = 16;
 
-/// The DC's term, and the number of a plan in it.
+/// The DC's term, and the transition's number within it.
 pub type Plan = (u64, u64);
 
-/// What one plan was made from.
+/// The scheduler input of one transition.
 #[derive(Serialize, Deserialize)]
 pub struct PlanInput {
     xml: String,
@@ -39,36 +39,36 @@ pub struct PlanInput {
 }
 
 impl PlanInput {
-    /// That of a job. It takes about as long as the plan.
+    /// Serializes a job's input, which takes about as long as the scheduler run.
     pub fn of(job: &PlanJob) -> Self {
         let (cib, restraint) = job.input();
         Self { xml: xml::write(&cib), restraint }
     }
 
-    /// About how large its file is.
+    /// The approximate file size.
     pub const fn bytes(&self) -> usize {
         self.xml.len()
     }
 }
 
-/// Where they are kept.
+/// The directory of saved inputs.
 #[derive(Clone)]
 pub struct PlanInputs {
     dir: PathBuf,
-    /// They hold the passwords of fence devices, as the log does.
+    /// The inputs are encrypted, because they contain fence device passwords.
     key: Option<Key>,
 }
 
 impl PlanInputs {
-    /// Those in this directory, which is made for the first.
+    /// Uses this directory, which is created with the first input.
     pub const fn at(dir: PathBuf, key: Option<Key>) -> Self {
         Self { dir, key }
     }
 
-    /// Starts the thread that writes them; it may stand still with its disk.
+    /// Starts the writing thread, which may block on its disk.
     ///
     /// # Errors
-    /// When the system has no thread for it.
+    /// When the thread cannot be created.
     pub fn writer(self) -> io::Result<SyncSender<(Plan, PlanInput)>> {
         let (queue, inputs) = sync_channel(WAITING_MAX);
         thread::Builder::new().name("plan-inputs".into()).spawn(move || {
@@ -81,10 +81,10 @@ impl PlanInputs {
         Ok(queue)
     }
 
-    /// One of them, as far as somebody may see it.
+    /// Reads one input, as far as the user may see it.
     ///
     /// # Errors
-    /// When it is not here.
+    /// When this node does not have it.
     pub async fn answer(
         self,
         PlanInputRequest { term, number }: PlanInputRequest,
@@ -140,7 +140,7 @@ impl PlanInputs {
     }
 }
 
-/// Names sort as plans came.
+/// File names sort in transition order.
 fn name((term, number): Plan) -> String {
     format!("{term:020}-{number:020}")
 }
@@ -154,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn the_oldest_go_first() {
+    fn the_oldest_inputs_are_removed_first() {
         let dir = tempfile::tempdir().expect("a directory");
         let kept = PlanInputs::at(dir.path().join("plans"), None);
         let plans = [(1, 9), (1, 10), (2, 1)];
@@ -165,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn a_copy_of_the_disk_gives_no_password_away() {
+    fn saved_inputs_are_encrypted() {
         let dir = tempfile::tempdir().expect("a directory");
         let kept = PlanInputs::at(dir.path().to_owned(), Some([7; 32].into()));
         kept.write((1, 1), &input("s3cret".into())).expect("it is written");

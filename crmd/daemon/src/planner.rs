@@ -14,14 +14,14 @@ use rota_node::{Event, PlanJob, PlanTold};
 use crate::inputs::{Input, Inputs};
 use crate::plan_inputs::{Plan, PlanInput, PlanInputs};
 
-/// What inputs of plans may cost in the long run, a second: the next plan waits while one is written out, and the
-/// log is on the same disk. A very large cluster keeps only some of them.
+/// The average rate limit for saved inputs. Serializing one delays the next run, and the Raft log shares the disk, so a
+/// very large cluster saves only some.
 const KEPT_BYTES_A_SECOND: f64 = 64_000.0;
 
-/// How much of that may be spent ahead: a failover is many plans at once.
+/// The burst allowance of that limit, because a failover has many transitions.
 const KEPT_AHEAD: Duration = Duration::from_secs(60);
 
-/// Where plans are made, one after the other.
+/// The scheduler thread, which runs one job at a time.
 pub struct Planner {
     jobs: Sender<Asked>,
     latest: Cell<Cancellation>,
@@ -29,15 +29,15 @@ pub struct Planner {
 
 enum Asked {
     Plan(Box<PlanJob>, Cancellation),
-    /// The last one is carried out, under this number.
+    /// The last result is executed as this transition.
     Told(Term, u64),
 }
 
 impl Planner {
-    /// A planner that hands its plans in here, and keeps there what they were made from.
+    /// Starts the thread. Results go to `inputs`, and the scheduler inputs to `kept`.
     ///
     /// # Errors
-    /// When there can be no further thread.
+    /// When a thread cannot be created.
     pub fn start(inputs: Inputs, kept: PlanInputs) -> Result<Self> {
         let (jobs, asked) = channel();
         let kept =
@@ -53,11 +53,11 @@ impl Planner {
     pub fn ask(&self, job: Box<PlanJob>) {
         let cancellation = Cancellation::default();
         self.latest.replace(cancellation.clone()).cancel();
-        // The thread ends with the process only.
+        // The thread ends only with the process.
         let _ = self.jobs.send(Asked::Plan(job, cancellation));
     }
 
-    /// A plan comes into the history: if it is this node's, what it was made from is kept.
+    /// Saves the input of a reported transition, if this node computed it.
     pub fn told(&self, plan: &PlanTold) {
         let _ = self.jobs.send(Asked::Told(plan.term, plan.number));
     }
@@ -73,7 +73,7 @@ fn work(asked: &Receiver<Asked>, inputs: &Inputs, kept: &SyncSender<(Plan, PlanI
                 let made = make(*job, cancellation);
                 let does_something = made.graph.as_ref().is_ok_and(|graph| !graph.is_empty());
                 inputs.send(Input::Event(Event::Planned(Box::new(made))));
-                // Now, and not when it is told: the loop copies the state for its next change while we hold it.
+                // Serialize now: while this job holds the state, the event loop must copy it for the next change.
                 let again = again.filter(|_| does_something);
                 last = again.map(|job| (job.ticket.term, PlanInput::of(&job)));
                 if let Some((_, input)) = &last {
@@ -83,7 +83,7 @@ fn work(asked: &Receiver<Asked>, inputs: &Inputs, kept: &SyncSender<(Plan, PlanI
             }
             Asked::Told(term, number) => {
                 if let Some((_, input)) = last.take().filter(|(made_in, _)| *made_in == term) {
-                    // A disk that hangs costs the input, and no plan.
+                    // A stalled disk loses the input, but must not block the scheduler.
                     let _ = kept.try_send(((term.0, number), input));
                 }
             }

@@ -73,7 +73,7 @@ mod tests {
     }
 
     #[test]
-    fn files_of_others_are_left_alone() {
+    fn other_log_files_are_not_rotated() {
         let dir = tempfile::tempdir().unwrap();
         for (name, appends) in [("messages", true), ("rotad.log", false)] {
             let path = dir.path().join(name);

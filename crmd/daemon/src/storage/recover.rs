@@ -241,7 +241,7 @@ mod tests {
     }
 
     #[test]
-    fn there_is_a_log_at_each_moment() {
+    fn replacing_the_log_is_atomic() {
         let dir = tempfile::tempdir().unwrap();
         let (log, new) = (dir.path().join("log"), dir.path().join("new"));
         std::fs::create_dir(&log).unwrap();

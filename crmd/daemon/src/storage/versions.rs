@@ -157,7 +157,7 @@ mod tests {
     }
 
     #[test]
-    fn a_store_that_we_understand_is_read_with_its_snapshot() {
+    fn a_store_of_this_release_is_read_with_its_snapshot() {
         let state = ClusterState::default().encode().unwrap();
         let config = rota_replica::Config::new(rota_ids::NodeId(1));
         let replica = Replica::bootstrap(config, MemStore::new(StoreId(1)), state).unwrap();

@@ -304,7 +304,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn an_address_that_was_given_up_is_free() {
+    async fn a_closed_listener_releases_its_address() {
         let (connections, address) = connections(Admission::default()).await;
         drop(connections);
         let free = async {
