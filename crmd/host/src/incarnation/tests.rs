@@ -44,7 +44,7 @@ fn each_start_of_a_boot_has_its_number() {
 }
 
 #[test]
-fn a_run_directory_that_was_emptied_is_no_boot() {
+fn emptying_the_run_directory_is_not_a_reboot() {
     let host = Host::new();
     let first = host.start().unwrap();
     host.start().unwrap();
@@ -65,7 +65,7 @@ fn emptying_run_and_state_directories_is_not_a_reboot() {
 }
 
 #[test]
-fn another_kernel_or_another_process_1_is_a_boot() {
+fn a_new_kernel_boot_id_or_init_process_is_a_reboot() {
     for boot in [("k2", 7), ("k1", 8)] {
         let mut host = Host::new();
         let first = host.start().unwrap();
@@ -91,7 +91,7 @@ fn a_run_directory_on_a_disk_does_not_hide_a_boot() {
 
 /// An old state directory is restored while resources run.
 #[test]
-fn a_state_directory_of_an_earlier_boot_makes_no_boot() {
+fn restoring_an_old_state_directory_is_not_a_reboot() {
     let mut host = Host::new();
     host.start().unwrap();
     let old = fs::read(host.root.path().join("state/boot")).unwrap();
@@ -103,7 +103,7 @@ fn a_state_directory_of_an_earlier_boot_makes_no_boot() {
 }
 
 #[test]
-fn a_full_run_directory_keeps_no_daemon_from_coming_back() {
+fn a_full_run_directory_does_not_prevent_a_restart() {
     let host = Host::new();
     let first = host.start().unwrap();
     fs::create_dir(host.run_dir().join("starts.new")).unwrap();
@@ -113,7 +113,7 @@ fn a_full_run_directory_keeps_no_daemon_from_coming_back() {
 }
 
 #[test]
-fn a_full_disk_keeps_no_daemon_from_coming_back() {
+fn a_full_disk_does_not_prevent_a_restart() {
     let host = Host::new();
     let first = host.start().unwrap();
     fs::create_dir(host.root.path().join("state/boot.new")).unwrap();
@@ -125,7 +125,7 @@ fn a_full_disk_keeps_no_daemon_from_coming_back() {
 }
 
 #[test]
-fn what_cannot_be_read_is_an_error_and_no_boot() {
+fn a_damaged_marker_is_an_error_and_not_a_reboot() {
     for damaged in ["run/boot", "run/starts", "state/boot"] {
         let host = Host::new();
         host.start().unwrap();
@@ -135,7 +135,7 @@ fn what_cannot_be_read_is_an_error_and_no_boot() {
 }
 
 #[test]
-fn the_start_of_a_process_is_found_behind_any_name() {
+fn the_start_time_is_parsed_after_any_process_name() {
     let rest = (3..=30).map(|field| field.to_string()).collect::<Vec<_>>().join(" ");
     assert_eq!(start_time(&format!("1 (a) b) ) {rest}")), Some(22));
 }
