@@ -1,4 +1,4 @@
-//! What administrators do to a rough world's configuration while faults are under way.
+//! Configuration changes that administrators make during faults, in `--rough` runs.
 
 use rota_cib::Config;
 use rota_cib::change::{Change, Configure, Edit, Item, List, OperationFilter};
@@ -12,16 +12,16 @@ use crate::pieces::{Kind, Piece};
 use crate::setup::Setup;
 use crate::world::{What, World};
 
-/// Something that an administrator does.
+/// An administrator's action.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Deed {
     /// Changes a parameter of a piece.
     Edit(usize),
-    /// Changes a parameter of a piece that its agent takes up without a restart.
+    /// Changes a reloadable parameter of a piece.
     Tune(usize),
     /// Disables a piece, or enables it.
     Disable(usize, bool),
-    /// Forgets the whole history of a piece.
+    /// Refreshes a piece, which deletes its history.
     Refresh(usize),
     /// Adds a resource.
     Add,
@@ -29,16 +29,16 @@ pub enum Deed {
     Delete,
     /// Puts the cluster into maintenance, or takes it out.
     Maintenance(bool),
-    /// Keeps a piece off a host for some seconds, as a move with a lifetime does.
+    /// Bans a piece from a host for some seconds, as a move with a lifetime does.
     Ban(usize, usize, i64),
     /// Keeps a piece from being promoted on a host for some seconds.
     Demote(usize, usize, i64),
-    /// Writes the whole configuration as it should be.
+    /// Restores the intended configuration.
     Restore,
 }
 
 impl World {
-    /// An administrator does something, by way of any host.
+    /// Performs an administrator's action on any host.
     pub fn administer(&mut self, deed: Deed) {
         self.tell(format!("* administrator: {deed:?}"));
         match deed {
@@ -128,21 +128,21 @@ impl World {
         self.change(Change::Configure(Configure { edits, ..Configure::default() }));
     }
 
-    /// An administrator changes the Cib by way of any host.
+    /// Submits a CIB change on any host.
     pub fn change(&mut self, change: Change) {
         if let Some(some) = self.some_working() {
             self.ask(some, Step::Admin, Ask::Change(change));
         }
     }
 
-    /// An administrator asks the daemon of a host to have another one switched off and on again.
+    /// Requests the reboot of `target` on the host `at`.
     pub fn client_asks_to_reboot(&mut self, at: usize, target: usize) {
         self.trouble(target);
         let (name, wish) = (self.name(target), rota_fencing::Wish::Reboot);
         self.ask(at, Step::Fence(target), Ask::Fence { target: name, wish, by: "admin".into() });
     }
 
-    /// The same administrator wants that no longer.
+    /// Withdraws that request.
     pub fn client_takes_back(&mut self, at: usize, target: usize) {
         self.tell(format!("* administrator: {} is not to be fenced after all", self.name(target)));
         self.asked_to_take_back(target);
@@ -150,7 +150,7 @@ impl World {
         self.ask(at, Step::TakeBack(target), ask);
     }
 
-    /// An administrator at random, who takes back later what must not stay.
+    /// Performs a random action, and schedules its reversal if it must not last.
     pub(crate) fn strike_configuration(&mut self) {
         let pieces = self.setup.pieces.as_ref().map_or(0, |pieces| pieces.pieces.len());
         let place = self.rng.index(pieces);
@@ -207,7 +207,7 @@ fn puts(edit: &Edit, name: &str) -> bool {
         if matches!(&**item, Item::Resource(resource) if resource.id() == name))
 }
 
-/// With a word on who is left alone, which is nobody else's business.
+/// Adds an explicit `is-managed`, which must not affect other resources.
 fn managed(mut edit: Edit) -> Edit {
     if let Edit::Put { item, .. } = &mut edit
         && let Item::Resource(resource) = &mut **item

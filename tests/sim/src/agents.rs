@@ -1,4 +1,4 @@
-//! The services of a host and the agents that start, stop and look at them.
+//! The simulated services and resource agents of a host.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -23,21 +23,21 @@ const FAILED_PROMOTED: i32 = 9;
 const DEGRADED: i32 = 190;
 const DEGRADED_PROMOTED: i32 = 191;
 
-/// What a system says that cannot execute an agent.
+/// The operating system's error for an agent that cannot be executed.
 const NOT_EXECUTED: &str = "Argument list too long (os error 7)";
 
-/// One run of an agent. It lives outside of the daemon and outlives it.
+/// One run of an agent, which survives a restart of the daemon.
 #[derive(Clone, Debug)]
 pub struct Run {
-    /// What is run.
+    /// The operation.
     pub op: ResourceOp,
     /// When it was asked for.
     pub asked: Time,
-    /// How far it is.
+    /// Its state.
     pub state: RunState,
 }
 
-/// How far a run is.
+/// The state of a run.
 #[derive(Clone, Debug, PartialEq)]
 pub enum RunState {
     /// Another action of the same resource runs.
@@ -46,57 +46,56 @@ pub enum RunState {
     Running {
         /// Since when.
         since: Time,
-        /// What it does instead of its work.
+        /// The injected fault.
         trick: Option<Trick>,
     },
     /// It ended; the daemon may not know.
     Ended(AgentOutcome),
 }
 
-/// What runs on a host; a power-cut takes all of it.
+/// What runs on a host. A power cut ends all of it.
 #[derive(Debug, Default)]
 pub struct Services {
-    /// Resources that are active. This is the truth that the checkers look at.
+    /// The active resources: the ground truth for the checkers.
     pub active: BTreeSet<Text>,
-    /// What has migrated here, and no agent was asked about since.
+    /// Resources that have migrated here, with no agent call since.
     pub unannounced: BTreeSet<Text>,
     /// The roles that agents, not administrators, have brought about.
     pub activated: BTreeMap<Text, Role>,
     /// After a refresh, a service counts as running with the parameters that a probe finds it with.
     pub refreshed: BTreeSet<Text>,
-    /// Those of them that are promoted.
+    /// The promoted resources.
     pub promoted: BTreeSet<Text>,
-    /// Runs whose end the daemon has not yet called reported.
+    /// Runs whose result the daemon has not released yet.
     pub runs: BTreeMap<RunId, Run>,
     lines: BTreeMap<Text, VecDeque<RunId>>,
     /// How many seconds the host's wall clock is fast.
     pub wall_is_fast: i64,
-    /// What every run of an operation of a resource does instead, whatever is rebooted: a broken
-    /// package.
+    /// Permanent faults by resource and operation. They survive a reboot, like a broken package.
     pub broken: BTreeMap<(Text, Text), Trick>,
     /// The resources whose agents this host does not have.
     pub lacking: BTreeSet<Text>,
     /// The parameter with which each service was started.
     pub editions: BTreeMap<Text, Text>,
-    /// The parameter that each service has taken up last, where its agent can do that.
+    /// The current value of each service's reloadable parameter.
     pub levels: BTreeMap<Text, Text>,
-    /// Whom replicas follow, where that depends on notifications.
+    /// The primary that each replica follows, where that depends on notifications.
     pub follows: BTreeMap<Text, Text>,
-    /// What the next run of an operation of a resource will do instead.
+    /// One-time faults by resource and operation.
     pub tricks: BTreeMap<(Text, Text), Trick>,
 }
 
-/// A run has begun and will end by itself then.
+/// A run that has begun.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Begun {
-    /// Which.
+    /// The run.
     pub run: RunId,
     /// How long it takes.
     pub takes: Time,
 }
 
 impl Services {
-    /// Takes a run in; begins it if nothing else of its resource runs.
+    /// Queues a run, and begins it if its resource is idle.
     pub fn ask(&mut self, rng: &mut Rng, now: Time, run: RunId, op: ResourceOp) -> Option<Begun> {
         let resource = op.resource.clone();
         self.runs.insert(run, Run { op, asked: now, state: RunState::Waiting });
@@ -115,7 +114,7 @@ impl Services {
             .or_else(|| self.broken.get(&named(&op.key.operation)).copied())
             .or_else(|| self.broken.get(&named(&op.operation)).copied());
         let timeout = u64::from(op.timeout_ms.max(1)) * MS;
-        // Nobody does anything in less.
+        // No agent finishes that fast.
         let trick = if timeout < 2 * MS { Some(Trick::Hang) } else { trick };
         let finds_nothing = op.operation == "monitor" && !self.active.contains(&op.resource);
         let trick =
@@ -127,7 +126,7 @@ impl Services {
             (_, "monitor") => rng.between(2 * MS, 40 * MS),
             _ => rng.between(10 * MS, 300 * MS),
         };
-        // From its first moment on a start may have the service running, a promotion promoted.
+        // A start or promotion may take effect as soon as it begins.
         let is_able =
             !matches!(trick, Some(Trick::Unfit | Trick::Wrecked | Trick::Missing | Trick::Blind));
         if op.operation == "start" && is_able && self.active.insert(op.resource.clone()) {
@@ -143,7 +142,7 @@ impl Services {
         Some(Begun { run: id, takes: takes.min(timeout) })
     }
 
-    /// A run has come to its end by itself. The next of its line may begin.
+    /// Completes a run, and begins the next one of its resource.
     pub fn end(&mut self, rng: &mut Rng, now: Time, id: RunId) -> Option<Begun> {
         let run = self.runs.get(&id)?.clone();
         let RunState::Running { since, trick } = run.state else { return None };
@@ -167,7 +166,7 @@ impl Services {
             }
             ("start", Some(Trick::Unfit)) | (_, Some(Trick::Blind)) => INVALID_PARAMETER,
             ("monitor", Some(Trick::Unfit)) if !is_active => INVALID_PARAMETER,
-            // What runs here is not what it was asked about.
+            // The service runs with other parameters than the agent was given.
             ("stop", _) if overlooks_it => 0,
             ("monitor", None | Some(Trick::Slow | Trick::Pretend | Trick::Degraded))
                 if overlooks_it =>
@@ -253,7 +252,7 @@ impl Services {
             && runs_as.is_none_or(|edition| *edition == parameter(op, "edition"))
     }
 
-    /// What a monitor says of a service.
+    /// The exit code of a monitor.
     fn found(&self, resource: &Text, is_degraded: bool) -> i32 {
         match (self.active.contains(resource), self.promoted.contains(resource), is_degraded) {
             (true, true, false) => PROMOTED,
@@ -264,7 +263,7 @@ impl Services {
         }
     }
 
-    /// A run is taken back or killed. Whether there was anything to cancel, and what begins now.
+    /// Cancels a run. Returns whether there was one, and the run that begins next.
     pub fn cancel(&mut self, rng: &mut Rng, now: Time, id: RunId) -> (bool, Option<Begun>) {
         let fast = self.wall_is_fast;
         let Some(run) = self.runs.get_mut(&id) else { return (false, None) };
@@ -278,7 +277,7 @@ impl Services {
         (true, self.leave_line(rng, now, &resource, id))
     }
 
-    /// The agent dies with its daemon, and nobody knows how far it came.
+    /// Kills an agent with its daemon, leaving its effect undetermined.
     pub fn lose(&mut self, rng: &mut Rng, now: Time, id: RunId) -> Option<Begun> {
         let run = self.runs.get(&id)?.clone();
         let RunState::Running { since, .. } = run.state else { return None };
@@ -292,11 +291,11 @@ impl Services {
         self.leave_line(rng, now, &resource, id)
     }
 
-    /// All agents die, and nothing is known of them any more. Gives what they were about.
+    /// Kills all agents and discards their results. Returns their resources.
     pub fn lose_all(&mut self, rng: &mut Rng) -> BTreeSet<Text> {
         let runs = std::mem::take(&mut self.runs);
         self.lines.clear();
-        // Nor with what it was started.
+        // The start parameters are lost too.
         self.editions.clear();
         self.levels.clear();
         let dead = runs.into_values().filter(|run| matches!(run.state, RunState::Running { .. }));
@@ -309,7 +308,7 @@ impl Services {
         dead.into_iter().map(|run| run.op.resource).collect()
     }
 
-    /// The service is gone.
+    /// Ends a service.
     pub fn leave(&mut self, resource: &Text) {
         self.active.remove(resource);
         self.activated.remove(resource);
@@ -317,8 +316,7 @@ impl Services {
         self.follows.remove(resource);
     }
 
-    /// An operation that was broken off may have left its resource as if it had never begun, or
-    /// nothing of it.
+    /// Leaves the resource of an interrupted operation in the lower of its two roles.
     fn undo(&mut self, op: &ResourceOp) {
         match op.operation.as_str() {
             "start" | "stop" => self.leave(&op.resource),
@@ -329,15 +327,14 @@ impl Services {
         }
     }
 
-    /// A migration that is about to end cannot reach its target: it will fail.
+    /// Makes a running operation fail.
     pub fn spoil(&mut self, id: RunId) {
         if let Some(Run { state: RunState::Running { trick, .. }, .. }) = self.runs.get_mut(&id) {
             trick.get_or_insert(Trick::Fail);
         }
     }
 
-    /// Where the service goes that this run, which is about to end, has migrated; none when it
-    /// is no migration, or one that fails.
+    /// The resource and target of a migration that is about to succeed; none for any other run.
     pub fn migrates_to(&self, id: RunId) -> Option<(Text, rota_ids::NodeName)> {
         let run = self.runs.get(&id)?;
         let RunState::Running { trick, .. } = run.state else { return None };

@@ -1,4 +1,4 @@
-//! Deliberate bugs, to see that the checkers find them. They live in the world, not in the nodes.
+//! Deliberate bugs that test the checkers. They are in the simulator, not in the product.
 
 use rota_ids::Text;
 use rota_node::{AgentOutcome, ExecStatus, RunId};
@@ -65,21 +65,21 @@ pub enum Bug {
     ToothlessWatchdog,
 }
 
-/// When wall clocks stop that stand still.
+/// When frozen wall clocks stop.
 const STANDS_STILL: Time = 30 * SECOND;
 
 impl World {
-    /// Whether this is wrong with the world.
+    /// Whether this bug is enabled.
     pub(crate) fn has(&self, bug: Bug) -> bool {
         self.bug == Some(bug)
     }
 
-    /// The time by which a daemon's wall clock goes.
+    /// The time that a daemon's wall clock is based on.
     pub(crate) fn wall_time(&self) -> Time {
         if self.has(Bug::ForgetsExpiry) { self.now.min(STANDS_STILL) } else { self.now }
     }
 
-    /// An agent that ended well, of its own account.
+    /// A fake successful outcome.
     pub(crate) fn well_done(&self, place: usize) -> AgentOutcome {
         AgentOutcome {
             rc: 0,
@@ -93,7 +93,7 @@ impl World {
         }
     }
 
-    /// What is said to be done and is not even begun.
+    /// Whether an operation is reported as done without being run.
     pub(crate) fn is_swallowed(&self, op: &ResourceOp) -> bool {
         match self.bug {
             Some(Bug::DropsPostNotify) => op.key.operation.starts_with("post_notify_"),
@@ -103,7 +103,7 @@ impl World {
         }
     }
 
-    /// What an agent is run with.
+    /// Applies the bug to an operation before it runs.
     pub(crate) fn make_of_order(&self, op: &mut ResourceOp) {
         match self.bug {
             Some(Bug::KillsAtOnce) => op.timeout_ms = 1,
@@ -112,7 +112,7 @@ impl World {
         }
     }
 
-    /// Whether nobody hears of the end of an agent.
+    /// Whether an agent's result is withheld from the daemon.
     pub(crate) fn is_never_told(&self, place: usize, run: RunId, outcome: &AgentOutcome) -> bool {
         let runs = &self.hosts[place].run.services.runs;
         match runs.get(&run).map(|run| run.op.operation.as_str()) {
@@ -122,7 +122,7 @@ impl World {
         }
     }
 
-    /// The second copy of a notification.
+    /// Queues a duplicate of a notification.
     pub(crate) fn repeat_notify(&mut self, place: usize, run: RunId, op: &ResourceOp) {
         if self.has(Bug::RepeatsNotify) && op.operation == "notify" {
             self.expect_queued(place, op);
@@ -133,7 +133,7 @@ impl World {
         }
     }
 
-    /// The end of an agent that has just begun.
+    /// Reports success for an agent that has just begun.
     pub(crate) fn end_early(&mut self, place: usize, run: RunId) {
         let runs = &self.hosts[place].run.services.runs;
         let early = |operation: &str| match self.bug {
@@ -149,7 +149,7 @@ impl World {
         }
     }
 
-    /// An agent has ended, and something is made of it.
+    /// Applies the bug to an agent's result.
     pub(crate) fn make_of_end(&mut self, place: usize, run: RunId, outcome: &mut AgentOutcome) {
         let runs = &self.hosts[place].run.services.runs;
         let Some(op) = runs.get(&run).map(|run| run.op.clone()) else { return };
@@ -175,7 +175,7 @@ impl World {
         }
     }
 
-    /// Whether the files about a run stay although the daemon has forgotten it.
+    /// Whether a run is kept although the daemon has released it.
     pub(crate) fn keeps_run(&self, place: usize, run: RunId) -> bool {
         let runs = &self.hosts[place].run.services.runs;
         let goes_on = runs.get(&run).is_some_and(|run| !matches!(run.state, RunState::Ended(_)));

@@ -1,4 +1,4 @@
-//! Chance: what breaks, when, and for how long.
+//! Random faults: what breaks, when, and for how long.
 
 use crate::client::Step;
 use crate::clock::{MS, SECOND, Time};
@@ -30,7 +30,7 @@ pub struct Profile {
     pub cut: u64,
     /// Loss and delay.
     pub weather: u64,
-    /// Moods of management cards.
+    /// BMC faults.
     pub cards: u64,
     /// Agents that fail, and services that die.
     pub agents: u64,
@@ -46,27 +46,28 @@ pub struct Profile {
     pub edits: u64,
     /// Disks that are full, slow, stalled or failing.
     pub disk: u64,
-    /// Letters that get lost while heartbeats pass.
+    /// Message loss while heartbeats pass.
     pub post: u64,
     /// Hosts that are removed, and replaced or used again.
     pub members: u64,
     /// Hosts whose `/run` is emptied while they run.
     pub memory: u64,
-    /// Cards of hosts without power that lie, or are wired to another host's plug.
+    /// BMCs of powered-off hosts that lie, or control another host.
     pub lies: u64,
-    /// What hits the DC while a promotion or a fencing is under way.
+    /// Faults of the DC during a promotion or a fencing.
     pub dc: u64,
-    /// Migrations, and what hits them while they are under way.
+    /// Migrations, and faults during them.
     pub moves: u64,
-    /// Steps of a primary, and administrators who do not wait for their end.
+    /// Operations of a primary, and administrators who interfere with them.
     pub meddles: u64,
     /// Whether logs are large, so that daemons need long to open them.
     pub logs: u64,
-    /// Whether administrators take back what they have asked to be fenced.
+    /// Whether administrators withdraw fencing requests.
     pub regrets: bool,
-    /// Whether a service is looked for while it migrates, by agents that answer long after they have looked.
+    /// Whether a migrating service is probed, by agents that report long after their check.
     pub hasty: bool,
-    /// Whether daemons are killed while they drive a card. Not by itself: the seeds that tests replay would be others.
+    /// Whether daemons are killed while they run a fence device. Off by default, because it would change the seeds that
+    /// tests replay.
     pub drivers: bool,
 }
 
@@ -124,7 +125,7 @@ impl Profile {
         }
     }
 
-    /// The profile of a seed of a rough world: agents and administrators are always at it.
+    /// The profile of a `--rough` seed, which adds agent faults and configuration changes.
     pub fn rough(seed: u64) -> Self {
         let mut rng = Rng::new(seed ^ 0x0070_0c4a);
         let (agents, edits) = (rng.between(3, 12), rng.between(0, 4));
@@ -136,7 +137,7 @@ impl Profile {
         Self { agents, edits, disk, post, members, memory, lies, dc, logs, ..plain }
     }
 
-    /// The same where every other deed is a migration, with time for it to get somewhere.
+    /// The same with frequent migrations, spaced so that they can progress.
     pub fn moving(self) -> Self {
         Self { moves: 20, pace_ms: self.pace_ms.clamp(3_000, 6_000), ..self }
     }
@@ -147,51 +148,51 @@ impl Profile {
         Self { disk: 8, power, crash, pace_ms: self.pace_ms.clamp(1_500, 4_000), ..self }
     }
 
-    /// The same where every other deed is a step of a primary.
+    /// The same with frequent operations on a primary.
     pub fn meddling(self) -> Self {
         Self { meddles: 20, pace_ms: self.pace_ms.clamp(3_000, 6_000), ..self }
     }
 }
 
-/// The end of something that chance did.
+/// The end of a fault, or a delayed fault.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Undo {
     /// The power comes back.
     PowerOn(usize),
     /// One direction between two hosts works again.
     Mend(usize, usize),
-    /// The weather is good again.
+    /// Packet loss and delay end.
     Weather,
-    /// The card works again.
+    /// The BMC works again.
     Card(usize),
-    /// The host reaches the cards again.
+    /// The host reaches the BMCs again.
     CardNet(usize),
     /// A daemon that left is started again.
     Return(usize),
-    /// Broken packages are mended.
+    /// Broken agents are repaired.
     Packages,
-    /// What lay in wait for the DC strikes.
+    /// The pending fault hits the DC.
     Ambush,
-    /// The daemon of this host, which drives a card, is killed.
+    /// The daemon that runs a fence device on this host is killed.
     KillDriver(usize),
-    /// What was aimed at a migration from the one to the other strikes.
+    /// A fault hits the migration between these hosts.
     Migration(usize, usize),
-    /// Somebody does not wait for the step of this piece on this host.
+    /// An administrator interferes with an operation of this piece on this host.
     Meddle(usize, usize),
-    /// Whoever is no node any more joins again.
+    /// A removed host joins again.
     Member(usize),
-    /// The disk has room, and is quick.
+    /// The disk recovers.
     Disk(usize),
-    /// Letters arrive again from the one to the other.
+    /// Messages from one host to the other arrive again.
     Post(usize, usize),
-    /// Letters of all kinds arrive again.
+    /// Messages of all types arrive again.
     Kinds,
-    /// A link flaps: cut or mended so many times more.
+    /// A link flaps this many more times.
     Flap(usize, usize, u32),
 }
 
 impl World {
-    /// Chance strikes from now on.
+    /// Starts the random faults.
     pub fn unleash(&mut self) {
         self.calm = false;
         if self.profile.disk > 0 {

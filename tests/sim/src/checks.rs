@@ -1,7 +1,7 @@
-//! The checkers: separate from what they check, and dumb.
+//! The checkers, which are simple and independent of the product.
 //!
-//! They look at the truth of the world (what is active on which host, which host has power) and
-//! at what nodes say to clients, and know nothing of how a decision is made.
+//! They observe the ground truth (active resources, power) and the answers to clients, and know nothing of how
+//! decisions are made.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hasher};
@@ -14,23 +14,22 @@ use crate::clock::{SECOND, Time};
 use crate::setup::Setup;
 use crate::world::{World, seconds};
 
-/// How long a host that cannot reach a majority may go on with its services: it must notice
-/// (detection, lease), wait (grace), and stop them, some of them slowly, one after the other.
+/// How long a host without a majority may keep its services: detection, lease, grace period, and slow sequential stops.
 const MINORITY_MAY_RUN: Time = 40 * SECOND;
 
-/// How many entries apart the states of all nodes are compared: what differs once stays so.
+/// The interval in entries at which replicas are compared. A divergence persists, so none is missed.
 const COMPARED_EVERY: u64 = 8;
 
 /// What a checker found.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Violation {
-    /// When.
+    /// The time.
     pub at: Time,
-    /// What.
+    /// The description.
     pub what: String,
 }
 
-/// What the checkers remember.
+/// The checkers' state.
 pub struct Checks {
     pub(crate) latest: crate::table_check::LatestTable,
     /// Whether replicas are compared with each other, and their tables with the truth.
@@ -38,33 +37,33 @@ pub struct Checks {
     /// How many actions the admission check refused.
     pub not_admitted: u64,
     unique: Vec<Text>,
-    /// The same, and what administrators add for a while.
+    /// The unique resources, including the one that administrators add temporarily.
     never_two: Vec<Text>,
     everywhere: Vec<Text>,
     promotables: Vec<(Text, usize)>,
     /// Digest of the state at each applied index.
     digests: BTreeMap<u64, (usize, u64)>,
-    /// Name, value, and the applied index of who promised it.
+    /// Acknowledged writes: name, value, and the applied index of the node that answered.
     promised: Vec<(Text, Text, u64)>,
-    /// Who led in each term.
+    /// The leader of each term.
     leaders: BTreeMap<u64, usize>,
-    /// Lives that states hold for over and that were found to be.
+    /// The incarnations recorded as ended that have been checked.
     ended: BTreeSet<(NodeId, Incarnation)>,
-    /// Lives that left with a goodbye and nothing active.
+    /// The incarnations that shut down with nothing active.
     went_well: BTreeSet<Incarnation>,
-    /// When something was last planned, ordered, fenced or agreed about the membership.
+    /// The time of the last transition, action, fencing or membership change.
     pub last_stir: Time,
-    /// What it was.
+    /// Its description.
     pub last_stir_what: String,
-    /// Why a plan was refused by the product's own checker; none ever should be.
+    /// Why the product's checker rejected a transition, which should never happen.
     pub refused: Option<Text>,
-    /// How many plans were made that had something to do.
+    /// The number of non-empty transitions.
     pub plans: u64,
     /// How many nodes were fenced.
     pub fenced: u64,
-    /// How many views were installed.
+    /// The number of memberships installed.
     pub views: u64,
-    /// How many plans were made, be there anything to do or not.
+    /// The number of transitions, including empty ones.
     pub plannings: u64,
 }
 
@@ -94,17 +93,17 @@ impl Checks {
         }
     }
 
-    /// A client was told that its change is done.
+    /// Records an acknowledged write.
     pub fn promised(&mut self, name: Text, value: Text, applied: u64) {
         self.promised.push((name, value, applied));
     }
 
-    /// How many changes clients were promised.
+    /// The number of acknowledged writes.
     pub fn promises(&self) -> usize {
         self.promised.len()
     }
 
-    /// Notes what a node tells.
+    /// Records a node's log message.
     pub fn tale(&mut self, now: Time, story: &Story) {
         let stirs = match story {
             Story::Planned { actions, .. } => {
@@ -157,7 +156,7 @@ impl Checks {
 impl World {
     /// Never two active instances of a unique resource, never two promoted ones.
     pub(crate) fn check_instances(&mut self, changed: usize) {
-        // Without fencing nobody can promise that.
+        // There is no such guarantee without fencing.
         if !self.setup.fences {
             return;
         }
@@ -187,18 +186,18 @@ impl World {
         self.check_remote_instances();
     }
 
-    /// Whoever says goodbye leaves nothing behind.
+    /// A node that shuts down leaves nothing running.
     pub(crate) fn check_goodbye(&mut self, place: usize) {
         let host = &self.hosts[place];
         let Some(life) = host.daemon.as_ref().map(|daemon| daemon.life) else { return };
-        // Nobody touches what is in maintenance. Who decides may know of that before the host.
+        // Resources keep running in maintenance, which the DC may know of before this host.
         let daemons = self.hosts.iter().filter_map(|host| host.daemon.as_ref());
         let in_maintenance = daemons.map(|daemon| &daemon.node.state().cib).any(|cib| {
             let own = cib.config.nodes.iter().filter(|node| node.uname == host.name.0);
             let says = |set: &NvSet| set.get("maintenance").is_some_and(|word| word == "true");
             is_in_maintenance(cib) || own.flat_map(|node| &node.attributes).any(says)
         });
-        // Alone it cannot know when a migration has ended. That nobody starts it elsewhere is checked all the same.
+        // Without quorum it cannot know that a migration has arrived. A double start is still checked.
         let is_alone = host.daemon.as_ref().is_some_and(|daemon| !daemon.node.is_quorate());
         let is_known = |one: &&Text| !(is_alone && host.run.services.unannounced.contains(*one));
         let left = host.run.services.active.iter().find(is_known);
@@ -211,7 +210,7 @@ impl World {
         services.refreshed.extend(services.active.clone());
     }
 
-    /// Nothing is started by a life that the cluster holds for over.
+    /// An incarnation that is recorded as ended starts nothing.
     pub(crate) fn check_start(&mut self, place: usize) {
         let host = &self.hosts[place];
         let Some(daemon) = &host.daemon else { return };
@@ -221,7 +220,7 @@ impl World {
         }
     }
 
-    /// Looks at what a node believes after it has applied something.
+    /// Checks a node's state after a round.
     pub(crate) fn after_round(&mut self, place: usize, serial: u64) {
         let Some(daemon) = &mut self.hosts[place].daemon else { return };
         if daemon.serial != serial {
@@ -259,12 +258,12 @@ impl World {
         }
     }
 
-    /// A life that the cluster holds for over is over.
+    /// An incarnation that is recorded as ended has really ended.
     fn check_ended(&mut self, place: usize) {
         let Some(daemon) = &self.hosts[place].daemon else { return };
         let ended: Vec<_> =
             daemon.node.state().ended.iter().map(|(node, life)| (*node, *life)).collect();
-        // All have said so in the log, and leave now.
+        // A cluster shutdown is committed before the nodes exit.
         let view = &daemon.node.state().view;
         let together = if view.members.is_empty() { view.left.clone() } else { BTreeMap::new() };
         for (node, life) in ended {
@@ -274,7 +273,7 @@ impl World {
             let Some(host) = self.place_of(node).map(|place| &self.hosts[place]) else { continue };
             let same_boot = host.boot == Some(life.boot);
             let leaves = together.get(&node) == Some(&life);
-            // Who has stopped everything is not reset; that it begins nothing more is looked at, too.
+            // A watchdog does not reset an empty host; `check_start` ensures that it stays empty.
             let is_empty = self.setup.watchdog_s.is_some() && host.run.services.active.is_empty();
             if same_boot && !leaves && !is_empty && !self.checks.went_well.contains(&life) {
                 let what = format!("{} is held for off and is not: {life}", host.name);
@@ -283,7 +282,7 @@ impl World {
         }
     }
 
-    /// What was promised is there.
+    /// No acknowledged write is lost.
     fn check_promises(&mut self, place: usize) {
         let Some(daemon) = &self.hosts[place].daemon else { return };
         let applied = daemon.node.replica().applied().0;
@@ -307,15 +306,14 @@ impl World {
         }
     }
 
-    /// Something of another host has arrived: whether this one is alone is looked at now, not
-    /// only now and then.
+    /// Rechecks a host's isolation when a message arrives, because the periodic check may miss a short contact.
     pub(crate) fn heard_something(&mut self, place: usize) {
         if self.hosts[place].alone_since.is_some() && !self.is_alone(place) {
             self.hosts[place].alone_since = None;
         }
     }
 
-    /// Now and then: whoever cannot reach a majority must stop.
+    /// The periodic check that a host without a majority stops its resources.
     pub(crate) fn look(&mut self) {
         for place in 0..self.hosts.len() {
             let alone = self.is_alone(place);
@@ -326,7 +324,7 @@ impl World {
                 continue;
             }
             let since = *host.alone_since.get_or_insert(now);
-            // What it was told last is what it knows: nothing is touched.
+            // A host that last knew of maintenance mode stops nothing.
             if host
                 .daemon
                 .as_ref()
@@ -335,10 +333,10 @@ impl World {
                 continue;
             }
             let services = &host.run.services;
-            // What cannot be stopped runs on until somebody shoots the host.
+            // A resource whose stop failed runs until the host is fenced.
             let cannot = &self.expect.failed_to_stop;
             let can_stop = |resource: &&Text| !cannot.contains(&(place, (*resource).clone()));
-            // Nor can it stop what has migrated to it without a word.
+            // The host cannot stop a migrated resource that it does not know of.
             let is_told = |resource: &Text| {
                 host.daemon
                     .iter()
@@ -348,7 +346,7 @@ impl World {
             let mut active = services.active.iter().filter(can_stop).filter(is_known);
             let found = match self.setup.no_quorum {
                 Some("freeze") => None,
-                // Whoever is not promoted may stay.
+                // Unpromoted instances may keep running.
                 Some("demote") => active.find(|resource| {
                     let may_stay = self.setup.promotables().iter().any(|(one, _)| one == *resource);
                     !may_stay || services.promoted.contains(*resource)
@@ -368,8 +366,7 @@ impl World {
         }
     }
 
-    /// Whether a working daemon cannot talk to a majority, be it by way of others, by what the
-    /// cables say.
+    /// Whether the network keeps a working daemon from reaching a majority, even indirectly.
     fn is_alone(&self, place: usize) -> bool {
         let works = |host: usize| {
             let host = &self.hosts[host];
@@ -391,14 +388,14 @@ impl World {
         }
         let voters = self.voters();
         if voters.len() == 2 && self.setup.fences {
-            // Nobody takes anything over from either of two who is not proven off.
+            // One of two nodes keeps its resources until it is fenced.
             return false;
         }
         let votes = reached.iter().filter(|host| voters.contains(host)).count();
         votes * 2 <= voters.len()
     }
 
-    /// After all faults have ended and time has passed: everything is as it should be, and quiet.
+    /// Checks that the cluster has converged and is quiet, some time after all faults have ended.
     pub fn check_peace(&mut self, quiet_for: Time) {
         let found = self.unrest(quiet_for);
         if let Some(what) = found {
@@ -413,13 +410,13 @@ impl World {
     fn deleted_and_active(&self) -> Option<String> {
         let resources = &self.cib()?.config.resources;
         let there = resources.iter().any(|resource| resource.id() == "extra");
-        // Where `/run` was emptied meanwhile nobody knows of it any more.
+        // The cluster cannot know of it where `/run` was emptied.
         let forgets = |place: &usize| self.hosts[*place].has_lost_memory;
         let place = self.active("extra").into_iter().find(|place| !forgets(place))?;
         (!there).then(|| format!("extra is active on {}, and was deleted", self.name(place)))
     }
 
-    /// What is not as it should be in a world without faults.
+    /// How the cluster differs from its healthy state, if it does.
     pub fn unrest(&self, quiet_for: Time) -> Option<String> {
         for host in &self.hosts {
             if host.daemon.is_none() {

@@ -1,5 +1,4 @@
-//! Clients and administrators: they found the cluster, configure it, change it, and remember what
-//! they were promised.
+//! Simulated clients, which create, configure and change the cluster, and record acknowledged writes.
 
 use std::collections::BTreeMap;
 
@@ -17,15 +16,15 @@ use crate::writing::Writing;
 /// Something that a client does.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Step {
-    /// Makes a join line for the host.
+    /// Creates a join token for the host.
     Token(usize),
-    /// Brings it to a member.
+    /// Joins with that token.
     Admit(usize),
     /// Writes the configuration.
     Configure,
-    /// Changes something of no consequence, and remembers the answer.
+    /// Writes an unused attribute, and records the answer.
     Change,
-    /// The agent of the promotable resource says how well its instance could be promoted.
+    /// The agent of the promotable resource sets its promotion score.
     Score(usize),
     /// An agent writes an attribute.
     Write,
@@ -33,45 +32,45 @@ pub enum Step {
     Admin,
     /// Puts a node into standby or takes it out.
     Standby(usize, bool),
-    /// Stops a node with a goodbye.
+    /// Shuts a node down gracefully.
     Leave(usize),
-    /// Takes a node out for good.
+    /// Removes a node.
     Remove(usize),
     /// Asks for a node to be fenced.
     Fence(usize),
     /// Asks for a node to be switched off, and to stay so.
     SwitchOff(usize),
-    /// Wants no longer that a node is fenced.
+    /// Withdraws a fencing request.
     TakeBack(usize),
-    /// Vouches that a node is off, if it is.
+    /// Confirms manually that a node is off, if it is.
     Confirm(usize),
-    /// Waits until there is nothing left to do.
+    /// Waits until the cluster is idle.
     Wait,
-    /// Forgets all failures, until told that it is done.
+    /// Cleans up the failures of each resource in turn.
     Cleanup(usize),
 }
 
-/// Clients and what they were told.
+/// The clients' requests and their answers.
 #[derive(Debug, Default)]
 pub struct Client {
     next: u64,
     asked: BTreeMap<RequestId, (usize, Step)>,
     /// Changes that wait for their answer: the value asked for.
     values: BTreeMap<RequestId, (Text, Text)>,
-    /// The cluster is as it was configured.
+    /// The initial configuration is committed.
     pub configured: bool,
-    /// When somebody last had a node taken out.
+    /// When a node removal was last requested.
     pub removal_at: Option<Time>,
     /// Agents that wait for an answer.
     pub(crate) writing: BTreeMap<(usize, RunId), Writing>,
-    /// What was refused, for stories.
+    /// The refused requests, for scenario tests.
     pub refused: Vec<(Step, Text)>,
-    /// What was done, for stories.
+    /// The successful requests, for scenario tests.
     pub done: Vec<Step>,
 }
 
 impl Client {
-    /// The daemon of this host is gone; nobody will answer.
+    /// Drops the requests to a daemon that has exited.
     pub fn forget(&mut self, place: usize) {
         let gone: Vec<RequestId> =
             self.asked.iter().filter(|(_, (at, _))| *at == place).map(|(id, _)| *id).collect();
@@ -83,12 +82,12 @@ impl Client {
 }
 
 impl World {
-    /// Asks the daemon of a host for something. False when there is none that works.
+    /// Sends a request to a host's daemon. Returns false unless that is running and not stalled.
     pub fn ask(&mut self, place: usize, step: Step, ask: Ask) -> bool {
         self.hosts[place].is_working(self.now) && self.submit(place, step, ask).is_some()
     }
 
-    /// Asks the daemon of a host for something, be it busy. None when there is none.
+    /// Sends a request to a host's daemon, even a stalled one. None if there is no daemon.
     pub(crate) fn submit(&mut self, place: usize, step: Step, ask: Ask) -> Option<RequestId> {
         self.hosts[place].daemon.as_ref()?;
         self.client.next += 1;
@@ -104,7 +103,7 @@ impl World {
         Some(request)
     }
 
-    /// Sets a property of the cluster, by way of any host.
+    /// Sets a cluster property on any host.
     pub fn set_property(&mut self, name: &str, value: &str) {
         let values = vec![(name.into(), value.into())];
         let edits = vec![rota_cib::change::Edit::SetProperties { set: "sim".into(), values }];
@@ -125,7 +124,7 @@ impl World {
     pub(crate) fn client_step(&mut self, step: Step) {
         let wall = crate::clock::wall(self.now, 0);
         let Some(some) = self.some_working() else { return };
-        // A cluster is founded by way of its first host.
+        // The cluster is created on its first host.
         let at = if self.client.configured { some } else { 0 };
         match step.clone() {
             Step::Token(newcomer) | Step::Admit(newcomer)
@@ -142,7 +141,7 @@ impl World {
                 self.ask(at, step, Ask::Admit { digest, name, links, witness });
             }
             Step::Remove(node) => {
-                // Somebody looks first whether it has left.
+                // The administrator first checks that it has stopped.
                 if self.hosts[node].daemon.is_none() {
                     let name = self.name(node);
                     self.client.removal_at = Some(self.now);
@@ -190,7 +189,7 @@ impl World {
             }
             Step::TakeBack(node) => self.client_takes_back(some, node),
             Step::Confirm(node) => {
-                // An administrator who walks there, looks, and cuts the cord.
+                // The administrator first checks that it is off.
                 if self.hosts[node].boot.is_none() {
                     let target = self.name(node);
                     self.ask(some, step, Ask::Confirm { target, by: "admin".into() });
@@ -206,11 +205,11 @@ impl World {
         }
     }
 
-    /// Something of no consequence, written about a node.
+    /// A write of an unused node attribute.
     fn note(&mut self) -> Ask {
         let number = self.rng.any();
         let node = self.rng.index(self.hosts.len());
-        // What is written about a node goes with it.
+        // Attributes are deleted with their node, and the first node is never removed.
         let node = if self.profile.members > 0 { 0 } else { node };
         Ask::Change(attribute(
             self.hosts[node].id.to_string().into(),
@@ -317,7 +316,7 @@ impl World {
         }
     }
 
-    /// Founds the cluster of all hosts and configures it, as people would.
+    /// Creates and configures the cluster, as an administrator would.
     pub fn found(&mut self) {
         for place in 0..self.hosts.len() {
             self.power_on(place, SECOND);
@@ -347,7 +346,7 @@ fn attribute(node: Text, name: Text, value: NewValue) -> Change {
     })
 }
 
-/// The name of a host in the world, by its place.
+/// The name of the host with this index.
 pub fn name_of(place: usize) -> NodeName {
     NodeName::from(format!("n{}", place + 1).as_str())
 }

@@ -1,4 +1,4 @@
-//! Time: the world's own, and what each host's clock makes of it.
+//! Simulated time, and each host's clocks.
 
 use rota_ids::Moment;
 use std::time::Duration;
@@ -12,7 +12,7 @@ pub const MS: Time = 1_000_000;
 /// One second of the world's time.
 pub const SECOND: Time = 1_000 * MS;
 
-/// 1970 and on: where the world's walls begin to count seconds.
+/// The Unix time at which the wall clocks start.
 const WALL_AT_START: i64 = 1_790_000_000;
 
 /// A host's monotonic clock: it begins at each boot and runs a little fast or slow.

@@ -234,7 +234,7 @@ impl SimDisk {
     pub fn forget_vote(&self) {
         let mut inner = self.0.borrow_mut();
         let hard = HardState { vote: 0, ..inner.file.hard_state() };
-        // Memory does not fail without being told to.
+        // The memory store fails only on injected faults.
         let _ = inner.file.append(&[], Some(hard)).and_then(|()| inner.file.sync());
         inner.reload();
     }

@@ -1,43 +1,43 @@
-//! The management card of each host.
+//! The simulated BMC of each host.
 
 use crate::clock::{MS, Time};
 use crate::rng::Rng;
 
-/// How a management card does today.
+/// The behaviour of a BMC.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Mood {
-    /// It does what it is told.
+    /// It works.
     #[default]
     Good,
     /// It does not answer.
     Dead,
-    /// It does what it is told, seconds later.
+    /// It executes commands seconds late.
     Slow,
-    /// It says no.
+    /// It refuses commands.
     Refusing,
-    /// It does what it is told, and its answer is lost.
+    /// It executes commands, but its replies are lost.
     Mute,
-    /// It does what it is told, and says no.
+    /// It executes commands, but reports failure.
     Denies,
-    /// It says that all is done, and does nothing. Only ever while its host has no power.
+    /// It reports success and does nothing. Used only while its host is off.
     Liar,
-    /// It is wired to the plug of the next host. Only ever while its own host has no power.
+    /// It controls the next host. Used only while its own host is off.
     NextPlug,
-    /// The same while its own host is there. Nobody could know better if that host were silent.
+    /// The same while its own host is up. That is undetectable if the host is unreachable.
     Elsewhere,
 }
 
-/// What comes of one order to a card.
+/// The timing of one BMC command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Course {
     /// When it acts, if it does.
     pub acts_after: Option<Time>,
-    /// When its answer is there; without one, the caller's time runs out.
+    /// When it replies; without a reply the caller times out.
     pub answers_after: Option<Time>,
 }
 
 impl Mood {
-    /// How an order goes.
+    /// Draws the timing of a command.
     pub fn course(self, rng: &mut Rng) -> Course {
         let fast = rng.between(20 * MS, 200 * MS);
         let then = rng.between(MS, 50 * MS);

@@ -1,5 +1,4 @@
-//! What agents do that the first seeds did not know: each seed keeps the services that it had, and these
-//! habits come on top.
+//! Additional agent behaviours. They are drawn separately, so that existing seeds keep their services.
 
 use rota_ids::Text;
 use rota_node::AgentParams;
@@ -11,17 +10,17 @@ use crate::segregation::Exile;
 use crate::setup::Setup;
 use crate::world::World;
 
-/// Habits of an agent. It learns of them by its parameters.
+/// Optional behaviours of an agent, which it gets as parameters.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Habits {
-    /// It sees only what its parameters name, as agents of addresses and file systems do: of a service that runs
-    /// with another edition it says that it does not run, and stops nothing.
+    /// It sees only the service that its parameters name, like the agents for addresses and file systems. With another
+    /// `edition` it reports "not running" and stops nothing.
     pub literal: bool,
-    /// It takes another level up while it runs (`reload-agent`).
+    /// It can reload its `level` parameter (`reload-agent`).
     pub reloads: bool,
-    /// Seconds between looks whether it runs where it should not (`role=Stopped`).
+    /// The interval in seconds of its monitor with `role=Stopped`.
     pub watched_off_s: Option<u32>,
-    /// It runs before there is a cluster.
+    /// It is running before the cluster is created.
     pub begun_before: bool,
     /// It is not installed on one host.
     pub exile: Option<Exile>,
@@ -63,7 +62,7 @@ impl Pieces {
         let mut rng = Rng::new(seed ^ 0x000a_b175);
         for piece in &mut self.pieces {
             piece.habits = Habits::of(&mut rng, piece.kind);
-            // Not by the dice, which would give all later pieces of known seeds other habits.
+            // Not drawn from the generator, which would change the later pieces of existing seeds.
             piece.habits.literal |= piece.kind == Kind::Migrating && seed % 2 == 1;
         }
     }
@@ -83,7 +82,7 @@ pub(crate) fn meta_data(op: &ResourceOp) -> Option<AgentParams> {
 }
 
 impl World {
-    /// Somebody has started services before there was a cluster.
+    /// Starts the services that run before the cluster is created.
     pub(crate) fn begin_before(&mut self) {
         let pieces = self.setup.pieces.iter().flat_map(|pieces| &pieces.pieces);
         let early: Vec<Text> =

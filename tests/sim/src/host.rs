@@ -15,24 +15,24 @@ use crate::fence::Mood;
 use crate::shell::watchdog::Dog;
 use crate::world::What;
 
-/// How the memory of a daemon names the simulated cluster.
+/// The simulated cluster's name, as encoded in a daemon's runtime state.
 pub(crate) const OWN_CLUSTER: &[u8] = b"\xa3sim";
 
 /// One host.
 pub struct Host {
     /// Its name.
     pub name: NodeName,
-    /// Its number.
+    /// Its node ID.
     pub id: NodeId,
     /// The present boot; none while the power is off.
     pub boot: Option<BootId>,
     /// Its monotonic clock, of this boot.
     pub clock: Clock,
-    /// Its management card.
+    /// Its BMC.
     pub card: Mood,
     /// Whether its `/run` was ever emptied while it ran.
     pub has_lost_memory: bool,
-    /// What the Rota that is installed there understands.
+    /// The feature level of its Rota release.
     pub level: u32,
     /// What survives a power-cut.
     pub disk: Disk,
@@ -40,11 +40,11 @@ pub struct Host {
     pub run: Volatile,
     /// The daemon, while it runs.
     pub daemon: Option<Daemon>,
-    /// The daemon left with a goodbye; nobody starts it again by itself.
+    /// The daemon was shut down, and is not restarted automatically.
     pub departed: bool,
-    /// All software of the host stands still until then.
+    /// The whole host is paused until then.
     pub paused_until: Time,
-    /// The daemon's main loop stands still until then; its heartbeats go on.
+    /// The daemon's main loop hangs until then; its heartbeats continue.
     pub hung_until: Time,
     /// A deliberate bug: the main loop is at work on something else until then.
     pub busy_until: Time,
@@ -54,9 +54,9 @@ pub struct Host {
     pub deferred: Vec<What>,
     /// What waits for the main loop.
     pub deferred_loop: Vec<What>,
-    /// A card has switched it off, and none has switched it on since.
+    /// A BMC has powered it off, and not on again.
     pub off_by_card: bool,
-    /// The strips that have cut one of its supplies, where it has two.
+    /// The PDUs that have cut one of its two power supplies.
     pub dead_supplies: std::collections::BTreeSet<rota_ids::Text>,
     /// A boot is under way.
     pub booting: bool,
@@ -72,20 +72,20 @@ pub struct Disk {
     pub log: SimDisk,
     /// Whether this host belongs to the cluster at all.
     pub provisioned: bool,
-    /// Whether it has founded the cluster already.
+    /// Whether it has already created the cluster.
     pub founded: bool,
-    /// Its keys; hosts here have numbers in their place.
+    /// Its keys, represented only by their numbers.
     pub keys: Ring<()>,
     /// Its list of nodes.
     pub roster: Vec<Member>,
 }
 
-/// What a power-cut takes: all that stands under /run, and all that runs.
+/// What a power cut destroys: `/run` and all processes.
 #[derive(Default)]
 pub struct Volatile {
     /// How often the daemon was started in this boot.
     pub starts: u32,
-    /// What the daemon keeps for its next life.
+    /// The daemon's saved runtime state.
     pub memory: Option<Vec<u8>>,
     /// Its watchdog, while that is armed.
     pub dog: Option<Dog>,
@@ -95,9 +95,9 @@ pub struct Volatile {
 
 /// A running daemon.
 pub struct Daemon {
-    /// Tells this life from others in events that are under way.
+    /// Identifies this daemon in scheduled events.
     pub serial: u64,
-    /// Which life of the node it is.
+    /// Its incarnation.
     pub life: Incarnation,
     /// The node.
     pub node: Node<SimDisk>,
@@ -105,11 +105,11 @@ pub struct Daemon {
     pub membership: Membership,
     /// Rounds of the main loop.
     pub progress: u64,
-    /// Tells the newest wish to be woken from older ones.
+    /// Identifies the latest wake-up request of the heartbeat thread.
     pub member_wake: u64,
     /// When the node will be woken for its monitors.
     pub node_wake: Option<Time>,
-    /// What its main loop has yet to take in.
+    /// The main loop's pending events.
     pub inbox: std::collections::VecDeque<Event>,
     /// A round of its main loop is about to begin.
     pub round_due: bool,
@@ -117,12 +117,12 @@ pub struct Daemon {
     pub crash_after: Option<u32>,
     /// The link that was last good to each peer.
     pub links: BTreeMap<NodeId, usize>,
-    /// Applied entries when the checkers looked last.
+    /// The applied index at the last check.
     pub checked: u64,
 }
 
 impl Volatile {
-    /// What is left of it: broken packages stay broken.
+    /// The state after a power cut, which only broken agents survive.
     pub fn after_power_cut(&mut self) -> Self {
         let mut left = Self::default();
         left.services.broken = std::mem::take(&mut self.services.broken);
@@ -130,16 +130,16 @@ impl Volatile {
     }
 }
 
-/// How long a main loop may wait for its disk and still follow.
+/// How long a main loop may stall and still count as responsive.
 const STILL_FOLLOWS: Time = 2 * SECOND;
 
 impl Host {
-    /// Whether the daemon answers, be it late: its disk may be slow.
+    /// Whether the daemon responds, possibly after a short stall.
     pub fn follows(&self, now: Time) -> bool {
         self.daemon.is_some() && now >= self.paused_until && now + STILL_FOLLOWS >= self.hung_until
     }
 
-    /// Whether the daemon lives and does its work.
+    /// Whether the daemon is running and not stalled.
     pub fn is_working(&self, now: Time) -> bool {
         self.daemon.is_some() && now >= self.paused_until && now >= self.hung_until
     }

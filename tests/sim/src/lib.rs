@@ -1,9 +1,8 @@
-//! The simulator: one seed, one world.
+//! The deterministic simulator.
 //!
-//! The real node, membership, replica, policy and fencer run in virtual time on simulated hosts:
-//! networks that lose, delay, repeat and cut; disks whose power is cut; clocks that run apart;
-//! agents that fail, hang and lie; management cards that are dead, slow, refusing or mute. The
-//! [`checks`] are separate and dumb. A seed that fails is printed, and fails again.
+//! The real node, membership, replica, scheduler and fencer run in virtual time on simulated hosts. Networks lose,
+//! delay, duplicate and partition; disks lose power; clocks drift; agents fail, hang and lie; BMCs are dead, slow,
+//! refusing or mute. The [`checks`] are independent of the product. A failing seed is printed and is reproducible.
 
 pub mod admin;
 pub mod agents;

@@ -1,11 +1,11 @@
-//! The networks between the hosts: what is lost, late, doubled, or cut in one direction.
+//! The simulated networks, with loss, delay, duplication and one-way cuts.
 
 use std::collections::BTreeSet;
 
 use crate::clock::{MS, Time};
 use crate::rng::Rng;
 
-/// So many lost packets in a thousand are no reason to lose a host.
+/// A loss rate, per thousand, that must not cost a host its membership.
 const MILD_LOSS: u32 = 50;
 
 /// One direction of one network between two hosts.
@@ -29,18 +29,18 @@ impl Path {
         Self { cut: false, streams_only: false, loss: 0, delay_min: MS / 20, delay_max: MS / 4 };
 }
 
-/// What becomes of letters on one way from host to host, whatever network they take. Heartbeats
-/// have a fate of their own: a firewall or a wrong MTU stops the ones and not the others.
+/// Faults of the messages from one host to another, on any network. Like a firewall or a wrong MTU, they do not affect
+/// heartbeats.
 #[derive(Clone, Copy, Debug)]
 pub struct Post {
-    /// No letter gets through.
+    /// All messages are lost.
     pub cut: bool,
-    /// Letters of more bytes than this are lost.
+    /// Messages of more bytes than this are lost.
     pub longest: usize,
 }
 
 impl Post {
-    /// Every letter arrives.
+    /// Every message arrives.
     pub const GOOD: Self = Self { cut: false, longest: usize::MAX };
 }
 
@@ -49,7 +49,7 @@ impl Post {
 pub struct Traffic {
     /// Heartbeats.
     pub datagrams: usize,
-    /// Letters of raft and of nodes.
+    /// Raft and node messages.
     pub letters: usize,
     /// Their bytes.
     pub bytes: usize,
@@ -66,12 +66,12 @@ pub struct Net {
     pub sent: Traffic,
     /// Which hosts cannot reach the BMCs.
     pub no_bmc: Vec<bool>,
-    /// Letters overtake each other, come twice, get lost, and some come very late. (In truth they
-    /// travel on streams; what relies on that is to be found.)
+    /// Messages are reordered, duplicated, lost and delayed. Real ones use streams; this finds code that relies on
+    /// that.
     pub rough: bool,
     /// Services migrate on a network of their own, which no cut reaches.
     pub migrates_apart: bool,
-    /// Old orders that come again as new ones (a deliberate bug).
+    /// Old action requests that are replayed with a new token (a deliberate bug).
     pub dressed: BTreeSet<Vec<u8>>,
     last_letter: Vec<Time>,
 }
@@ -104,7 +104,7 @@ impl Net {
         &mut self.paths[place]
     }
 
-    /// What becomes of letters from one host to the other.
+    /// The message faults from one host to the other.
     pub fn post(&mut self, from: usize, to: usize) -> &mut Post {
         &mut self.post[from * self.hosts + to]
     }
@@ -118,8 +118,7 @@ impl Net {
         (0..self.links).any(|link| !self.paths[self.place(link, from, to)].cut)
     }
 
-    /// Whether two hosts hear each other well enough on any network. A packet in twenty that is lost costs
-    /// nobody anything.
+    /// Whether two hosts exchange heartbeats on any network, with at most mild loss.
     pub fn hear_each_other(&self, a: usize, b: usize) -> bool {
         let hears = |from: usize, to: usize| {
             let mut paths = (0..self.links).map(|link| self.paths[self.place(link, from, to)]);
@@ -128,30 +127,30 @@ impl Net {
         hears(a, b) && hears(b, a)
     }
 
-    /// The same, and every letter arrives.
+    /// The same, and every message arrives.
     pub fn understand_each_other(&self, a: usize, b: usize) -> bool {
         self.hear_each_other(a, b) && self.delivers(a, b) && self.delivers(b, a)
     }
 
-    /// Whether every letter arrives that goes from one host to the other.
+    /// Whether every message from one host to the other arrives.
     pub fn delivers(&self, from: usize, to: usize) -> bool {
         let post = self.post[from * self.hosts + to];
         !post.cut && post.longest == usize::MAX
     }
 
-    /// Whether at least short letters arrive: nobody knows more of a follower who has nothing long to say.
+    /// Whether at least small messages arrive, which is enough for a follower to look healthy.
     pub fn answers(&self, from: usize, to: usize) -> bool {
         !self.post[from * self.hosts + to].cut
     }
 
-    /// Cuts one direction on all networks, or mends it.
+    /// Cuts or restores one direction on all networks.
     pub fn cut(&mut self, from: usize, to: usize, cut: bool) {
         for link in 0..self.links {
             self.path(link, from, to).cut = cut;
         }
     }
 
-    /// A firewall between two hosts that knows of TCP only.
+    /// Simulates a firewall between two hosts that passes only TCP.
     pub fn drop_datagrams(&mut self, a: usize, b: usize) {
         for link in 0..self.links {
             self.path(link, a, b).streams_only = true;
@@ -159,7 +158,7 @@ impl Net {
         }
     }
 
-    /// Everything is good again.
+    /// Ends all network faults.
     pub fn heal(&mut self) {
         self.paths.fill(Path::GOOD);
         self.post.fill(Post::GOOD);
@@ -176,7 +175,7 @@ impl Net {
         Some(rng.between(path.delay_min, path.delay_max))
     }
 
-    /// When a letter of so many bytes arrives: never, once or twice.
+    /// The arrival times of a message of this size: none, one or two.
     pub fn letter(
         &mut self,
         rng: &mut Rng,
@@ -194,7 +193,7 @@ impl Net {
         if self.rough {
             return self.rough_letter(rng, path, now + travels);
         }
-        // A stream repeats what is lost, and what was sent later waits for it.
+        // A stream retransmits lost data, and later data waits for it.
         let again = if path.loss > 0 && rng.chance(path.loss) { 200 * MS } else { 0 };
         let last = &mut self.last_letter[from * self.hosts + to];
         *last = (*last + 1).max(now + travels + again);

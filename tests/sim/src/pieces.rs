@@ -1,4 +1,4 @@
-//! The services of a rough world: pieces of every kind, and what stands between them.
+//! The resources of `--rough` runs ("pieces") and their constraints ("ties").
 
 use rota_ids::Text;
 
@@ -6,20 +6,20 @@ use crate::habits::Habits;
 use crate::rng::Rng;
 use crate::script::{Character, PINGED};
 
-/// What a piece is.
+/// The kind of a resource.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
-    /// One service that stands alone.
+    /// A primitive.
     Single,
-    /// So many services, one after the other, on one node.
+    /// A group of this size.
     Group(usize),
-    /// A service on every node.
+    /// A clone.
     Clone,
-    /// A service on every node, of which so many instances are promoted.
+    /// A promotable clone with this `promoted-max`.
     Promotable(usize),
-    /// So many services, one after the other, on every node.
+    /// A cloned group of this size.
     ClonedGroup(usize),
-    /// One service that can be moved while it runs.
+    /// A primitive that can migrate live.
     Migrating,
 }
 
@@ -28,7 +28,7 @@ pub enum Kind {
 pub struct Piece {
     /// The id of the primitive, or the stem of those of a group.
     pub id: &'static str,
-    /// What it is.
+    /// Its kind.
     pub kind: Kind,
     /// How its agent behaves.
     pub character: Character,
@@ -50,11 +50,11 @@ pub struct Piece {
     pub threshold: Option<u32>,
     /// `resource-stickiness`, where it is given.
     pub stickiness: Option<&'static str>,
-    /// A parameter of the agent: an administrator counts it up.
+    /// A parameter that needs a restart; administrators increment it.
     pub edition: u32,
-    /// A parameter that is taken up without a restart, where the agent can.
+    /// A parameter that is reloaded, if the agent supports that.
     pub level: u32,
-    /// What its agent does beside.
+    /// Optional behaviours of its agent.
     pub habits: Habits,
     /// `target-role=Stopped`.
     pub disabled: bool,
@@ -62,16 +62,16 @@ pub struct Piece {
     pub templated: bool,
 }
 
-/// What stands between two pieces: `then` comes after `first`, or is where `first` is, or both.
+/// An ordering, a colocation, or both, of `then` with `first`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Tie {
-    /// The place of the one that comes first.
+    /// The index of the first piece.
     pub first: usize,
-    /// The place of the other, always a later one: no circles.
+    /// The index of the dependent piece. It is always higher, so there are no cycles.
     pub then: usize,
     /// Whether there is an order, and of which kind.
     pub order: Option<&'static str>,
-    /// Whether `then` is where `first` is, and with which score.
+    /// The colocation score, if any.
     pub colocation: Option<&'static str>,
 }
 
@@ -80,14 +80,14 @@ pub struct Tie {
 pub struct Pieces {
     /// The services.
     pub pieces: Vec<Piece>,
-    /// What stands between them.
+    /// Their constraints.
     pub ties: Vec<Tie>,
     /// The piece that runs only where [`Character::Ping`] reaches others.
     pub pinged: Option<usize>,
 }
 
 impl Piece {
-    /// A service that stands alone, with a monitor and an agent that does nothing unusual.
+    /// A resource with a monitor and a plain agent.
     pub const fn plain(id: &'static str, kind: Kind) -> Self {
         Self {
             id,
@@ -132,7 +132,7 @@ impl Piece {
         matches!(self.kind, Kind::Clone | Kind::Promotable(_) | Kind::ClonedGroup(_))
     }
 
-    /// What constraints call it.
+    /// Its ID in constraints.
     pub fn name(&self) -> String {
         if self.is_clone() { format!("{}-clone", self.id) } else { self.id.to_owned() }
     }
@@ -142,7 +142,7 @@ impl Piece {
         self.on_fail.iter().find(|(name, _)| *name == operation).map(|(_, word)| *word)
     }
 
-    /// Whether some failure of it leaves it as it is until somebody comes.
+    /// Whether any of its operations has `on-fail=block`.
     pub fn may_block(&self) -> bool {
         self.on_fail.iter().any(|(_, word)| *word == "block")
     }
@@ -166,7 +166,7 @@ impl Piece {
                 for (role, every) in [("Promoted", every), ("Unpromoted", every + 1)] {
                     let more = format!("interval='{every}s' role='{role}'");
                     let mut monitor = self.operation(leaf, "monitor", &more);
-                    // Nothing else can be demoted.
+                    // Only a promoted instance can be demoted.
                     if role == "Unpromoted" {
                         monitor = monitor.replace(" on-fail='demote'", "");
                     }
@@ -222,7 +222,7 @@ impl Piece {
         )
     }
 
-    /// The piece in the words of the configuration.
+    /// The piece as CIB XML.
     pub fn xml(&self) -> String {
         let primitives: String = self.leaves().iter().map(|leaf| self.primitive(leaf)).collect();
         match self.kind {
@@ -265,7 +265,7 @@ impl Pieces {
         self.place_of(leaf).map(|place| &self.pieces[place])
     }
 
-    /// The place of the piece that a primitive belongs to.
+    /// The index of the piece that a primitive belongs to.
     pub fn place_of(&self, leaf: &str) -> Option<usize> {
         let has = |piece: &Piece| {
             leaf == piece.id
@@ -276,12 +276,12 @@ impl Pieces {
         self.pieces.iter().position(has)
     }
 
-    /// The resources in the words of the configuration.
+    /// The resources as CIB XML.
     pub fn resources(&self) -> String {
         self.pieces.iter().map(Piece::xml).collect()
     }
 
-    /// The constraints in the words of the configuration.
+    /// The constraints as CIB XML.
     pub fn constraints(&self) -> String {
         let mut text: String = self.pieces.iter().filter_map(Piece::exile).collect();
         for (number, tie) in self.ties.iter().enumerate() {
@@ -340,7 +340,7 @@ impl Pieces {
         }
         let mut ties = Vec::new();
         for then in 1..pieces.len() {
-            // What runs everywhere is tied to nothing that does not.
+            // A clone depends only on clones.
             let may = |first: &usize| !pieces[then].is_clone() || pieces[*first].is_clone();
             let firsts: Vec<usize> = (0..then).filter(may).collect();
             if firsts.is_empty() || rng.chance(400) {
@@ -356,7 +356,7 @@ impl Pieces {
         Self { pieces, ties, pinged: None }.with_options(seed)
     }
 
-    /// Options and pieces of a seed that came later, and leave it the services that it had.
+    /// Adds options and pieces from a separate generator, so that existing seeds keep their services.
     fn with_options(mut self, seed: u64) -> Self {
         let mut rng = Rng::new(seed ^ 0x0009_7105);
         for piece in &mut self.pieces {
@@ -406,7 +406,7 @@ fn random(rng: &mut Rng, id: &'static str, kind: Kind) -> Piece {
         Kind::Clone => [Character::Plain, Character::Rabbit][rng.index(2)],
         _ => [Character::Plain, Character::Plain, Character::Rabbit][rng.index(3)],
     };
-    // Those that score with their monitors have one.
+    // Promotable agents set their scores in the monitor.
     let needs_monitor = matches!(kind, Kind::Promotable(_));
     Piece {
         id,

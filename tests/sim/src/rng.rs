@@ -1,6 +1,6 @@
-//! Chance that repeats: one seed, one world.
+//! Deterministic random numbers.
 
-/// A small generator of random numbers (SplitMix64), the same everywhere and for ever.
+/// A small random number generator (SplitMix64), identical on all platforms and in all releases.
 #[derive(Clone, Debug)]
 pub struct Rng(u64);
 
@@ -29,7 +29,7 @@ impl Rng {
         if bound == 0 { 0 } else { self.any() % bound }
     }
 
-    /// A place in a list of this length.
+    /// An index into a list of this length.
     pub fn index(&mut self, length: usize) -> usize {
         usize::try_from(self.below(length as u64)).unwrap_or(0)
     }

@@ -1,5 +1,4 @@
-//! The main loop of a daemon in virtual time: the very loop that the daemon runs
-//! ([`drive::round`]), with what is at hand taken in together.
+//! Runs the daemon's real main loop ([`drive::round`]) in virtual time.
 
 use rota_node::drive::{self, BATCH_MAX, Edges};
 use rota_node::{Effect, Event, Node, Now, PlanJob, PlanMade};
@@ -9,10 +8,10 @@ use crate::clock::{MS, SECOND, Time};
 use crate::disk::SimDisk;
 use crate::world::{What, World};
 
-/// How long what happened may wait for the loop: what comes meanwhile shares the round.
+/// How long an event may wait for the loop. Events that arrive meanwhile share the round.
 const LOOP_LAG: Time = MS / 5;
 
-/// The world as one life of a daemon has it around itself for one round.
+/// The simulated environment of one daemon for one round.
 struct Around<'w> {
     world: &'w mut World,
     place: usize,
@@ -45,8 +44,7 @@ impl Edges for Around<'_> {
 }
 
 impl World {
-    /// Something happens to the node of a host: its loop takes it in with whatever else comes
-    /// before it gets there.
+    /// Queues an event for a host's next round.
     pub fn event(&mut self, place: usize, event: Event) {
         let Some(daemon) = &mut self.hosts[place].daemon else { return };
         daemon.inbox.push_back(event);
@@ -117,7 +115,7 @@ impl World {
         }
     }
 
-    /// A plan is made beside the loop, and takes its time.
+    /// Runs the scheduler off the loop, with a simulated duration.
     pub(crate) fn make_plan(&mut self, place: usize, serial: u64, job: PlanJob) {
         let takes = match self.rng.below(100) {
             0 => self.rng.between(SECOND, 6 * SECOND),

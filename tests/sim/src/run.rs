@@ -12,13 +12,13 @@ use crate::clock::{SECOND, Time};
 use crate::setup::Setup;
 use crate::world::{World, seconds};
 
-/// How long after its beginning a cluster must stand.
+/// How long the cluster may take to be created and settle.
 pub(crate) const FOUNDING: Time = 40 * SECOND;
 
-/// How long after the end of all faults a cluster must be as it should be, and quiet.
+/// How long the cluster may take to converge after all faults have ended.
 const HEALING: Time = 150 * SECOND;
 
-/// How long nothing may have stirred then.
+/// How long it must have been quiet by then.
 const QUIET: Time = 30 * SECOND;
 
 /// How a seed is run.
@@ -26,13 +26,13 @@ const QUIET: Time = 30 * SECOND;
 pub struct Plan {
     /// The seed.
     pub seed: u64,
-    /// Minutes of the world's time.
+    /// Simulated minutes.
     pub minutes: u64,
-    /// Whether the story is printed.
+    /// Whether the log is printed.
     pub verbose: bool,
     /// See [`crate::net::Net::migrates_apart`].
     pub migrates_apart: bool,
-    /// The level of the program on all hosts: an older one has the faults that later ones have mended.
+    /// The feature level of all hosts. Older levels have the bugs that later ones fixed.
     pub level: u32,
     /// A deliberate bug.
     pub bug: Option<Bug>,
@@ -40,7 +40,7 @@ pub struct Plan {
     pub profile: Option<Profile>,
     /// A setup other than the seed's own.
     pub setup: Option<Setup>,
-    /// The moment at which it is left as it is, to be looked at.
+    /// Stop at this time, for inspection.
     pub until: Option<Time>,
     /// The detection time that the cluster is given before the faults begin.
     pub lost_after: Option<Duration>,
@@ -71,7 +71,7 @@ impl Plan {
     }
 }
 
-/// What came of a seed.
+/// The result of a run.
 pub struct Outcome {
     /// What a checker found.
     pub violation: Option<Violation>,
@@ -80,7 +80,7 @@ pub struct Outcome {
 }
 
 impl Outcome {
-    /// The last lines of the story.
+    /// The last lines of the simulation log.
     pub fn tail(&self, lines: usize) -> String {
         let story = &self.world.story;
         let skip = story.len().saturating_sub(lines);

@@ -1,5 +1,5 @@
-//! What agents of a character write into the cluster in the middle of their actions, as real ones
-//! do with `crm_attribute` and `attrd_updater`.
+//! The attributes that simulated agents write during their operations, as real ones do with `crm_attribute` and
+//! `attrd_updater`.
 
 use std::time::Duration;
 
@@ -20,17 +20,16 @@ use crate::world::{What, World};
 pub enum Character {
     /// It writes nothing.
     Plain,
-    /// It scores itself in start, promote, demote and monitor, and takes the score back in stop.
+    /// It sets its promotion score in start, promote, demote and monitor, and deletes it in stop.
     Stateful,
-    /// The same; its promotion writes who is promoted, and its replicas follow the promoted one
-    /// only when they are told of the promotion.
+    /// The same; its promotion also records the primary, and replicas follow only after the notification.
     Redis,
     /// The same; each notification before a promotion deletes an attribute that was never set.
     Mariadb,
     /// The same; each notification before a promotion writes another value (privately), and the monitor
     /// of the promoted one scores all others before itself.
     Paf,
-    /// One instance alone scores itself; its promotion scores all others before it ends.
+    /// Only one instance sets its own score; its promotion sets those of all others.
     Galera,
     /// Each monitor writes the same two values again.
     Rabbit,
@@ -41,15 +40,15 @@ pub enum Character {
 /// One attribute that an agent writes.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Write {
-    /// The host that it is about.
+    /// The host whose attribute it is.
     pub node: usize,
     /// Its name.
     pub name: Text,
     /// Its value.
     pub value: NewValue,
-    /// It is to be private, as with `attrd_updater --private`: no plan.
+    /// Whether it is private (`attrd_updater --private`).
     pub private: bool,
-    /// It waits for more, as with `attrd_updater --delay`.
+    /// Whether it is dampened (`attrd_updater --delay`).
     pub dampened: bool,
 }
 
@@ -71,7 +70,7 @@ fn set(value: u64) -> NewValue {
 }
 
 impl World {
-    /// An agent has begun: what it will write on its way.
+    /// Schedules the writes of an agent that has begun.
     pub(crate) fn script(&mut self, place: usize, boot: BootId, begun: Begun) {
         let services = &self.hosts[place].run.services;
         let Some(run) = services.runs.get(&begun.run) else { return };
@@ -92,7 +91,7 @@ impl World {
         let active = services.active.contains(leaf);
         let promoted = services.promoted.contains(leaf);
         let score = |value| Write::new(place, format!("master-{leaf}"), value);
-        // Who has missed something offers itself only if nobody else is there.
+        // An outdated instance gets the lowest positive score.
         let worth = |host, value| if self.expect.data.is_behind(host, leaf) { 1 } else { value };
         let own = |value| vec![score(set(worth(place, value)))];
         let operation = op.operation.as_str();
@@ -149,7 +148,7 @@ impl World {
         }
     }
 
-    /// An attribute is written by way of the daemon of this host, if there is one.
+    /// Writes an attribute through this host's daemon, if it is running.
     pub fn writes_now(&mut self, place: usize, mut write: Write) -> Option<RequestId> {
         if self.has(Bug::Restless)
             && let NewValue::Set(value) = &mut write.value
@@ -179,7 +178,7 @@ impl World {
         self.submit(place, Step::Write, Ask::Change(change))
     }
 
-    /// A notification was carried out: replicas of some characters follow only now.
+    /// Applies a notification, which tells some agents' replicas which primary to follow.
     pub(crate) fn follow(&mut self, place: usize, op: &ResourceOp) {
         let redis = |piece: &crate::pieces::Piece| piece.character == Character::Redis;
         let pieces = self.setup.pieces.as_ref();

@@ -9,23 +9,23 @@ use crate::pieces::{Piece, Pieces};
 use crate::rng::Rng;
 use crate::setup::Setup;
 
-/// How a service is kept from a host that lacks its agent.
+/// The ban of a service from a host that lacks its agent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Exile {
-    /// The place of the host.
+    /// The index of the host.
     pub host: usize,
     /// `resource-discovery` of the ban.
     pub discovery: &'static str,
 }
 
 impl Setup {
-    /// The same with such services, as a seed has them.
+    /// The same with randomly chosen segregated services.
     pub fn segregated(mut self, seed: u64) -> Self {
         let mut rng = Rng::new(seed ^ 0x005e_96e9);
         let host = self.serving() - 1;
         if let Some(Pieces { pieces, ties, .. }) = &mut self.pieces {
             for (place, piece) in pieces.iter_mut().enumerate() {
-                // In peace everything has to run, and clones everywhere.
+                // In a healthy cluster every resource must be able to run, and clones on all hosts.
                 let mut own = ties.iter().filter(|tie| tie.first == place || tie.then == place);
                 let is_bound =
                     own.any(|tie| tie.colocation.is_some_and(|it| it.ends_with("INFINITY")));
@@ -34,7 +34,7 @@ impl Setup {
                     piece.habits.exile = Some(Exile { host, discovery });
                     piece.habits.begun_before = false;
                     piece.habits.watched_off_s = None;
-                    // Else that host is asked again and again, as it should be, and there is no peace.
+                    // Otherwise each expiry would probe that host again, and the cluster would never be quiet.
                     piece.failure_timeout_s.take_if(|_| discovery == "always");
                 }
             }

@@ -22,11 +22,11 @@ pub struct Setup {
     pub promotable: bool,
     /// Whether there is a resource that can migrate.
     pub migratable: bool,
-    /// Whether failures are forgotten after a while.
+    /// Whether resources have a `failure-timeout`.
     pub forgets_failures: bool,
     /// The services of a rough world, in place of those above.
     pub pieces: Option<Pieces>,
-    /// `stonith-enabled`. Without it nobody can promise that nothing runs twice.
+    /// `stonith-enabled`. Without it, a resource may run twice.
     pub fences: bool,
     /// `no-quorum-policy`, where it is given.
     pub no_quorum: Option<&'static str>,
@@ -34,11 +34,11 @@ pub struct Setup {
     pub witness: bool,
     /// `stonith-watchdog-timeout`, where it is given.
     pub watchdog_s: Option<u32>,
-    /// The longest time in seconds that their devices can have.
+    /// The maximum timeout of the watchdog devices, in seconds.
     pub watchdog_has_s: u32,
-    /// After how many entries a log is replaced by a snapshot, and how many stay; else as in a daemon.
+    /// After how many entries the log is compacted, and how many are kept; none for the daemon's defaults.
     pub short_logs: Option<(u64, u64)>,
-    /// Whether each host has two power supplies, each at a strip of its own.
+    /// Whether each host has two power supplies on separate PDUs.
     pub supplies: bool,
 }
 
@@ -72,7 +72,7 @@ impl Setup {
     pub fn rough(seed: u64) -> Self {
         let plain = Self::plain(seed);
         let mut rng = Rng::new(seed ^ 0x0000_5ea7);
-        // More than there are seats in the log.
+        // More hosts than Raft voters.
         let hosts = if rng.chance(30) { 8 + rng.index(2) } else { plain.hosts };
         let fences = !rng.chance(60);
         let policies = ["freeze", "demote", "stop"];
@@ -120,7 +120,7 @@ impl Setup {
         }
     }
 
-    /// The configuration as people would write it.
+    /// The configuration as CIB XML.
     fn document(&self) -> String {
         if let Some(pieces) = &self.pieces {
             return self.document_of(&pieces.resources(), &pieces.constraints());
@@ -221,7 +221,7 @@ impl Setup {
         unique
     }
 
-    /// Whether somebody looks after a resource, so that it is recovered when it dies.
+    /// Whether a resource is monitored and is recovered when it dies.
     pub fn is_watched(&self, leaf: &str) -> bool {
         let piece = self.pieces.as_ref().and_then(|pieces| pieces.of(leaf));
         piece.is_none_or(|piece| {
@@ -230,7 +230,7 @@ impl Setup {
         })
     }
 
-    /// Whether a service may stay dead, and each time when that is forgotten is looked at again.
+    /// Whether a service may stay dead and be probed again each time that its failure expires.
     pub fn forgets_what_it_ignores(&self) -> bool {
         self.pieces.iter().flat_map(|pieces| &pieces.pieces).any(|piece| {
             piece.failure_timeout_s.is_some() && piece.on_fail_of("monitor") == Some("ignore")
@@ -240,7 +240,7 @@ impl Setup {
     /// Resources that run everywhere.
     pub fn everywhere(&self) -> Vec<Text> {
         if let Some(pieces) = &self.pieces {
-            // An instance that comes after a promotion comes where there is one.
+            // An instance that is ordered after a promotion runs only where there is one.
             let waits = |place: usize| {
                 pieces.ties.iter().any(|tie| {
                     let is_promoted = matches!(pieces.pieces[tie.first].kind, Kind::Promotable(_));
@@ -293,7 +293,7 @@ impl Setup {
 /// The edits that put everything in a document into a configuration.
 ///
 /// # Panics
-/// When the document is wrong: a world without it is of no use.
+/// When the document is invalid.
 #[expect(clippy::panic, reason = "the document is part of this program")]
 pub(crate) fn edits_of(document: &str) -> Vec<Edit> {
     let cib = match rota_cib::xml::read(document.as_bytes()) {
@@ -352,8 +352,7 @@ pub(crate) fn promotable(id: &str) -> String {
     )
 }
 
-/// The same resources, with failures that are forgotten after 20 s. What has meta attributes of its
-/// own is left as it is.
+/// Adds a `failure-timeout` of 20 s to the resources that have no meta attributes.
 fn forgetting(resources: &str) -> String {
     let forgets = |primitive: &str| {
         if primitive.contains("<meta_attributes") {
@@ -371,7 +370,7 @@ fn forgetting(resources: &str) -> String {
     parts.fold(head, |text, part| text + "<primitive id='" + &forgets(part))
 }
 
-/// What the names of the strips of one host end with.
+/// The name suffixes of a host's PDUs.
 pub(crate) const SUPPLIES: [&str; 2] = ["-a", "-b"];
 
 fn fence_device(number: usize, supply: &str, timeout: &str) -> String {

@@ -1,5 +1,4 @@
-//! The second shell around the same node: what the daemon does with sockets, processes and files,
-//! the world does here.
+//! Executes a node's effects in the simulation, as the daemon does with sockets, processes and files.
 
 use std::collections::BTreeSet;
 
@@ -30,7 +29,7 @@ pub mod watchdog;
 /// As the daemon's: how long a member is waited for after a cold start.
 const COLD_START_PATIENCE: std::time::Duration = std::time::Duration::from_secs(20);
 
-/// The times of heartbeats with this detection time.
+/// The heartbeat options for this detection time.
 fn options(lost_after: Option<std::time::Duration>) -> Options {
     let usual = Timing { absent: COLD_START_PATIENCE, ..Timing::default() };
     Options::new(usual.lost_after(lost_after.unwrap_or(usual.silence))).unwrap_or_default()
@@ -140,7 +139,7 @@ impl World {
         Replica::bootstrap(config, log, bytes)
     }
 
-    /// Results that an earlier life left behind; agents that still run say theirs later.
+    /// Delivers the results that an earlier daemon left. Running agents deliver theirs later.
     fn adopt_runs(&mut self, place: usize, now: Now) {
         let host = &mut self.hosts[place];
         let Some(daemon) = &mut host.daemon else { return };
@@ -158,7 +157,7 @@ impl World {
         }
     }
 
-    /// The daemon is no more. What it told the host's files stays.
+    /// Ends the daemon. Its files remain.
     pub fn daemon_gone(&mut self, place: usize) {
         self.client.forget(place);
         self.close_watchdog(place);
@@ -372,7 +371,7 @@ impl World {
             }
             Effect::Keys(change) => self.follow_keys(place, &change),
             Effect::TryLinks(trial) => self.try_links(place, &trial),
-            // No host here goes back to an older program; and a rough net does more to letters than any mode.
+            // No simulated host is downgraded, and the network faults cover every link mode.
             Effect::KeepLevel(_) | Effect::Named(_) | Effect::LinkMode(_) => {}
             Effect::Prefer(priorities) => self.member_step(place, MemberInput::Prefer(priorities)),
             Effect::LostAfter(time) => self.member_step(place, MemberInput::Retime(options(time))),
@@ -436,7 +435,7 @@ impl World {
         self.heard_something(to);
         let sender = self.hosts[from].id;
         let Some(daemon) = &self.hosts[to].daemon else {
-            // Nobody listens there: the sender is told, if it still lives.
+            // The connection is refused, which the sender notices if it is still running.
             if self.hosts[to].boot.is_some()
                 && let Some(serial) = self.hosts[from].daemon.as_ref().map(|d| d.serial)
             {

@@ -1,20 +1,20 @@
-//! What the first seeds did not know: logs that are replaced by snapshots; and ties for services that have none yet:
-//! clones that wait for anything, clones beside clones, services that must be apart.
+//! Optional variations of a seed: frequent snapshots, and more constraints (ordered and colocated clones,
+//! anti-colocation).
 
 use crate::pieces::{Kind, Pieces, Tie};
 use crate::rng::Rng;
 use crate::setup::Setup;
 
 impl Setup {
-    /// The same with logs as they are after weeks: a daemon begins with a snapshot, and in every third world who
-    /// was away gets one. Seeds are faster, too: less is read again at each start.
+    /// The same with frequent snapshots, as in a long-running cluster. Daemons start from one, and in a third of the
+    /// seeds a returning node receives one. It also shortens log replays.
     pub fn with_short_logs(self, seed: u64) -> Self {
         let mut rng = Rng::new(seed ^ 0x0005_4047);
         let keeps = if rng.chance(333) { rng.between(5, 100) } else { 1_000 };
         Self { short_logs: Some((rng.between(20, 120), keeps)), ..self }
     }
 
-    /// The same with more ties, as a seed has them.
+    /// The same with more random constraints.
     pub fn tangled(mut self, seed: u64) -> Self {
         let mut rng = Rng::new(seed ^ 0x007a_6613);
         let hosts = self.serving();
@@ -25,7 +25,7 @@ impl Setup {
 
 impl Pieces {
     fn tangle(&mut self, rng: &mut Rng, hosts: usize) {
-        // The first service waits for the one that pings, which is the last.
+        // Skip the ping resource: it is last, and the first service depends on it.
         let count = self.pieces.len() - usize::from(self.pinged.is_some());
         for then in 1..count {
             if self.ties.iter().any(|tie| tie.then == then) {
@@ -33,7 +33,7 @@ impl Pieces {
             }
             let first = rng.index(then);
             let order = [None, Some("Mandatory"), Some("Optional")][rng.index(3)];
-            // In peace everything has to run, and clones everywhere.
+            // In a healthy cluster every resource must be able to run, and clones on all hosts.
             let colocation = match (self.pieces[first].kind, self.pieces[then].is_clone()) {
                 (Kind::Clone | Kind::ClonedGroup(_), _) => Some("INFINITY"),
                 (_, true) => None,
@@ -46,8 +46,8 @@ impl Pieces {
         self.untie_from_what_may_never_start();
     }
 
-    /// An instance that waits for a promotion on its own host is placed also where there is none. Who is to be
-    /// beside it would start there all the same, or not everywhere; with Pacemaker too.
+    /// Removes mandatory colocations with clones that wait for a local promotion. Their instances are placed even where
+    /// they never start, so a colocated resource would start without them or not everywhere, as in Pacemaker.
     fn untie_from_what_may_never_start(&mut self) {
         let mut held = vec![false; self.pieces.len()];
         for tie in &mut self.ties {

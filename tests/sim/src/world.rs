@@ -1,4 +1,4 @@
-//! The world: hosts, networks, and one queue of what will happen.
+//! The simulated world: hosts, networks and the event queue.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap, VecDeque};
@@ -23,13 +23,13 @@ use crate::setup::Setup;
 
 pub use crate::compat::Bugs;
 
-/// How much of the story is kept.
+/// How many lines of the simulation log are kept.
 const STORY_MAX: usize = 20_000;
 
-/// Whether a letter is of a kind that gets lost.
+/// Selects the messages to drop.
 pub type Loses = fn(&Message) -> bool;
 
-/// Something that will happen.
+/// A scheduled event.
 #[derive(Clone, Debug)]
 pub enum What {
     /// The host has booted: its daemon is started.
@@ -42,41 +42,41 @@ pub enum What {
     NodeWake(usize, u64),
     /// The heartbeat thread wanted to be woken.
     MemberWake(usize, u64, u64),
-    /// The main loop takes in what is at hand.
+    /// The main loop runs a round.
     Round(usize, u64),
-    /// A plan that was asked for is there.
+    /// A scheduler run completes.
     Planned(usize, u64, Box<PlanMade>),
     /// A state digest is computed.
     Digested(usize, u64, rota_node::consistency::StateDigest),
-    /// A heartbeat arrives: to whom, from whom, on which network.
+    /// A heartbeat arrives: receiver, sender and link.
     Heartbeat(usize, usize, LinkId, Box<Heartbeat>),
-    /// A letter arrives: to whom, from whom.
+    /// A message arrives: receiver and sender.
     Letter(usize, usize, Letter),
     /// The heartbeat thread tells the main loop something.
     Report(usize, u64, Box<Report>),
     /// The transport tells the main loop that a peer cannot be reached.
     Unreachable(usize, u64, NodeId),
-    /// An agent comes to its end.
+    /// An agent exits.
     AgentEnds(usize, BootId, RunId),
-    /// An agent writes an attribute on its way.
+    /// A running agent writes an attribute.
     AgentWrites(usize, BootId, RunId, Box<crate::script::Write>),
-    /// The daemon hears of the end of an agent.
+    /// The daemon receives an agent's result.
     AgentSaid(usize, u64, RunId, AgentOutcome),
-    /// An order arrives at a management card.
+    /// A BMC executes a command.
     CardActs(Box<CardOrder>),
-    /// The answer of a management card arrives at who asked.
+    /// A BMC's reply arrives.
     CardSaid(usize, u64, AttemptId, Reply),
-    /// A roll call among the cards has found somebody missing.
+    /// An ARP check finds a node cut off.
     RollCalled(usize, u64, AttemptId, rota_fencing::roll_call::CutOff),
-    /// The time of a watchdog may be over.
+    /// A watchdog may expire.
     Bite(usize, BootId),
     /// A pause of the host may be over.
     Resume(usize),
     /// A pause of the main loop may be over.
     Unhang(usize),
-    /// Chance strikes again.
+    /// The next random fault occurs.
     Chance,
-    /// Something that chance did ends.
+    /// A fault ends.
     Undo(crate::chaos::Undo),
     /// The administrator or a client does something.
     Client(crate::client::Step),
@@ -84,33 +84,33 @@ pub enum What {
     Admin(crate::admin::Deed),
     /// Something happens to a remote node or its stream.
     Remote(crate::remotes::Step),
-    /// The checkers look around.
+    /// The periodic checks run.
     Look,
 }
 
-/// An order to a management card on its way.
+/// A BMC command in transit.
 #[derive(Clone, Debug)]
 pub struct CardOrder {
-    /// Who asked.
+    /// The host that sent it.
     pub executor: usize,
-    /// Which life of it.
+    /// The serial of its daemon.
     pub serial: u64,
-    /// Whose card.
+    /// The host that the BMC belongs to.
     pub target: usize,
-    /// What is asked.
+    /// The request.
     pub order: DeviceOrder,
     /// When it was asked.
     pub told_at: Time,
     /// How long after this the answer comes; never, if none.
     pub answers_after: Option<Time>,
-    /// What the card pretends.
+    /// The BMC's behaviour.
     pub mood: Mood,
 }
 
-/// What daemons send each other beside heartbeats.
+/// A message between daemons, other than a heartbeat.
 #[derive(Clone, Debug)]
 pub enum Letter {
-    /// Of raft.
+    /// A Raft message.
     Raft(Vec<u8>),
     /// Everything else, as bytes.
     Peer(Vec<u8>),
@@ -139,13 +139,13 @@ impl Ord for Item {
     }
 }
 
-/// One seed, one world.
+/// The simulation of one seed.
 pub struct World {
     /// What it is made of.
     pub setup: Setup,
     /// The time.
     pub now: Time,
-    /// Chance for everything that is not a host's own.
+    /// The shared random number generator.
     pub rng: Rng,
     /// The hosts.
     pub hosts: Vec<Host>,
@@ -157,7 +157,7 @@ pub struct World {
     pub checks: Checks,
     /// The checkers of rough worlds.
     pub expect: crate::expect::Expect,
-    /// Clients and what they were told.
+    /// The clients' requests and their answers.
     pub client: Client,
     /// A deliberate bug.
     pub bug: Option<Bug>,
@@ -165,21 +165,21 @@ pub struct World {
     pub settles: Time,
     /// Caps the random duration of a scheduler run, for scenarios that bound the recovery time.
     pub planning_max: Time,
-    /// What happened, for people.
+    /// The simulation log.
     pub story: VecDeque<(Time, String)>,
-    /// Whether the story is printed while it happens.
+    /// Whether the log is printed as it is written.
     pub verbose: bool,
     /// The first thing that a checker found.
     pub violation: Option<Violation>,
-    /// Which letters get lost, whoever writes them.
+    /// The messages to drop, from any sender.
     pub loses: Option<Loses>,
-    /// Chance strikes no more.
+    /// Random faults are off.
     pub calm: bool,
     /// The next promotion or fencing is the moment to hit the DC.
     pub(crate) ambush: bool,
     /// How often each kind of fault happens.
     pub profile: crate::chaos::Profile,
-    /// How much happened.
+    /// The number of events so far.
     pub events: u64,
     /// If set, collects what the nodes report, each with its host.
     pub reports: Option<Vec<(usize, rota_node::Story)>>,
@@ -188,7 +188,7 @@ pub struct World {
     queue: BinaryHeap<Reverse<Item>>,
     seq: u64,
     serial: u64,
-    /// Which card orders were taken back.
+    /// The cancelled BMC commands.
     pub(crate) cancelled_cards: BTreeMap<(usize, AttemptId), Time>,
 }
 
@@ -228,7 +228,7 @@ impl World {
         }
     }
 
-    /// Lets something happen later.
+    /// Schedules an event.
     pub fn later(&mut self, delay: Time, what: What) {
         self.seq += 1;
         self.queue.push(Reverse(Item { at: self.now + delay, seq: self.seq, what }));
@@ -239,13 +239,13 @@ impl World {
         self.queue.iter().map(|Reverse(item)| &item.what)
     }
 
-    /// A number for a new life of a daemon.
+    /// A new serial number.
     pub(crate) fn next_serial(&mut self) -> u64 {
         self.serial += 1;
         self.serial
     }
 
-    /// Writes a line of the story.
+    /// Adds a line to the simulation log.
     pub fn tell(&mut self, line: String) {
         if self.verbose {
             println!("{:>10.3}  {line}", seconds(self.now));
@@ -256,7 +256,7 @@ impl World {
         self.story.push_back((self.now, line));
     }
 
-    /// A checker has found something. The first find counts.
+    /// Records a violation. Only the first is kept.
     pub fn violated(&mut self, what: impl Into<String>) {
         let what = what.into();
         self.tell(format!("VIOLATION: {what}"));
@@ -285,7 +285,7 @@ impl World {
         self.run_until(self.now + span);
     }
 
-    /// Lets time pass until something is so. Whether it came to be in time.
+    /// Runs until a condition holds. Returns whether it did in time.
     pub fn run_till(&mut self, patience: Time, mut is_so: impl FnMut(&Self) -> bool) -> bool {
         let end = self.now + patience;
         while self.now < end && self.violation.is_none() {
@@ -297,17 +297,17 @@ impl World {
         is_so(self)
     }
 
-    /// The host of this number.
+    /// The index of the host with this node ID.
     pub fn place_of(&self, id: NodeId) -> Option<usize> {
         self.hosts.iter().position(|host| host.id == id)
     }
 
-    /// The host of this name.
+    /// The index of the host with this name.
     pub fn place_named(&self, name: &NodeName) -> Option<usize> {
         self.hosts.iter().position(|host| host.name == *name)
     }
 
-    /// The address book entry of a host.
+    /// A host's roster entry.
     pub fn member(&self, place: usize) -> Member {
         let links = (0..self.setup.links)
             .map(|link| {
@@ -370,7 +370,7 @@ impl World {
         }
     }
 
-    /// What concerns a host that stands still waits until it goes on.
+    /// Defers the events of a paused or hung host.
     fn hold_back(&mut self, what: What) -> Option<What> {
         let (place, needs_loop) = match &what {
             What::Booted(place, _) | What::Start(place, _) => (*place, false),
@@ -466,7 +466,7 @@ impl World {
         host.on_since = now;
         host.off_by_card = false;
         if host.dead_supplies.len() == crate::setup::SUPPLIES.len() {
-            // By somebody's hand.
+            // An administrator has restored both supplies.
             host.dead_supplies.clear();
         }
         host.departed = false;
@@ -482,7 +482,7 @@ impl World {
         self.start_daemon(place);
     }
 
-    /// Takes a host's power away at this very moment, with everything that is not on its disk.
+    /// Cuts a host's power, which loses everything that is not on its disk.
     pub fn power_off(&mut self, place: usize) {
         if self.hosts[place].boot.is_none() {
             return;
@@ -504,7 +504,7 @@ impl World {
         host.hung_until = 0;
     }
 
-    /// The leaders that there are: place and term.
+    /// The host index and term of each leader.
     pub fn leaders(&self) -> Vec<(usize, u64)> {
         let led = |host: &Host| {
             let node = &host.daemon.as_ref()?.node;
@@ -515,7 +515,7 @@ impl World {
         all.filter_map(|(place, host)| led(host).map(|term| (place, term))).collect()
     }
 
-    /// The Cib of a leader; of anybody, if nobody leads.
+    /// The CIB of a leader, or of any node if there is none.
     pub fn cib(&self) -> Option<&rota_cib::Cib> {
         let leader = self.leaders().first().map(|(place, _)| *place);
         let daemons = || self.hosts.iter().filter_map(|host| host.daemon.as_ref());
@@ -523,7 +523,7 @@ impl World {
         daemon.or_else(|| daemons().next()).map(|daemon| &*daemon.node.state().cib)
     }
 
-    /// Where a resource is active in truth.
+    /// The hosts on which a resource is really active.
     pub fn active(&self, resource: &str) -> Vec<usize> {
         let all = self.hosts.iter().enumerate();
         all.filter(|(_, host)| host.run.services.active.contains(resource))
@@ -531,7 +531,7 @@ impl World {
             .collect()
     }
 
-    /// On which hosts a resource is promoted, in truth.
+    /// The hosts on which a resource is really promoted.
     pub fn promoted(&self, resource: &str) -> Vec<usize> {
         let all = self.hosts.iter().enumerate();
         all.filter(|(_, host)| host.run.services.promoted.contains(resource))
@@ -574,7 +574,7 @@ fn new_host(rng: &mut Rng, place: usize) -> Host {
     }
 }
 
-/// A time in seconds, for people.
+/// A time in seconds, for display.
 #[expect(clippy::cast_precision_loss, reason = "for people")]
 pub fn seconds(time: Time) -> f64 {
     time as f64 / SECOND as f64

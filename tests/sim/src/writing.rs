@@ -1,5 +1,5 @@
-//! Agents wait for the answer to what they write, as `crm_attribute` does: their end waits, and what
-//! stands behind them in the line of their resource.
+//! Agents block on their attribute writes, as `crm_attribute` does. That delays their exit and the operations queued
+//! behind them.
 
 use std::collections::VecDeque;
 
@@ -18,12 +18,12 @@ pub(crate) struct Writing {
     boot: BootId,
     /// What it will write next.
     next: VecDeque<Write>,
-    /// It has nothing else to do.
+    /// It exits once its writes are answered.
     is_done: bool,
 }
 
 impl World {
-    /// The moment at which an agent writes, if it still runs and waits for nothing.
+    /// Submits or queues an agent's write, if the agent is still running.
     pub(crate) fn agent_writes(&mut self, place: usize, boot: BootId, run: RunId, write: Write) {
         if self.hosts[place].boot != Some(boot) || !self.goes_on(place, run) {
             return;
@@ -45,7 +45,7 @@ impl World {
         run.is_some_and(|run| matches!(run.state, RunState::Running { .. }))
     }
 
-    /// An agent has done its work. Whether it waits for an answer yet; it is killed when its time is up.
+    /// Whether an agent that has done its work still waits for a write. It is killed at its timeout.
     pub(crate) fn still_writes(&mut self, place: usize, boot: BootId, run: RunId) -> bool {
         let Some(writing) = self.client.writing.get_mut(&(place, run)) else { return false };
         let Some(running) = self.hosts[place].run.services.runs.get_mut(&run) else { return false };
@@ -62,7 +62,7 @@ impl World {
         true
     }
 
-    /// A client has its answer: if it was an agent, that goes on.
+    /// Resumes the agent that waited for this answer, if any.
     pub(crate) fn answered(&mut self, request: RequestId, well: bool) {
         let mut waiting = self.client.writing.iter();
         let found = waiting.find(|(_, writing)| writing.request == request);
@@ -82,7 +82,7 @@ impl World {
         }
     }
 
-    /// The daemon of a host is gone, and with it all connections.
+    /// Fails the pending writes on a host whose daemon has exited.
     pub(crate) fn nobody_answers(&mut self, place: usize) {
         let writing = self.client.writing.iter();
         let gone =
@@ -92,8 +92,7 @@ impl World {
         }
     }
 
-    /// What becomes of an agent whose write failed: databases do not start or take over without it, others
-    /// go on.
+    /// A failed write fails the start or promotion of a database; other agents ignore it.
     fn write_failed(&mut self, place: usize, run: RunId) {
         let services = &mut self.hosts[place].run.services;
         let Some(op) = services.runs.get(&run).map(|run| &run.op) else { return };

@@ -1,4 +1,4 @@
-//! Deliberate bugs, each in the world and none in the product, and which checker finds them.
+//! Checks that the checkers detect each of the simulator's deliberate bugs.
 
 use std::ops::RangeInclusive;
 
@@ -15,7 +15,7 @@ use rota_sim::script::Character;
 use rota_sim::setup::Setup;
 use rota_sim::world::{What, World};
 
-/// What a checker found in the first seed in which one found anything.
+/// The violation of the first seed that has one.
 #[track_caller]
 fn found(seeds: RangeInclusive<u64>, setup: &Setup, profile: &Profile, bug: Bug) -> String {
     for seed in seeds.clone() {
@@ -78,13 +78,13 @@ fn a_vote_forgotten_at_a_restart_is_caught() {
 }
 
 #[test]
-fn an_order_of_an_old_dc_that_is_obeyed_is_caught() {
+fn executing_a_request_of_an_old_dc_is_caught() {
     let profile = Profile { weather: 6, pause: 2, crash: 2, admin: 6, agents: 2, ..Profile::CALM };
     let what = found(1..=100, &Setup::SMALL, &profile, Bug::ObeysOldOrders);
     assert!(what.contains("is active on") || what.contains("behind"), "{what}");
 }
 
-/// A story in which nothing is found without the bug, and with it something that has these words.
+/// Checks that a scenario passes without the bug, and with it has a violation that contains `words`.
 #[track_caller]
 fn caught(bug: Bug, pieces: &[Piece], ties: &[Tie], words: &str, story: fn(&mut World)) {
     let mut good = stands(None, pieces, ties);
@@ -96,7 +96,7 @@ fn caught(bug: Bug, pieces: &[Piece], ties: &[Tie], words: &str, story: fn(&mut 
     assert!(what.is_some_and(|what| what.contains(words)), "{bug:?}: {what:?}");
 }
 
-/// Three hosts whose services were just configured, long after they met.
+/// Three hosts that joined long ago, and whose resources were just configured.
 fn stands(bug: Option<Bug>, pieces: &[Piece], ties: &[Tie]) -> World {
     let mut world = World::new(7, Setup::of_pieces(pieces.to_vec(), ties.to_vec()));
     world.profile = Profile::CALM;
@@ -130,7 +130,7 @@ fn a_notification_that_is_queued_again_is_caught() {
 }
 
 #[test]
-fn what_begins_before_that_on_which_it_depends_is_caught() {
+fn a_violated_ordering_is_caught() {
     let pieces = [Piece::plain("base", Kind::Single), Piece::plain("app", Kind::Single)];
     let tie = Tie { first: 0, then: 1, order: Some("Mandatory"), colocation: None };
     let words = "it is ordered behind it";
@@ -144,7 +144,7 @@ fn a_group_that_does_not_wait_is_caught() {
     caught(Bug::EndsEarly, &group, &[], words, |world| world.run_for(30 * SECOND));
 }
 
-/// services.md D3: the others are promoted while the first promotion is under way.
+/// The other instances are promoted while the first promotion is running.
 #[test]
 fn a_promotion_that_does_not_wait_for_another_is_caught() {
     let galera = Piece {
@@ -161,7 +161,6 @@ fn a_promotion_that_does_not_wait_for_another_is_caught() {
     });
 }
 
-/// public-reports.md W1.
 #[test]
 fn a_reboot_that_ends_with_the_host_off_is_caught() {
     let vip = [Piece::plain("vip", Kind::Single)];
@@ -174,7 +173,6 @@ fn a_reboot_that_ends_with_the_host_off_is_caught() {
     });
 }
 
-/// resources-live.md 3.
 #[test]
 fn fencing_that_costs_the_quorum_is_caught() {
     let cx = [Piece::plain("cx", Kind::Clone)];
@@ -188,11 +186,11 @@ fn fencing_that_costs_the_quorum_is_caught() {
 }
 
 #[test]
-fn a_healthy_host_that_is_shot_is_caught() {
+fn fencing_a_healthy_host_is_caught() {
     let vip = [Piece::plain("vip", Kind::Single)];
     let words = "is shot, and nothing is wrong with it";
     caught(Bug::WrongPlug, &vip, &[], words, |world| {
-        // What was wrong while the hosts booted is no cause any more.
+        // Let the causes from the boot phase expire.
         world.run_until(180 * SECOND);
         let dies = on_the_host_of(world, "vip");
         world.power_off(dies);
@@ -207,7 +205,6 @@ fn a_failure_that_is_counted_where_nothing_failed_is_caught() {
     caught(Bug::CountsWhatDidNotFail, &vip, &[], words, |world| world.run_for(180 * SECOND));
 }
 
-/// resources-live.md 4.
 #[test]
 fn a_failure_that_never_expires_is_caught() {
     let db = Piece { failure_timeout_s: Some(7), ..Piece::plain("db", Kind::Single) };
@@ -227,9 +224,9 @@ fn a_failure_that_never_expires_is_caught() {
     });
 }
 
-/// services.md D2: each write, a plan.
+/// Each attribute write causes a transition.
 #[test]
-fn plans_without_end_are_caught() {
+fn a_transition_loop_is_caught() {
     let pieces = ["pa", "pb", "pc"]
         .map(|id| Piece { monitor_s: Some(1), ..Piece::promotable(id, Character::Stateful) });
     caught(Bug::Restless, &pieces, &[], "plans since all faults have ended", |world| {
@@ -240,7 +237,7 @@ fn plans_without_end_are_caught() {
 }
 
 #[test]
-fn a_deleted_resource_that_goes_on_is_caught() {
+fn a_deleted_resource_that_keeps_running_is_caught() {
     let vip = [Piece::plain("vip", Kind::Single)];
     let words = "extra is active on";
     caught(Bug::KeepsWhatWasDeleted, &vip, &[], words, |world| {
@@ -254,9 +251,9 @@ fn a_deleted_resource_that_goes_on_is_caught() {
     });
 }
 
-/// resources-live.md 1: one sick replica, and nobody is promoted as long as it is sick.
+/// One replica whose notifications fail would block all promotions.
 #[test]
-fn a_notification_whose_end_is_awaited_for_ever_is_caught() {
+fn waiting_forever_for_a_notification_is_caught() {
     let pg = [Piece::promotable("pg", Character::Stateful)];
     caught(Bug::WaitsForNotify, &pg, &[], "no peace", |world| {
         world.run_for(30 * SECOND);
@@ -270,9 +267,9 @@ fn a_notification_whose_end_is_awaited_for_ever_is_caught() {
     });
 }
 
-/// resources-live.md 2: ticked off, and never begun.
+/// The start is reported as done, but never runs.
 #[test]
-fn a_start_that_nobody_does_is_caught() {
+fn a_skipped_start_is_caught() {
     let db = [Piece { monitor_s: None, ..Piece::plain("db", Kind::Single) }];
     caught(Bug::StartsNothing, &db, &[], "db is shown, and does not run", |world| {
         world.run_until(70 * SECOND);
@@ -283,7 +280,7 @@ fn a_start_that_nobody_does_is_caught() {
     });
 }
 
-/// public-reports.md W2: `timeout=0`, read as no time at all.
+/// As if `timeout=0` meant no time at all.
 #[test]
 fn operations_that_are_killed_at_once_are_caught() {
     let vip = [Piece::plain("vip", Kind::Single)];
@@ -293,9 +290,9 @@ fn operations_that_are_killed_at_once_are_caught() {
     });
 }
 
-/// public-reports.md W8: whoever cannot execute a stop is not better off without its node.
+/// Fencing does not help when the stop cannot even be executed.
 #[test]
-fn a_node_that_is_shot_for_what_could_not_be_executed_is_caught() {
+fn fencing_for_an_agent_that_could_not_be_executed_is_caught() {
     let cx = [Piece::plain("cx", Kind::Clone)];
     caught(Bug::BlamesTheService, &cx, &[], "is shot, and nothing is wrong with it", |world| {
         world.run_until(180 * SECOND);
@@ -305,9 +302,8 @@ fn a_node_that_is_shot_for_what_could_not_be_executed_is_caught() {
     });
 }
 
-/// resources-live.md 6.
 #[test]
-fn a_migration_that_leads_nowhere_is_caught() {
+fn a_migration_without_a_target_is_caught() {
     let vm = [Piece::plain("vm", Kind::Migrating)];
     caught(Bug::HidesTheTarget, &vm, &[], "vm was down", |world| {
         world.run_for(30 * SECOND);
@@ -324,7 +320,6 @@ fn a_migration_that_leads_nowhere_is_caught() {
     });
 }
 
-/// public-reports.md W6.
 #[test]
 fn a_degraded_service_that_counts_as_failed_is_caught() {
     let vip = [Piece { monitor_s: Some(1), ..Piece::plain("vip", Kind::Single) }];
@@ -335,9 +330,8 @@ fn a_degraded_service_that_counts_as_failed_is_caught() {
     });
 }
 
-/// attacks.md A4.
 #[test]
-fn a_store_that_never_comes_back_is_caught() {
+fn a_node_that_cannot_rejoin_with_a_new_store_is_caught() {
     let vip = [Piece::plain("vip", Kind::Single)];
     caught(Bug::KeepsItsNumber, &vip, &[], "nothing is wrong with it", |world| {
         world.run_for(20 * SECOND);
@@ -349,12 +343,11 @@ fn a_store_that_never_comes_back_is_caught() {
     });
 }
 
-/// attacks.md A5.
 #[test]
-fn a_plan_in_the_main_loop_is_caught() {
+fn a_scheduler_that_blocks_the_main_loop_is_caught() {
     let vip = [Piece::plain("vip", Kind::Single)];
     caught(Bug::PlansInTheLoop, &vip, &[], "no peace", |world| {
-        // Each DC is given up over its plan, and the next one begins anew.
+        // Each DC is declared lost during its scheduler run, and the next one starts over.
         world.run_for(100 * SECOND);
         if let Some(what) = world.unrest(0) {
             world.violated(format!("no peace after founding: {what}"));
@@ -362,7 +355,7 @@ fn a_plan_in_the_main_loop_is_caught() {
     });
 }
 
-/// attacks.md A9: its card is dead, so that nothing but a new boot could prove it off.
+/// The BMC is dead, so only a new boot could confirm that the host was off.
 #[test]
 fn an_emptied_run_directory_that_passes_for_a_boot_is_caught() {
     let vip = [Piece::plain("vip", Kind::Single)];
@@ -376,9 +369,9 @@ fn an_emptied_run_directory_that_passes_for_a_boot_is_caught() {
     });
 }
 
-/// everyday.md 8: `--wait` that does not wait.
+/// As if `--wait` did not wait.
 #[test]
-fn being_told_that_all_is_done_while_something_is_under_way_is_caught() {
+fn a_premature_idle_answer_is_caught() {
     let vip = [Piece { timeout_s: 20, ..Piece::plain("vip", Kind::Single) }];
     caught(Bug::SaysDoneAtOnce, &vip, &[], "is told that all is done", |world| {
         world.run_for(50 * SECOND);

@@ -1,4 +1,4 @@
-//! Faults of the engine that were found by reading it, each told to the second.
+//! Regression scenarios for bugs that code review found.
 
 use std::time::Duration;
 
@@ -43,9 +43,9 @@ fn is_member(world: &World, host: usize) -> bool {
         .is_some_and(|daemon| daemon.node.state().view.members.contains_key(&world.hosts[host].id))
 }
 
-/// A cable that is pulled for some seconds must not cost a host for good.
+/// A cable that is pulled for a few seconds must not exclude a host permanently.
 #[test]
-fn whom_no_card_could_switch_off_comes_back_as_it_is() {
+fn a_host_whose_fencing_failed_rejoins_without_a_reboot() {
     let mut world = cluster();
     let host = bystander(&world);
     world.hosts.iter_mut().for_each(|host| host.card = Mood::Dead);
@@ -64,9 +64,9 @@ fn whom_no_card_could_switch_off_comes_back_as_it_is() {
     assert_eq!(boots, 0, "{}", tail(&world));
 }
 
-/// Where nobody is fenced silence is taken for death: no proof will ever come.
+/// Without fencing, a lost host is assumed to be down, because no confirmation will come.
 #[test]
-fn without_fencing_nothing_waits_for_what_was_under_way_on_a_lost_host() {
+fn without_fencing_the_actions_of_a_lost_host_are_not_awaited() {
     let mut world = cluster();
     let values = vec![("stonith-enabled".into(), "false".into())];
     let edits = vec![Edit::SetProperties { set: "sim".into(), values }];
@@ -85,9 +85,9 @@ fn without_fencing_nothing_waits_for_what_was_under_way_on_a_lost_host() {
     until(&mut world, 15 * SECOND, "the recovery", elsewhere);
 }
 
-/// Its heart beats before its log is open, and that may take a slow disk some seconds.
+/// Its heartbeats begin before its log is open, which can take seconds on a slow disk.
 #[test]
-fn a_daemon_that_opens_its_log_slowly_costs_no_host() {
+fn a_daemon_that_opens_its_log_slowly_is_not_fenced() {
     let mut world = cluster();
     let host = bystander(&world);
     world.crash(host, SECOND);
@@ -101,9 +101,9 @@ fn a_daemon_that_opens_its_log_slowly_costs_no_host() {
     assert_eq!(shots, 0, "{}", tail(&world));
 }
 
-/// Else every command with `--wait` runs into its timeout until the DC changes.
+/// Otherwise every command with `--wait` would time out until the DC changes.
 #[test]
-fn looks_that_were_to_end_on_a_lost_host_are_waited_for_by_nobody() {
+fn monitor_cancellations_on_a_lost_host_are_not_awaited() {
     let mut world = cluster();
     if home(&world) == world.leaders()[0].0 {
         let leader = home(&world);
@@ -124,7 +124,7 @@ fn looks_that_were_to_end_on_a_lost_host_are_waited_for_by_nobody() {
     assert!(daemon.is_some_and(|daemon| daemon.node.is_idle()), "{}", tail(&world));
 }
 
-/// A write that is committed right behind the release of what waited waits anew.
+/// A write that is committed right after a release starts a new delay.
 #[test]
 fn an_attribute_with_a_delay_is_never_stuck() {
     let mut world = cluster();
@@ -145,7 +145,7 @@ fn an_attribute_with_a_delay_is_never_stuck() {
     assert!(waits.is_empty(), "{waits:?}");
 }
 
-/// An upgrade, one daemon after the other, while one host is down: two of three are well all the time.
+/// A rolling upgrade while one of three hosts is down.
 #[test]
 fn daemons_that_are_restarted_while_a_host_is_away_stop_nothing() {
     let mut world = cluster();
@@ -164,15 +164,15 @@ fn daemons_that_are_restarted_while_a_host_is_away_stop_nothing() {
     assert_eq!(stops, 0, "{}", tail(&world));
 }
 
-/// It was stopped in good order, started and stopped again before it was a member, and comes back.
+/// After a clean shutdown it starts and stops once without joining, and then returns.
 #[test]
-fn who_comes_and_goes_without_ever_being_let_in_may_come_back() {
+fn a_node_that_started_and_stopped_without_joining_can_rejoin() {
     let mut world = cluster();
     let host = bystander(&world);
     world.later(0, What::Client(Step::Leave(host)));
     until(&mut world, 20 * SECOND, "the goodbye", |world| world.hosts[host].departed);
     for other in (0..3).filter(|other| *other != host) {
-        // It is heard, and hears nobody.
+        // It can send, but not receive.
         world.net.cut(other, host, true);
     }
     world.later(0, What::Undo(Undo::Return(host)));
@@ -202,9 +202,9 @@ fn home_of_a_follower(world: &mut World) -> usize {
     home(world)
 }
 
-/// The log forgets what it is not sure of, so that it is looked for.
+/// The cluster deletes an uncertain history to have the resource probed.
 #[test]
-fn what_runs_is_looked_for_also_where_nobody_wants_probes() {
+fn a_running_resource_is_probed_even_with_startup_probes_disabled() {
     let mut world = cluster();
     set_property(&mut world, "enable-startup-probes", "false");
     let host = home(&world);
@@ -217,9 +217,9 @@ fn what_runs_is_looked_for_also_where_nobody_wants_probes() {
     assert_eq!(world.active("db"), [host], "{}", tail(&world));
 }
 
-/// The card is dead as well, and somebody switches fencing off to get the service back.
+/// The BMC is dead too, and an administrator disables fencing to recover the service.
 #[test]
-fn fencing_that_is_switched_off_after_a_loss_frees_what_was_under_way_there() {
+fn disabling_fencing_abandons_the_actions_of_a_lost_host() {
     let mut world = cluster();
     let host = home_of_a_follower(&mut world);
     world.hosts.iter_mut().for_each(|one| one.card = Mood::Dead);
@@ -233,9 +233,9 @@ fn fencing_that_is_switched_off_after_a_loss_frees_what_was_under_way_there() {
     until(&mut world, 15 * SECOND, "the recovery", elsewhere);
 }
 
-/// `systemctl stop`, and a cable that is out for a moment while a service takes its time to stop.
+/// A short network outage during a slow stop, after `systemctl stop`.
 #[test]
-fn who_wants_to_leave_leaves_also_after_a_hiccup_of_the_network() {
+fn a_shutdown_completes_after_a_short_network_outage() {
     let mut world = cluster();
     let host = home_of_a_follower(&mut world);
     world.hosts.iter_mut().for_each(|one| one.card = Mood::Dead);
@@ -253,10 +253,10 @@ fn who_wants_to_leave_leaves_also_after_a_hiccup_of_the_network() {
     assert_eq!(power_losses(&world, 0), 0, "{}", tail(&world));
 }
 
-/// A switch restarts, and all hosts are alone; one is shut down meanwhile. The quorum was back before its last
-/// service had stopped, and nobody knew of the wish: services were started there again.
+/// A host is shut down while a switch restarts. Quorum returns before its last stop ends, and the DC must learn of the
+/// shutdown.
 #[test]
-fn who_was_told_to_leave_without_a_quorum_leaves_when_there_is_one_again() {
+fn a_shutdown_requested_without_quorum_continues_when_quorum_returns() {
     let mut world = cluster();
     let host = home_of_a_follower(&mut world);
     let cut = |world: &mut World, cut| {
@@ -288,7 +288,7 @@ fn a_locked_service_waits_for_its_node() {
     until(&mut world, 30 * SECOND, "its return", |world| world.active("db") == [host]);
 }
 
-/// Somebody works on the host, and stops its daemon for that.
+/// An administrator stops the daemon to work on the host.
 #[test]
 fn a_host_in_maintenance_keeps_what_it_runs_when_its_daemon_stops() {
     let pieces = ["db", "ping"].into_iter().zip([Kind::Single, Kind::Clone]);
@@ -308,7 +308,7 @@ fn a_host_in_maintenance_keeps_what_it_runs_when_its_daemon_stops() {
     world.later(0, What::Client(Step::Leave(host)));
     until(&mut world, 30 * SECOND, "the goodbye", |world| world.hosts[host].daemon.is_none());
     world.run_for(30 * SECOND);
-    // Of the clone only what is there is left alone.
+    // Only the clone instance on that host is unmanaged.
     let other = (host + 1) % 3;
     world.kill_service(other, "ping");
     until(&mut world, 15 * SECOND, "its return", |world| world.active("ping").contains(&other));
@@ -316,9 +316,9 @@ fn a_host_in_maintenance_keeps_what_it_runs_when_its_daemon_stops() {
     assert_eq!((world.active("db"), power_losses(&world, 0)), (vec![host], 0), "{}", tail(&world));
 }
 
-/// Each plan after the first knows what the host was lost for; the first one had all of them fenced.
+/// The first transition schedules the fencing of all hosts; only later ones know that one was fenced.
 #[test]
-fn a_service_that_stops_nowhere_costs_one_host_of_five() {
+fn a_stop_that_fails_everywhere_fences_one_of_five_hosts() {
     let ping = Piece::plain("ping", Kind::Clone);
     let mut world = stands(Setup { hosts: 5, ..Setup::of_pieces(vec![ping], Vec::new()) });
     for host in 0..5 {
@@ -330,11 +330,11 @@ fn a_service_that_stops_nowhere_costs_one_host_of_five() {
     assert_eq!(power_losses(&world, 0), 1, "{}", tail(&world));
 }
 
-/// The hosts are switched off one after the other. On the last one the agent says that it could not
-/// demote, and nobody demotes what is stopped: the host waited for that until its daemon was killed.
+/// The hosts shut down one by one, and the demotion fails on the last. Retrying it after the stop would block the
+/// shutdown forever.
 #[test]
-fn the_last_host_leaves_though_its_service_was_never_demoted() {
-    // A node alone stops what it has, or only demotes it.
+fn the_last_host_leaves_although_its_demotion_failed() {
+    // Without quorum a node stops its resources, or only demotes them.
     for no_quorum in [None, Some("demote")] {
         let mut world = stands(Setup { promotable: true, no_quorum, ..Setup::SMALL });
         let is_promoted = |host: &usize| world.hosts[*host].run.services.promoted.contains("pg");

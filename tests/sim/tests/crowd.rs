@@ -1,4 +1,4 @@
-//! Many hosts: a failover takes as long as with three, and what heartbeats and entries cost.
+//! Measures the failover time and the traffic of large clusters.
 //!
 //! `ROTA_SIM_HOSTS=3,9,32,64 cargo test --test integration crowd:: -- --nocapture` prints it for these sizes.
 
@@ -11,7 +11,7 @@ use rota_sim::world::World;
 
 use crate::common::{place, until};
 
-/// Changes in the second in which their cost is looked at.
+/// The number of changes in the measured second.
 const ENTRIES: usize = 20;
 
 fn crowd(hosts: usize) -> World {

@@ -13,9 +13,9 @@ fn forgetful(name: &'static str, kind: Kind) -> Piece {
     Piece { failure_timeout_s: Some(3), ..Piece::plain(name, kind) }
 }
 
-/// Seed 100004859: a failure was dated by the beginning of what hung, and had expired when it was told.
+/// Seed 100004859: a failure that is dated at the start of a hung operation has expired when it is reported.
 #[test]
-fn a_stop_that_hangs_for_longer_than_failures_count_costs_its_host() {
+fn a_stop_that_hangs_beyond_the_failure_timeout_causes_fencing() {
     let mut world = cluster(vec![forgetful("db", Kind::Single)], Vec::new());
     let (host, since) = (place(&world, "db"), world.now);
     world.trick(host, "db", "stop", Trick::Hang);
@@ -23,9 +23,8 @@ fn a_stop_that_hangs_for_longer_than_failures_count_costs_its_host() {
     until(&mut world, 30 * SECOND, "nobody is fenced", |w| power_losses(w, since) == 1);
 }
 
-/// It was called off whenever the failure expired, and wanted anew with the next one.
 #[test]
-fn a_fencing_that_takes_longer_than_failures_count_is_not_called_off() {
+fn a_fencing_that_outlasts_the_failure_timeout_is_not_cancelled() {
     let mut world = cluster(vec![forgetful("db", Kind::Single)], Vec::new());
     let (host, since) = (place(&world, "db"), world.now);
     world.hosts[host].card = Mood::Refusing;
@@ -36,7 +35,7 @@ fn a_fencing_that_takes_longer_than_failures_count_is_not_called_off() {
     until(&mut world, 60 * SECOND, "nobody is fenced", |w| power_losses(w, since) == 1);
 }
 
-/// It had arrived, its agent said otherwise, and that was forgotten while what depends on it stopped.
+/// The resource arrives although its agent reports failure, which expires while a dependent stops.
 #[test]
 fn the_target_of_a_failed_migration_is_not_forgotten_with_the_failure() {
     let pieces = vec![forgetful("vm", Kind::Migrating), Piece::plain("app", Kind::Single)];
@@ -50,9 +49,9 @@ fn the_target_of_a_failed_migration_is_not_forgotten_with_the_failure() {
     peace(&world);
 }
 
-/// Seed 150005927 of seven hosts. Nothing was left on record but its monitor, whose answers count for nothing then.
+/// Seed 150005927 with seven hosts: only the monitor's record remains, whose results must still count.
 #[test]
-fn a_service_is_recovered_also_when_its_ignored_start_was_forgotten() {
+fn a_service_is_recovered_after_its_ignored_start_failure_expires() {
     let db = Piece { on_fail: vec![("start", "ignore")], ..forgetful("db", Kind::Single) };
     let mut world = cluster(vec![db], Vec::new());
     let host = place(&world, "db");

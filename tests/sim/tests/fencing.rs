@@ -1,4 +1,4 @@
-//! Devices that let nodes in, and hosts that no device reaches, told to the second.
+//! Scenarios for unfencing and for failing fence devices.
 
 use rota_cib::change::{Change, Configure, Edit, Item, Place};
 use rota_ids::{Term, Text, ViewId};
@@ -30,7 +30,7 @@ fn is_let_in(world: &World, node: &str) -> bool {
     sets.any(|set| set.get("#node-unfenced").is_some())
 }
 
-/// Another device for each host, which has to let it in.
+/// Adds an unfencing device for each host.
 fn gates(hosts: usize) -> Change {
     let gate = |number: usize| {
         format!(
@@ -51,16 +51,16 @@ fn gates(hosts: usize) -> Change {
     Change::Configure(Configure { edits, ..Configure::default() })
 }
 
-/// options-live.md 1.4: everything was stopped to be let in, and nothing was started again.
+/// Resources that are stopped for unfencing must start again.
 #[test]
-fn services_go_on_when_fence_devices_have_let_their_hosts_in() {
+fn services_resume_after_unfencing() {
     let pieces = vec![Piece::plain("vip", Kind::Single), Piece::plain("web", Kind::Clone)];
     let mut world = cluster(3, pieces);
     world.change(gates(3));
     world.run_for(40 * SECOND);
     peace(&world);
     assert!(["n1", "n2", "n3"].iter().all(|node| is_let_in(&world, node)), "{}", tail(&world));
-    // A new boot has to be let in anew.
+    // A new boot needs unfencing again.
     let old = place(&world, "vip");
     world.power_off(old);
     until(&mut world, 5 * SECOND, "it is not moved", |w| w.active("vip").iter().any(|p| *p != old));
@@ -71,7 +71,7 @@ fn services_go_on_when_fence_devices_have_let_their_hosts_in() {
     assert!(is_let_in(&world, &name), "{}", tail(&world));
 }
 
-/// Two hosts where a stop fails, and the card of the first is dead: the second is fenced all the same.
+/// A stop fails on two hosts, and the first one's BMC is dead.
 #[test]
 fn a_live_host_that_no_device_reaches_does_not_keep_others_from_being_fenced() {
     let pieces = ["da", "db"].map(|id| Piece::plain(id, Kind::Single));
@@ -88,9 +88,9 @@ fn a_live_host_that_no_device_reaches_does_not_keep_others_from_being_fenced() {
     until(&mut world, 60 * SECOND, "it is not shot", |w| w.hosts[second].boot.is_none());
 }
 
-/// A heart goes on beating for seconds when its main loop hangs, and its vote was counted on for as long.
+/// Heartbeats continue for seconds after the main loop hangs.
 #[test]
-fn nobody_is_shot_on_the_strength_of_a_vote_that_hangs() {
+fn fencing_does_not_count_on_the_vote_of_a_hung_node() {
     let mut world = cluster(3, vec![Piece::plain("sick", Kind::Clone)]);
     let dc = world.leaders()[0].0;
     let (sick, hangs) = ((dc + 1) % 3, (dc + 2) % 3);
@@ -107,9 +107,8 @@ fn nobody_is_shot_on_the_strength_of_a_vote_that_hangs() {
     until(&mut world, 60 * SECOND, "it is spared for good", |w| w.hosts[sick].boot != boot);
 }
 
-/// Each expired failure let the next host be shot for the same stop.
 #[test]
-fn a_failure_that_expires_does_not_cost_the_next_host_its_life() {
+fn an_expired_stop_failure_does_not_get_the_next_host_fenced() {
     let sick = Piece { failure_timeout_s: Some(5), ..Piece::plain("sick", Kind::Clone) };
     let mut world = cluster(5, vec![sick]);
     world.break_package("sick", "stop", Trick::Fail);
@@ -119,10 +118,9 @@ fn a_failure_that_expires_does_not_cost_the_next_host_its_life() {
     assert_eq!(power_losses(&world, since), 1, "{}", tail(&world));
 }
 
-/// The stop fails on a host that is there, and its card is wired to the next one. That one's end was taken
-/// for its own, and its service started elsewhere beside it.
+/// A stop fails on a live host whose BMC controls the next host. That power-off must not count as its fencing.
 #[test]
-fn the_shot_of_another_host_proves_nothing_of_one_that_is_heard() {
+fn powering_off_the_wrong_host_does_not_confirm_the_fencing_of_a_reachable_one() {
     let mut world = cluster(5, vec![Piece::plain("da", Kind::Single)]);
     let sick = place(&world, "da");
     world.hosts[sick].card = Mood::Elsewhere;
@@ -140,10 +138,10 @@ fn the_shot_of_another_host_proves_nothing_of_one_that_is_heard() {
     assert!((1..=attempts).contains(&power_losses(&world, since)), "{}", tail(&world));
 }
 
-/// The same of three hosts: the sick one is needed for the quorum while the next one is dark, and its
-/// fencing is called off. The next one was shot again at each of its boots.
+/// The same with three hosts. The fencing is cancelled while the wrong host is off, because the target is needed for
+/// quorum. It must not be repeated after each boot.
 #[test]
-fn what_is_found_out_of_a_card_is_not_forgotten_with_its_fencing() {
+fn a_miswired_bmc_is_remembered_after_the_fencing_is_cancelled() {
     let mut world = cluster(3, vec![Piece::plain("da", Kind::Single)]);
     let sick = place(&world, "da");
     world.hosts[sick].card = Mood::Elsewhere;
@@ -153,11 +151,11 @@ fn what_is_found_out_of_a_card_is_not_forgotten_with_its_fencing() {
     fine(&world);
     assert!(world.hosts.iter().all(|host| host.boot.is_some()), "{}", tail(&world));
     let is_shot = |(_, line): &&(_, String)| line.contains("is told 'off' (Elsewhere)");
-    // The first shot hits the very host that drives the card, and can tell nobody.
+    // The first power-off hits its own executor, which cannot report it.
     assert_eq!(world.story.iter().filter(is_shot).count(), 2, "{}", tail(&world));
 }
 
-/// Two hosts, and a small third one whose card is dead, or which has none.
+/// Two hosts, and a witness without a working BMC.
 fn with_witness() -> World {
     let pieces = vec![Piece::plain("da", Kind::Single)];
     let mut world = stands(Setup { witness: true, ..Setup::of_pieces(pieces, Vec::new()) });
@@ -165,9 +163,9 @@ fn with_witness() -> World {
     world
 }
 
-/// It died on Friday. On Sunday a service was to move, and waited for the proof that the witness was off.
+/// A later move must not wait for the fencing of the witness.
 #[test]
-fn a_lost_witness_holds_up_nobody() {
+fn a_lost_witness_blocks_nothing() {
     let mut world = with_witness();
     world.power_off(2);
     world.run_for(10 * SECOND);
@@ -180,15 +178,15 @@ fn a_lost_witness_holds_up_nobody() {
     world.power_on(2, SECOND);
     world.run_for(60 * SECOND);
     peace(&world);
-    // And it is a majority with either of the two.
+    // The witness forms a majority with either host.
     world.power_off(1 - old);
     world.later(0, What::Client(Step::Standby(old, false)));
     until(&mut world, 30 * SECOND, "it is not recovered", |w| w.active("da") == [old]);
 }
 
-/// Nobody proves that it is off: so it must not have begun anything, whatever a DC believed.
+/// A lost witness is not fenced, so it must refuse every start.
 #[test]
-fn a_witness_begins_no_service_on_any_order() {
+fn a_witness_refuses_start_requests() {
     let mut world = common::stands_at(
         common::LEGACY,
         Setup {
@@ -220,9 +218,9 @@ fn a_witness_begins_no_service_on_any_order() {
     assert_eq!(world.active("stray"), [1], "{}", tail(&world));
 }
 
-/// Seed 81000141: asked on a host that was cut off, it was done minutes later to a host that was well.
+/// Seed 81000141: a request on an isolated host must not fence a healthy host minutes later.
 #[test]
-fn a_wish_to_fence_does_not_wait_for_a_quorum_for_ever() {
+fn a_fencing_request_without_quorum_expires() {
     let mut world = cluster(3, vec![Piece::plain("vip", Kind::Single)]);
     world.hosts[1].card = Mood::Refusing;
     for other in [0, 2] {
@@ -240,7 +238,7 @@ fn a_wish_to_fence_does_not_wait_for_a_quorum_for_ever() {
 }
 
 #[test]
-fn a_wish_that_has_failed_is_met_when_the_card_is_mended_unless_it_was_taken_back() {
+fn a_failed_fencing_request_succeeds_after_the_bmc_is_repaired_unless_withdrawn() {
     for is_taken_back in [false, true] {
         let mut world = cluster(3, vec![Piece::plain("vip", Kind::Single)]);
         let since = world.now;
@@ -258,10 +256,10 @@ fn a_wish_that_has_failed_is_met_when_the_card_is_mended_unless_it_was_taken_bac
     }
 }
 
-/// Seed 81000296: the host that was asked had missed a reboot of the target, and named the boot before. That was
-/// over, so the wish was met; and the host that was to stay off was switched on.
+/// Seed 81000296: the requesting host has missed a reboot of the target. A request for the old boot would succeed
+/// without any action.
 #[test]
-fn a_wish_to_fence_means_the_boot_of_now_also_on_a_host_whose_log_is_behind() {
+fn a_fencing_request_on_a_lagging_host_targets_the_current_boot() {
     let mut world = cluster(5, vec![Piece::plain("vip", Kind::Single)]);
     let (behind, target) = (3, 4);
     let cut_letters = |world: &mut World, cut| {
@@ -288,10 +286,10 @@ fn a_wish_to_fence_means_the_boot_of_now_also_on_a_host_whose_log_is_behind() {
     assert!(world.hosts[target].boot.is_none(), "{}", tail(&world));
 }
 
-/// Seed 85001307: the card had had its order. The host that drove it left the "on" to the leader, which would have the
-/// lost one fenced; but no plan fences a witness, nor anybody where fencing is switched off or in maintenance mode.
+/// Seed 85001307: the BMC already has the command. The executor cannot leave the power-on to the DC, which fences no
+/// witness, and no node with fencing disabled or in maintenance mode.
 #[test]
-fn a_reboot_that_is_taken_back_too_late_ends_with_the_host_on() {
+fn a_reboot_that_is_withdrawn_too_late_ends_with_the_host_on() {
     let cases =
         [(false, true, false), (true, true, false), (false, false, false), (false, true, true)];
     for (witness, fences, maintenance) in cases {

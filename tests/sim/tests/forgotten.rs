@@ -1,4 +1,4 @@
-//! Services that a daemon or the log has forgotten: they are found and stopped all the same.
+//! Services are found and stopped even after their history or the daemon's runtime state is lost.
 
 use rota_cib::change::{
     AttributeChange, AttributeKind, Change, Lifetime, NewValue, OperationFilter,
@@ -15,7 +15,7 @@ use rota_sim::world::{What, World};
 use crate::common;
 use crate::common::{cluster, cut_off, fine, peace, tail, until};
 
-/// A service that no piece of the setup tells of: added, running, and soon deleted.
+/// A cluster with an additional running service, and its host.
 fn with_an_extra_service() -> (World, usize) {
     with_an_extra_service_at(rota_node::level::LEVEL)
 }
@@ -33,7 +33,7 @@ fn with_an_extra_service_at(level: u32) -> (World, usize) {
 }
 
 #[test]
-fn what_was_refreshed_and_deleted_at_once_is_stopped_all_the_same() {
+fn a_resource_that_is_refreshed_and_deleted_at_once_is_stopped() {
     let (mut world, _) = with_an_extra_service();
     let (resource, filter) = ("extra".into(), OperationFilter::All);
     world.change(Change::ForgetOperations { resource, node: None, filter });
@@ -41,9 +41,9 @@ fn what_was_refreshed_and_deleted_at_once_is_stopped_all_the_same() {
     until(&mut world, 20 * SECOND, "it runs for ever", |w| w.active("extra").is_empty());
 }
 
-/// The same, and its host is shut down: no plan knew of anything there, and it said goodbye with the service running.
+/// The same during the shutdown of its host.
 #[test]
-fn what_nobody_knows_of_is_stopped_before_the_goodbye() {
+fn an_orphan_without_a_history_is_stopped_before_shutdown() {
     for round in 0..4 {
         let (mut world, host) = with_an_extra_service();
         world.run_for(450 * MS * round);
@@ -57,13 +57,13 @@ fn what_nobody_knows_of_is_stopped_before_the_goodbye() {
 }
 
 #[test]
-fn a_memory_that_is_lost_in_maintenance_leaves_nothing_behind_that_is_deleted_then() {
+fn a_resource_deleted_after_runtime_state_was_lost_in_maintenance_is_stopped() {
     let (mut world, host) = with_an_extra_service_at(common::LEGACY);
     world.administer(Deed::Maintenance(true));
     world.run_for(SECOND);
     world.crash(host, 200 * MS);
     world.hosts[host].run.memory = None;
-    // Before anybody has looked for it again.
+    // Delete it before it is probed again.
     let has_forgotten = |w: &World| {
         let states = w.cib().into_iter().flat_map(|cib| &cib.status.nodes);
         let mut own = states.filter(|state| state.uname == w.name(host).0);
@@ -73,7 +73,7 @@ fn a_memory_that_is_lost_in_maintenance_leaves_nothing_behind_that_is_deleted_th
     until(&mut world, 5 * SECOND, "the log does not forget", has_forgotten);
     world.administer(Deed::Delete);
     world.run_for(100 * MS);
-    // And the orders to look are not given again.
+    // The probe requests are not resent.
     world.crash(world.leaders()[0].0, 200 * MS);
     world.loses = None;
     world.run_for(5 * SECOND);
@@ -82,7 +82,7 @@ fn a_memory_that_is_lost_in_maintenance_leaves_nothing_behind_that_is_deleted_th
 }
 
 #[test]
-fn what_was_deleted_while_its_daemon_lost_its_memory_is_stopped_all_the_same() {
+fn a_resource_deleted_while_runtime_state_is_lost_is_stopped() {
     let (mut world, host) = with_an_extra_service();
     world.crash(host, 200 * MS);
     world.hosts[host].run.memory = None;
@@ -91,13 +91,12 @@ fn what_was_deleted_while_its_daemon_lost_its_memory_is_stopped_all_the_same() {
     until(&mut world, 20 * SECOND, "it runs for ever", |w| w.active("extra").is_empty());
 }
 
-/// attacks.md B3: whoever had forgotten what it runs stopped nothing when it was alone.
 #[test]
-fn who_has_lost_its_memory_and_is_alone_stops_what_runs() {
+fn an_isolated_node_without_runtime_state_stops_its_resources() {
     for memory in [None, Some(b"no memory".to_vec())] {
         let mut world = cluster(vec![Piece::plain("vip", Kind::Single)], Vec::new());
         let host = world.active("vip")[0];
-        // No fencing does it for the host.
+        // Keep fencing from stopping them.
         world.hosts[host].card = Mood::Dead;
         cut_off(&mut world, host, true);
         world.crash(host, 200 * MS);
@@ -110,12 +109,12 @@ fn who_has_lost_its_memory_and_is_alone_stops_what_runs() {
     }
 }
 
-/// Seed 20002618: what had promoted it was forgotten, and it was stopped as a mere replica.
+/// Seed 20002618: the promotion was lost with the runtime state.
 #[test]
-fn who_has_lost_its_memory_and_is_alone_demotes_before_it_stops() {
+fn an_isolated_node_without_runtime_state_demotes_before_it_stops() {
     let mut world = cluster(vec![Piece::promotable("pg", Character::Stateful)], Vec::new());
     let old = world.promoted("pg")[0];
-    // Nobody shoots it.
+    // Prevent fencing.
     (0..3).for_each(|each| world.hosts[each].card = Mood::Dead);
     cut_off(&mut world, old, true);
     world.crash(old, 200 * MS);
@@ -128,15 +127,15 @@ fn who_has_lost_its_memory_and_is_alone_demotes_before_it_stops() {
     assert!(begins("demote").is_some() && begins("demote") < begins("stop"), "{}", tail(&world));
 }
 
-/// Its log held the stop before, and no word of the start after it.
+/// Its log has the earlier stop, but not the result of the later start.
 #[test]
-fn who_has_lost_its_memory_and_is_alone_stops_what_no_log_knows_of() {
+fn an_isolated_node_without_runtime_state_stops_an_uncommitted_start() {
     let mut world = cluster(vec![Piece::plain("vip", Kind::Single)], Vec::new());
     let host = world.active("vip")[0];
     world.kill_service(host, "vip");
     until(&mut world, 10 * SECOND, "it does not end", |w| w.active("vip").is_empty());
     until(&mut world, 10 * SECOND, "it is not started", |w| w.active("vip") == [host]);
-    // No fencing does it for the host.
+    // Keep fencing from stopping it.
     world.hosts[host].card = Mood::Dead;
     cut_off(&mut world, host, true);
     world.run_for(300 * MS);
@@ -145,14 +144,14 @@ fn who_has_lost_its_memory_and_is_alone_stops_what_no_log_knows_of() {
     until(&mut world, 20 * SECOND, "it goes on", |w| !w.active("vip").contains(&host));
 }
 
-/// Seed 120005691 of five hosts. By the log the host had left with nothing, and its service was started elsewhere.
+/// Seed 120005691 with five hosts: the host must not appear to have left with nothing running.
 #[test]
-fn what_is_forgotten_between_a_goodbye_and_its_view_is_left_behind_all_the_same() {
+fn a_resource_refreshed_before_its_nodes_shutdown_is_committed_counts_as_left_running() {
     #[derive(Clone, Copy)]
     enum How {
         Refreshed,
         Cleared,
-        /// Somebody deletes the attribute that says that it wants to leave.
+        /// An administrator also deletes the `shutdown` attribute.
         RefreshedWithoutItsWish,
     }
     for how in [How::Refreshed, How::Cleared, How::RefreshedWithoutItsWish] {
@@ -167,7 +166,7 @@ fn what_is_forgotten_between_a_goodbye_and_its_view_is_left_behind_all_the_same(
             world.later(SECOND, What::Client(Step::Leave(leaves)));
             until(&mut world, 10 * SECOND, "it stays", |w| w.hosts[leaves].daemon.is_none());
         }
-        // There is no majority for the view.
+        // There is no majority to commit the membership.
         let node = world.hosts[host].id.to_string().into();
         match how {
             How::Refreshed => world.administer(Deed::Refresh(0)),
@@ -195,9 +194,9 @@ fn what_is_forgotten_between_a_goodbye_and_its_view_is_left_behind_all_the_same(
     }
 }
 
-/// Seed 140002691. It is no member again before the deletion, and no history knew of the start.
+/// Seed 140002691: the daemon has not rejoined before the deletion, and no history has the start.
 #[test]
-fn what_is_deleted_before_a_daemon_without_memory_is_a_member_is_stopped_before_its_goodbye() {
+fn a_daemon_without_runtime_state_stops_a_deleted_resource_before_shutdown() {
     let mut world = cluster(vec![Piece::plain("vip", Kind::Single)], Vec::new());
     (0..3).for_each(|each| world.hosts[each].card = Mood::Dead);
     world.administer(Deed::Add);
@@ -208,7 +207,7 @@ fn what_is_deleted_before_a_daemon_without_memory_is_a_member_is_stopped_before_
     world.run_for(SECOND);
     world.administer(Deed::Delete);
     world.run_for(900 * MS);
-    // It learns of the deletion, and is cut off before any view has it.
+    // It learns of the deletion, and is isolated before it joins.
     let has_heard = |w: &World| {
         let state = w.hosts[host].daemon.as_ref().map(|daemon| daemon.node.state());
         state.is_some_and(|it| {
@@ -224,7 +223,7 @@ fn what_is_deleted_before_a_daemon_without_memory_is_a_member_is_stopped_before_
 
 /// Its address may be that of another resource by now.
 #[test]
-fn what_was_deleted_long_before_a_memory_was_lost_is_not_looked_for() {
+fn a_resource_deleted_long_before_runtime_state_was_lost_is_not_probed() {
     let (mut world, host) = with_an_extra_service();
     world.administer(Deed::Delete);
     world.run_for(20 * SECOND);
@@ -237,9 +236,9 @@ fn what_was_deleted_long_before_a_memory_was_lost_is_not_looked_for() {
     assert!(!looks, "{}", tail(&world));
 }
 
-/// Seed 170000413 of three hosts, with `--moving`. The source had nothing, and it was started beside itself.
+/// Seed 170000413 with three hosts and `--moving`: the resource is gone from the source, and must not start twice.
 #[test]
-fn the_target_is_asked_when_the_source_has_forgotten_a_migration() {
+fn the_target_is_probed_when_the_source_has_lost_track_of_a_migration() {
     let mut world = cluster(vec![Piece::plain("vm", Kind::Migrating)], Vec::new());
     let source = common::place(&world, "vm");
     world.administer(Deed::Ban(0, source, 1));

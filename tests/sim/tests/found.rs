@@ -1,4 +1,4 @@
-//! What seeds of rough worlds found in the engine, told to the second.
+//! Regression scenarios for bugs that `--rough` seeds found.
 
 use rota_node::entry::{Entry, Proposal};
 use rota_node::message::Message;
@@ -15,8 +15,7 @@ use rota_sim::world::{Loses, What, World};
 
 use crate::common::{cluster, cut_off, fine, peace, tail, until};
 
-/// Three hosts without a majority anywhere: one has started the service and stopped it again, and
-/// could tell nobody of either.
+/// Three isolated hosts. One has started and stopped the service, and has reported neither.
 fn started_and_stopped_alone(monitor_on_fail: &'static str) -> (World, usize) {
     let on_fail = vec![("monitor", monitor_on_fail)];
     let vip = Piece { on_fail, monitor_s: Some(1), ..Piece::plain("vip", Kind::Single) };
@@ -37,10 +36,10 @@ fn started_and_stopped_alone(monitor_on_fail: &'static str) -> (World, usize) {
     (world, host)
 }
 
-/// Seed 6011: the restarted daemon told the stop first, so that the service was held for running: its
-/// monitor found it dead, and with `on-fail=fence` the host was shot for that.
+/// Seed 6011: if the stop is reported first, the service appears to run, its monitor fails, and `on-fail=fence` fences
+/// the host.
 #[test]
-fn what_ended_without_quorum_is_told_in_its_order_after_a_restart() {
+fn results_from_without_quorum_are_reported_in_order_after_a_restart() {
     let (mut world, host) = started_and_stopped_alone("fence");
     world.crash(host, 300 * MS);
     (0..3).for_each(|each| cut_off(&mut world, each, false));
@@ -48,9 +47,9 @@ fn what_ended_without_quorum_is_told_in_its_order_after_a_restart() {
     peace(&world);
 }
 
-/// The same, when the letter that tells of the start has to be written again.
+/// The same when the start's result has to be resent.
 #[test]
-fn what_ended_without_quorum_is_told_in_its_order_though_a_letter_is_lost() {
+fn results_from_without_quorum_are_reported_in_order_despite_a_lost_message() {
     let (mut world, _) = started_and_stopped_alone("restart");
     world.loses = Some(|letter| {
         let Message::Propose(bytes) = letter else { return false };
@@ -65,10 +64,10 @@ fn what_ended_without_quorum_is_told_in_its_order_though_a_letter_is_lost() {
     peace(&world);
 }
 
-/// All links of all hosts were away for some seconds, as when a switch is restarted: what the old
-/// leader had thought of that was put into the log by the new one, and a healthy host was shot.
+/// All links fail for some seconds, as when a switch restarts. The new leader may commit the old one's membership,
+/// which must not get a healthy host fenced.
 #[test]
-fn nobody_is_shot_when_everybody_was_alone() {
+fn no_host_is_fenced_after_all_were_isolated() {
     for round in 0..4 {
         let mut world = cluster(vec![Piece::plain("vip", Kind::Single)], Vec::new());
         world.run_for(73 * MS * round);
@@ -83,11 +82,10 @@ fn nobody_is_shot_when_everybody_was_alone() {
     }
 }
 
-/// Seed 7133: what runs beside the promoted instance was to be migrated to where the next one is to be
-/// promoted, and each of the two waited for the other. The circle was cut where it kept the second
-/// promotion behind the first demotion.
+/// Seed 7133: the migration and the next promotion wait for each other. Breaking that cycle must keep the promotion
+/// after the demotion.
 #[test]
-fn what_can_migrate_beside_the_promoted_one_makes_no_second_one() {
+fn a_migratable_resource_colocated_with_the_primary_causes_no_second_primary() {
     let pg = Piece::promotable("pg", Character::Stateful);
     let vm = Piece::plain("vm", Kind::Migrating);
     let tie = Tie { first: 0, then: 1, order: Some("Mandatory"), colocation: Some("INFINITY") };
@@ -102,10 +100,9 @@ fn what_can_migrate_beside_the_promoted_one_makes_no_second_one() {
     peace(&world);
 }
 
-/// The monitor of a new primary database scores the replicas first and itself last: a plan that was made
-/// between the two demoted it.
+/// A new primary's monitor sets the replicas' scores before its own, and the scheduler may run in between.
 #[test]
-fn who_was_just_promoted_is_not_demoted_in_its_first_monitor() {
+fn a_new_primary_is_not_demoted_during_its_first_monitor() {
     let pg = Piece { monitor_s: Some(2), ..Piece::promotable("pg", Character::Paf) };
     let mut world = cluster(vec![pg], Vec::new());
     for _ in 0..2 {
@@ -123,8 +120,7 @@ fn who_was_just_promoted_is_not_demoted_in_its_first_monitor() {
     }
 }
 
-/// Seed 50051: a host was without a majority for a moment, and its stop was still to come when the next DC
-/// planned: what stands on it was started, and all of it was found dead.
+/// Seed 50051: a stop from a short quorum loss is still pending when the next DC schedules its dependents.
 #[test]
 fn a_stop_without_quorum_is_waited_for_when_the_quorum_is_back() {
     let group = Piece { monitor_s: Some(1), ..Piece::plain("g", Kind::Group(2)) };
@@ -143,10 +139,9 @@ fn a_stop_without_quorum_is_waited_for_when_the_quorum_is_back() {
     }
 }
 
-/// Seed 60166: the daemons of two hosts crashed again and again, came back together, and shot the third
-/// host, which had outlived them and did not trust them yet.
+/// Seed 60166: two daemons crash repeatedly and return together, while the third still has them on probation.
 #[test]
-fn who_outlives_the_others_is_not_shot_for_his_caution() {
+fn the_survivor_of_repeated_peer_crashes_is_not_fenced() {
     let mut world = cluster(vec![Piece::plain("vip", Kind::Single)], Vec::new());
     let survivor = world.active("vip")[0];
     let others: Vec<usize> = (0..3).filter(|host| *host != survivor).collect();
@@ -162,10 +157,9 @@ fn who_outlives_the_others_is_not_shot_for_his_caution() {
     assert!(!world.story.iter().any(is_it), "{}", tail(&world));
 }
 
-/// Seed 100096: the order for a monitor was lost, written again, and came when the service had been
-/// stopped: it was found dead, and counted as failed.
+/// Seed 100096: a resent monitor request arrives after the service has stopped.
 #[test]
-fn a_monitor_that_is_ordered_late_finds_no_failure() {
+fn a_late_monitor_request_causes_no_failure() {
     let vip = Piece { monitor_s: Some(1), ..Piece::plain("vip", Kind::Single) };
     let mut world = crate::common::legacy_cluster(vec![vip], Vec::new());
     let leader = world.leaders()[0].0;
@@ -187,10 +181,9 @@ fn a_monitor_that_is_ordered_late_finds_no_failure() {
     fine(&world);
 }
 
-/// The order to end a monitor, or the letter that told of its end, was written again after the next monitor had
-/// begun: nobody looked after the service any more, or the log forgot what had been found.
+/// A monitor's cancellation, or its result, is resent after the next monitor has started.
 #[test]
-fn the_end_of_a_monitor_does_not_come_after_the_beginning_of_the_next() {
+fn a_resent_cancellation_does_not_end_the_next_monitor() {
     let orders: Loses = |letter| matches!(letter, Message::Order(order) if matches!(order.task, OrderTask::Cancel { .. }));
     let answers: Loses = |letter| {
         let Message::Propose(bytes) = letter else { return false };
@@ -210,10 +203,9 @@ fn the_end_of_a_monitor_does_not_come_after_the_beginning_of_the_next() {
     }
 }
 
-/// A card that did not answer in time may yet do what it was told for a reboot, and whoever asked it
-/// sees to the "on". An administrator who wants the host off has the last word.
+/// After a timed-out reboot, the executor powers the host on, unless an administrator has requested it off.
 #[test]
-fn a_host_that_somebody_wants_off_is_not_switched_on_for_an_earlier_reboot() {
+fn a_requested_power_off_overrides_an_earlier_reboot() {
     let mut world = cluster(vec![Piece::plain("db", Kind::Single)], Vec::new());
     let leader = world.leaders()[0].0;
     let host = (leader + 1) % 3;
@@ -228,9 +220,9 @@ fn a_host_that_somebody_wants_off_is_not_switched_on_for_an_earlier_reboot() {
     assert_eq!(world.hosts[host].boot, None, "it was switched on again");
 }
 
-/// A start that was never answered: nobody touched the service any more until the next DC came.
+/// The resource would otherwise be blocked until the next DC.
 #[test]
-fn what_is_never_answered_is_looked_at() {
+fn a_resource_with_an_unanswered_start_is_probed() {
     let mut world = cluster(vec![Piece::plain("vip", Kind::Single)], Vec::new());
     world.administer(Deed::Disable(0, true));
     until(&mut world, 10 * SECOND, "it is not stopped", |w| w.active("vip").is_empty());
@@ -241,9 +233,9 @@ fn what_is_never_answered_is_looked_at() {
     peace(&world);
 }
 
-/// It loses one of the others some milliseconds before the next, and proposes to go on without it.
+/// It loses one peer milliseconds before the other, and proposes a membership without it.
 #[test]
-fn a_leader_that_is_deaf_for_a_moment_shoots_nobody() {
+fn a_leader_that_briefly_receives_nothing_fences_no_host() {
     let mut world = cluster(vec![Piece::plain("db", Kind::Single)], Vec::new());
     for round in 0..30 {
         let leader = world.leaders()[0].0;
@@ -258,9 +250,9 @@ fn a_leader_that_is_deaf_for_a_moment_shoots_nobody() {
     }
 }
 
-/// Seed 15002827: the DC had lost one of them, and the others had not.
+/// Seed 15002827: only the DC loses the host.
 #[test]
-fn a_cable_that_is_out_for_a_moment_between_the_dc_and_one_host_costs_nobody() {
+fn a_short_outage_between_the_dc_and_one_host_causes_no_fencing() {
     for round in 0..20 {
         let mut world = cluster(vec![Piece::plain("db", Kind::Single)], Vec::new());
         let leader = world.leaders()[0].0;
@@ -275,10 +267,9 @@ fn a_cable_that_is_out_for_a_moment_between_the_dc_and_one_host_costs_nobody() {
     }
 }
 
-/// Whoever can neither be demoted nor stopped, and is not shot for it since its host could not execute the
-/// agent, is still what it was.
+/// The instance stays promoted, and its host is not fenced because the stop could not be executed.
 #[test]
-fn nobody_is_promoted_beside_one_that_could_not_be_demoted() {
+fn no_instance_is_promoted_beside_one_that_could_not_be_demoted() {
     for demotion in [Trick::Error, Trick::Fail] {
         let mut world = cluster(vec![Piece::promotable("pg", Character::Stateful)], Vec::new());
         let old = world.promoted("pg")[0];
@@ -288,7 +279,7 @@ fn nobody_is_promoted_beside_one_that_could_not_be_demoted() {
         }
         world.later(0, What::Client(Step::Standby(old, true)));
         world.run_for(60 * SECOND);
-        // With its monitors goes what they had found.
+        // Maintenance cancels the monitors and removes their results.
         world.administer(Deed::Maintenance(true));
         world.run_for(20 * SECOND);
         world.administer(Deed::Maintenance(false));
@@ -298,10 +289,10 @@ fn nobody_is_promoted_beside_one_that_could_not_be_demoted() {
     }
 }
 
-/// A primary dies with its host. Its data say so when that is back, and its agent neither stops nor starts it: that
-/// costs the host once more, and is for people then. Whoever has taken over serves on.
+/// A primary dies with its host, and afterwards can be neither stopped nor started. Its host is fenced once more, and
+/// the new primary keeps running.
 #[test]
-fn the_wreck_of_a_primary_does_not_cost_its_successor_the_role() {
+fn a_crashed_primary_does_not_cause_the_demotion_of_its_successor() {
     let mut world = cluster(vec![Piece::promotable("pg", Character::Stateful)], Vec::new());
     let old = world.promoted("pg")[0];
     for operation in ["monitor", "start", "promote", "demote", "stop"] {
@@ -320,7 +311,7 @@ fn the_wreck_of_a_primary_does_not_cost_its_successor_the_role() {
     fine(&world);
 }
 
-/// A primary hung and cost its host. The next one hung soon after, was spared, and nobody took over.
+/// Two primaries hang in quick succession.
 #[test]
 fn a_second_primary_that_does_not_stop_is_fenced_as_well_when_a_replica_waits() {
     let mut world = cluster(vec![Piece::promotable("pg", Character::Stateful)], Vec::new());

@@ -1,4 +1,4 @@
-//! What somebody has missed, and what is half forgotten: seeds told to the second.
+//! Regression scenarios for missed notifications and expired failures.
 
 use rota_sim::admin::Deed;
 use rota_sim::agents::Trick;
@@ -16,10 +16,9 @@ fn cluster(piece: Piece) -> World {
     stands(Setup::of_pieces(vec![piece], Vec::new()))
 }
 
-/// Seed 22000179: its host stood still while another one was promoted, and came back as it was. It went on
-/// following the old primary.
+/// Seed 22000179: the replica would otherwise keep following the old primary.
 #[test]
-fn a_replica_that_stood_still_for_a_promotion_hears_of_it() {
+fn a_replica_that_was_paused_during_a_promotion_is_notified() {
     let mut world = cluster(Piece::promotable("redis", Character::Redis));
     world.administer(Deed::Disable(0, true));
     until(&mut world, 30 * SECOND, "it is not stopped", |w| w.active("redis").is_empty());
@@ -35,10 +34,10 @@ fn a_replica_that_stood_still_for_a_promotion_hears_of_it() {
     };
     until(&mut world, 30 * SECOND, "nobody is promoted", |w| promoting(w).is_some());
     let next = promoting(&world).expect("somebody is");
-    // The one that has ordered it: whoever leads next knows from the log whom to tell.
+    // Pause the DC, so that its successor must find the recipients in the log.
     let third = world.leaders()[0].0;
     assert_ne!(third, next);
-    // Nobody can shoot it for that.
+    // Prevent its fencing.
     world.hosts[third].card = Mood::Refusing;
     world.pause(third, 4 * SECOND);
     world.run_for(20 * SECOND);
@@ -47,9 +46,9 @@ fn a_replica_that_stood_still_for_a_promotion_hears_of_it() {
     peace(&world);
 }
 
-/// Seed 22002681: a start had failed half way, and the failure was forgotten before there was a quorum again.
+/// Seed 22002681: a start fails midway, and the failure expires before quorum returns.
 #[test]
-fn what_failed_to_start_is_stopped_without_a_quorum_though_that_is_forgotten() {
+fn a_failed_start_is_stopped_without_quorum_although_the_failure_expired() {
     let web =
         Piece { notify: true, failure_timeout_s: Some(2), ..Piece::plain("web", Kind::Clone) };
     let mut world = cluster(web);
@@ -64,15 +63,14 @@ fn what_failed_to_start_is_stopped_without_a_quorum_though_that_is_forgotten() {
         world.net.cut(host, other, true);
         world.net.cut(other, host, true);
     }
-    // No fencing does it for the host.
+    // Keep fencing from stopping it.
     world.hosts[host].card = Mood::Dead;
     until(&mut world, 30 * SECOND, "it goes on", |w| !w.active("web").contains(&host));
 }
 
-/// Seed 22002535: a stop had failed, no device could fence its host, and the failure was forgotten. The service went
-/// on with the parameters that it had been started with.
+/// Seed 22002535: the stop and the fencing fail, and then the failure expires.
 #[test]
-fn what_could_not_be_stopped_gets_its_new_parameters_when_that_is_forgotten() {
+fn a_resource_gets_its_new_parameters_after_its_failed_stop_expires() {
     let app = Piece { failure_timeout_s: Some(8), ..Piece::plain("app", Kind::Single) };
     let mut world = cluster(app);
     let host = place(&world, "app");
@@ -87,9 +85,8 @@ fn what_could_not_be_stopped_gets_its_new_parameters_when_that_is_forgotten() {
     assert_eq!(world.active("app").len(), 1, "{}", tail(&world));
 }
 
-/// attacks.md B6: it waited without end, and was sent to the leader again and again.
 #[test]
-fn without_a_quorum_a_newcomer_is_refused_at_once() {
+fn a_join_without_quorum_is_refused_at_once() {
     use rota_node::{Ask, Effect, Event, Now, RequestId, Told};
     let mut world = common::stands(rota_sim::setup::Setup::SMALL);
     let (digest, request) = ([2; 32], RequestId(u64::MAX));

@@ -1,4 +1,4 @@
-//! What nobody manages, or nobody is to look for: it is neither doubled nor punished.
+//! Unmanaged and unprobed resources are not started twice and cause no fencing.
 
 use rota_cib::change::{
     AttributeChange, AttributeKind, Change, Configure, Lifetime, NewValue, OperationFilter,
@@ -19,7 +19,7 @@ fn told(world: &World, since: Time, line: &str) -> usize {
     world.story.iter().filter(|(at, told)| *at >= since && told.contains(line)).count()
 }
 
-/// Has all services managed, or none; their monitors go on.
+/// Sets `is-managed` for all resources. Their monitors continue.
 fn manage(world: &mut World, is_managed: bool) {
     let document = format!(
         "<cib><configuration><rsc_defaults><meta_attributes id='m'>
@@ -34,9 +34,9 @@ fn manage(world: &mut World, is_managed: bool) {
     world.run_for(SECOND);
 }
 
-/// The cleanup was all that was known of it, and it was started beside itself.
+/// A cleanup deletes its history, so without a probe it would start twice.
 #[test]
-fn what_ran_is_looked_for_also_where_nobody_is_to_look() {
+fn a_running_resource_is_probed_despite_resource_discovery_never() {
     for kind in [Kind::Single, Kind::Promotable(1)] {
         let character = if kind == Kind::Single { Character::Plain } else { Character::Stateful };
         let piece = Piece { character, ..Piece::plain("db", kind) };
@@ -59,9 +59,9 @@ fn what_ran_is_looked_for_also_where_nobody_is_to_look() {
     }
 }
 
-/// Its monitor was ended in every plan, a thousand times a second, and nothing else was done.
+/// That would be a transition loop.
 #[test]
-fn a_monitor_that_has_failed_and_was_ended_is_not_ended_again() {
+fn a_failed_monitor_is_cancelled_only_once() {
     let mut world = cluster(vec![Piece::promotable("db", Character::Stateful)], Vec::new());
     let replica = (0..3).find(|host| !world.promoted("db").contains(host)).expect("a replica");
     manage(&mut world, false);
@@ -79,9 +79,9 @@ fn a_monitor_that_has_failed_and_was_ended_is_not_ended_again() {
     assert_eq!(told(&world, since, "cancel db_monitor"), 0, "{}", tail(&world));
 }
 
-/// The monitor was asked about what the definition says now, found nothing, and the host was fenced for it.
+/// A monitor with the new parameters would find nothing, and get the host fenced.
 #[test]
-fn what_is_edited_while_nobody_may_restart_it_is_watched_as_it_runs() {
+fn an_edited_unmanaged_resource_is_monitored_with_its_running_parameters() {
     let mut piece =
         Piece { on_fail: vec![("monitor", "fence")], ..Piece::plain("db", Kind::Single) };
     piece.habits.literal = true;
@@ -98,7 +98,7 @@ fn what_is_edited_while_nobody_may_restart_it_is_watched_as_it_runs() {
 }
 
 #[test]
-fn who_waits_is_answered_also_when_its_own_node_becomes_the_dc() {
+fn an_idle_query_is_answered_when_its_node_becomes_the_dc() {
     let mut world = cluster(vec![Piece::plain("db", Kind::Single)], Vec::new());
     let dc = world.leaders()[0].0;
     for host in &mut world.hosts {
@@ -117,7 +117,7 @@ fn who_waits_is_answered_also_when_its_own_node_becomes_the_dc() {
     fine(&world);
 }
 
-/// A service `db` with this answer to a failed monitor, and its host.
+/// A cluster with `db` and this `on-fail` for its monitor, and the host of `db`.
 fn watched(on_fail: &'static str) -> (World, usize) {
     let db = Piece { on_fail: vec![("monitor", on_fail)], ..Piece::plain("db", Kind::Single) };
     let world = cluster(vec![db], Vec::new());
@@ -125,7 +125,7 @@ fn watched(on_fail: &'static str) -> (World, usize) {
     (world, host)
 }
 
-/// The exit code of the newest record of a repeated monitor of `db`.
+/// The exit code of the latest recurring monitor record of `db`.
 fn last_answer(world: &World) -> Option<i32> {
     let cib = world.cib()?;
     let histories = cib.status.nodes.iter().flat_map(|state| &state.history);
@@ -138,9 +138,9 @@ fn fails_once(world: &mut World, host: usize) {
     until(world, 60 * SECOND, "it does not fail", |w| last_answer(w) != Some(0));
 }
 
-/// Maintenance took the record along which said that it was well again: it was restarted, or never watched again.
+/// Maintenance cancels the monitor whose record shows the recovery.
 #[test]
-fn a_failure_that_is_over_does_not_come_back_with_maintenance() {
+fn maintenance_does_not_revive_a_recovered_failure() {
     for on_fail in ["restart", "ignore", "block"] {
         let (mut world, host) = watched(on_fail);
         manage(&mut world, false);
@@ -159,11 +159,11 @@ fn a_failure_that_is_over_does_not_come_back_with_maintenance() {
     }
 }
 
-/// The cleanup left this failure, and its monitor took it for forgotten: the service stayed blocked though it was well.
+/// The cleanup leaves this failure, so the monitor must still report its end.
 #[test]
-fn the_end_of_a_failure_is_told_after_a_cleanup_of_another_one() {
+fn a_recovery_is_reported_after_the_cleanup_of_another_failure() {
     let (mut world, host) = watched("block");
-    // A cleanup that finds nothing to forget comes into no log.
+    // A cleanup with nothing to clear is not logged.
     world.change(Change::SetAttribute(AttributeChange {
         node: world.hosts[host].id.to_string().into(),
         name: "last-failure-db#start_0".into(),
@@ -179,9 +179,9 @@ fn the_end_of_a_failure_is_told_after_a_cleanup_of_another_one() {
     fine(&world);
 }
 
-/// Its old answer "not promoted" is the last one on record while its monitor rests.
+/// While the monitor is cancelled, its old result "not promoted" is the last on record.
 #[test]
-fn who_was_promoted_again_by_hand_stays_so_through_maintenance_and_a_reload() {
+fn a_manually_promoted_instance_stays_promoted_through_maintenance_and_a_reload() {
     let habits = Habits { reloads: true, ..Habits::NONE };
     let db = Piece { habits, ..Piece::promotable("db", Character::Stateful) };
     let mut world = cluster(vec![db], Vec::new());

@@ -1,5 +1,4 @@
-//! New keys for a cluster that runs: whoever does not understand the other's keys is deaf to it, so any gap
-//! would end in a fencing.
+//! Key rotation in a running cluster. Nodes with incompatible keys cannot communicate, so any gap would end in fencing.
 
 use rota_node::Ask;
 use rota_node::keys::{KeySet, Step as KeyStep};
@@ -56,7 +55,7 @@ fn lines(world: &World, what: &str) -> usize {
 }
 
 #[test]
-fn keys_are_changed_twice_in_a_row_without_a_new_view() {
+fn two_key_rotations_in_a_row_change_no_membership() {
     let mut world = cluster();
     let (by, before) = (follower(&world), view(&world, 0));
     for number in 1..=2 {
@@ -69,7 +68,7 @@ fn keys_are_changed_twice_in_a_row_without_a_new_view() {
 }
 
 #[test]
-fn who_is_away_is_waited_for_and_finds_its_way_back() {
+fn a_rotation_waits_for_an_offline_node_which_then_rejoins() {
     let mut world = cluster();
     let away = follower(&world);
     world.later(0, What::Client(Step::Leave(away)));
@@ -88,9 +87,9 @@ fn who_is_away_is_waited_for_and_finds_its_way_back() {
     peace(&world);
 }
 
-/// Whatever step it has done last, and whatever its log tells it again.
+/// At any step, and despite the replay of its log.
 #[test]
-fn who_loses_its_power_in_the_middle_finds_its_way_back() {
+fn a_node_that_loses_power_during_a_rotation_rejoins() {
     for after in 0..12 {
         let mut world = cluster();
         let victim = follower(&world);
@@ -106,9 +105,9 @@ fn who_loses_its_power_in_the_middle_finds_its_way_back() {
     }
 }
 
-/// It was switched off by its owner, and has kept its disk.
+/// The removed host keeps its disk.
 #[test]
-fn nobody_understands_who_was_removed() {
+fn no_node_accepts_the_keys_of_a_removed_one() {
     let mut world = cluster();
     let gone = follower(&world);
     world.later(0, What::Client(Step::Leave(gone)));
@@ -125,7 +124,7 @@ fn nobody_understands_who_was_removed() {
     assert_eq!(lines(&world, "loses its power"), 0);
 }
 
-/// Has another Rota take the place of the one on each host, one after the other.
+/// Installs a release of this level on each host in turn.
 fn install_everywhere(world: &mut World, level: u32) {
     for host in 0..3 {
         world.hosts[host].level = level;
@@ -136,7 +135,7 @@ fn install_everywhere(world: &mut World, level: u32) {
 }
 
 #[test]
-fn nothing_that_an_older_member_does_not_know_comes_into_the_log() {
+fn no_entry_is_logged_that_an_older_member_cannot_read() {
     let mut world = World::new(7, Setup { hosts: 3, ..Setup::SMALL });
     world.profile = Profile::of_seed(1);
     world.hosts.iter_mut().for_each(|host| host.level = 0);

@@ -1,4 +1,4 @@
-//! First looks that answer long after they have looked, and monitors that outlive their history.
+//! Probes that report long after their check.
 
 use rota_sim::admin::Deed;
 use rota_sim::agents::Trick;
@@ -18,7 +18,7 @@ fn move_by_hand(world: &mut World, from: usize, to: usize) {
 }
 
 #[test]
-fn a_refresh_is_not_answered_by_a_look_from_before_it() {
+fn an_earlier_probe_does_not_satisfy_a_refresh() {
     let mut world = cluster(vec![Piece::plain("vm", Kind::Single)], Vec::new());
     let home = place(&world, "vm");
     let other = (home + 1) % 3;
@@ -37,7 +37,7 @@ fn a_refresh_is_not_answered_by_a_look_from_before_it() {
 }
 
 #[test]
-fn the_target_of_a_migration_is_not_believed_what_it_saw_before_the_arrival() {
+fn a_probe_of_the_target_from_before_the_arrival_is_not_trusted() {
     let mut world = cluster(vec![Piece::plain("vm", Kind::Migrating)], Vec::new());
     let source = place(&world, "vm");
     will(&mut world, source, "migrate_to", Trick::Slow);

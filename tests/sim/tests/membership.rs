@@ -1,5 +1,4 @@
-//! Who belongs to the cluster: heard and following, seats, stores, memories, names. Told to the
-//! second, like the stories of single faults.
+//! Membership scenarios: unresponsive nodes, voters and learners, lost stores and lost runtime state.
 
 use rota_cib::change::{Change, Configure, Edit};
 use rota_node::Ask;
@@ -10,7 +9,7 @@ use rota_sim::fence::Mood;
 use rota_sim::setup::Setup;
 use rota_sim::world::{What, World};
 
-/// A cluster that stands and runs everything.
+/// A settled cluster of this size.
 fn cluster_of(hosts: usize) -> World {
     let mut world = World::new(7, Setup { hosts, ..Setup::SMALL });
     world.profile = Profile::of_seed(1);
@@ -37,7 +36,7 @@ fn peace(world: &World) {
     assert_eq!(world.unrest(0), None);
 }
 
-/// Where the address is.
+/// The host of the virtual IP.
 #[track_caller]
 fn vip(world: &World) -> usize {
     let active = world.active("vip");
@@ -55,7 +54,7 @@ fn leader(world: &World) -> usize {
     world.leaders()[0].0
 }
 
-/// Cuts all letters of a host, in and out; heartbeats pass.
+/// Blocks all messages to and from a host; heartbeats pass.
 fn cut_letters(world: &mut World, host: usize, cut: bool) {
     for other in (0..world.hosts.len()).filter(|other| *other != host) {
         world.net.post(host, other).cut = cut;
@@ -63,7 +62,7 @@ fn cut_letters(world: &mut World, host: usize, cut: bool) {
     }
 }
 
-/// Writes so much into the configuration that the log's letters become long.
+/// Makes a configuration change that needs large Raft messages.
 fn write_much(world: &mut World, host: usize) {
     let values = vec![("note".into(), "x".repeat(20_000).into())];
     let edits = vec![Edit::SetProperties { set: "sim".into(), values }];
@@ -71,9 +70,9 @@ fn write_much(world: &mut World, host: usize) {
     world.ask(host, Step::Change, Ask::Change(Change::Configure(configure)));
 }
 
-/// A firewall that was loaded anew stops TCP and lets heartbeats pass.
+/// A reloaded firewall blocks TCP and passes heartbeats.
 #[test]
-fn a_follower_that_is_heard_and_gets_no_letters_is_fenced_and_its_services_recovered() {
+fn a_follower_with_heartbeats_but_no_messages_is_fenced_and_its_services_recovered() {
     let mut world = cluster();
     let leader = leader(&world);
     let is_elsewhere = |name: &&str| !world.active(name).contains(&leader);
@@ -89,9 +88,9 @@ fn a_follower_that_is_heard_and_gets_no_letters_is_fenced_and_its_services_recov
     peace(&world);
 }
 
-/// It does not come back by its heartbeats alone, and is not shot again for it.
+/// Heartbeats alone do not let it rejoin, and it is not fenced again.
 #[test]
-fn who_gets_no_letters_stays_out_until_they_arrive_again() {
+fn a_node_stays_out_until_messages_reach_it_again() {
     let mut world = cluster();
     let deaf = (leader(&world) + 1) % 3;
     cut_letters(&mut world, deaf, true);
@@ -104,9 +103,9 @@ fn who_gets_no_letters_stays_out_until_they_arrive_again() {
     peace(&world);
 }
 
-/// The others elect a new DC; that one must not wait for the deaf one to say what it is doing.
+/// The new DC must not wait for the old one to report its in-flight actions.
 #[test]
-fn a_leader_that_is_heard_and_gets_no_letters_does_not_stop_the_others() {
+fn a_leader_with_heartbeats_but_no_messages_does_not_block_the_others() {
     let mut world = cluster();
     let old = leader(&world);
     cut_letters(&mut world, old, true);
@@ -127,9 +126,9 @@ fn a_leader_that_is_heard_and_gets_no_letters_does_not_stop_the_others() {
     peace(&world);
 }
 
-/// Small letters pass, so that raft's heartbeats are answered; what is long never arrives.
+/// Small messages pass, so it still answers Raft heartbeats.
 #[test]
-fn a_follower_that_gets_no_long_letters_is_lost_when_it_falls_behind() {
+fn a_follower_that_gets_no_large_messages_is_lost_when_it_falls_behind() {
     let mut world = cluster();
     let first = leader(&world);
     let deaf = (first + 1) % 3;
@@ -146,9 +145,9 @@ fn a_follower_that_gets_no_long_letters_is_lost_when_it_falls_behind() {
     peace(&world);
 }
 
-/// Its heartbeats pass, raft's too, and nothing that it has to say: it must not go on leading.
+/// Only its heartbeats and Raft heartbeats arrive.
 #[test]
-fn a_leader_whose_long_letters_reach_nobody_lets_somebody_else_lead() {
+fn a_leader_whose_large_messages_are_lost_steps_down() {
     let mut world = cluster();
     let old = leader(&world);
     for other in (0..3).filter(|other| *other != old) {
@@ -163,9 +162,9 @@ fn a_leader_whose_long_letters_reach_nobody_lets_somebody_else_lead() {
     peace(&world);
 }
 
-/// What is slow and goes on is not lost: a follower that learns is let learn.
+/// A follower that makes progress is not lost, however slow it is.
 #[test]
-fn a_follower_whose_letters_are_slow_is_no_stranger() {
+fn a_follower_with_high_latency_stays_a_member() {
     let mut world = cluster();
     let slow = (leader(&world) + 1) % 3;
     for other in (0..3).filter(|other| *other != slow) {
@@ -190,10 +189,10 @@ fn peace_within(world: &mut World, patience: Time) {
     peace(world);
 }
 
-/// Two of three have a bad record and lose their power together. The third one, up and heard all the
-/// time, does not count them at once: that must not make it look deaf to them.
+/// Two of three nodes that were lost before lose power together. The survivor has them on probation when they return,
+/// which must not get it excluded.
 #[test]
-fn a_healthy_survivor_is_not_shot_for_the_bad_record_of_the_others() {
+fn a_survivor_is_not_fenced_for_keeping_its_peers_on_probation() {
     for survivor in 0..3 {
         let mut world = cluster();
         let others = [(survivor + 1) % 3, (survivor + 2) % 3];
@@ -204,7 +203,7 @@ fn a_healthy_survivor_is_not_shot_for_the_bad_record_of_the_others() {
         others.into_iter().for_each(|host| world.power_off(host));
         world.run_for(3 * SECOND);
         others.into_iter().for_each(|host| world.power_on(host, 2 * SECOND));
-        // One of the two is to lead: what the survivor asks for does not arrive until then.
+        // Block the survivor's messages until one of the other two leads.
         others.into_iter().for_each(|host| world.net.post(survivor, host).cut = true);
         let leads = |world: &World| world.leaders().iter().any(|(host, _)| *host != survivor);
         assert!(world.run_till(20 * SECOND, leads));
@@ -215,7 +214,7 @@ fn a_healthy_survivor_is_not_shot_for_the_bad_record_of_the_others() {
     }
 }
 
-/// Seven vote; whoever comes later runs services all the same, without a vote.
+/// Seven nodes vote; further ones are learners and still run resources.
 #[test]
 fn an_eighth_and_a_ninth_node_belong_to_the_cluster_without_a_vote() {
     let mut world = cluster_of(9);
@@ -225,12 +224,12 @@ fn an_eighth_and_a_ninth_node_belong_to_the_cluster_without_a_vote() {
     world.power_off(old);
     let moved = |world: &World| world.active("vip").iter().any(|host| *host != old);
     assert!(world.run_till(10 * SECOND, moved), "the address was not moved");
-    // It is switched on again and learns what it has missed.
+    // It is powered on again and catches up.
     peace_within(&mut world, 40 * SECOND);
 }
 
 #[test]
-fn a_seat_that_is_free_again_is_given_to_one_without_a_vote() {
+fn a_learner_is_promoted_when_a_voter_is_removed() {
     let mut world = cluster_of(8);
     let lead = leader(&world);
     let gone = (0..7).find(|host| *host != lead).expect("seven vote");
@@ -249,8 +248,7 @@ fn a_seat_that_is_free_again_is_given_to_one_without_a_vote() {
     fine(&world);
 }
 
-/// Its battery is empty: the clock by which it numbers its new store is years behind. Or it was
-/// years ahead when the lost store was made.
+/// The clock that the new store's ID derives from is years behind, or was years ahead for the lost store.
 #[test]
 fn a_lost_store_is_replaced_whatever_the_clock_says() {
     let mut world = cluster();
@@ -273,7 +271,7 @@ fn a_lost_store_is_replaced_whatever_the_clock_says() {
     peace(&world);
 }
 
-/// Writes a daemon's memory as if it had seen an order of a term far beyond all that the log knows.
+/// Edits a daemon's runtime state to hold a token from a far later term than its log.
 fn remembers_the_far_future(world: &mut World, host: usize, cluster: &str) {
     let bytes = world.hosts[host].run.memory.clone().expect("it remembers something");
     let mut memory: serde_json::Value = rmp_serde::from_slice(&bytes).expect("it can be read");
@@ -283,10 +281,9 @@ fn remembers_the_far_future(world: &mut World, host: usize, cluster: &str) {
     world.hosts[host].run.memory = Some(rmp_serde::to_vec_named(&memory).expect("it is written"));
 }
 
-/// A host that was in another cluster since its boot, or one that somebody told of a term that never
-/// was: it takes orders all the same.
+/// The host must still accept requests after it was in another cluster, or saw a term that never existed.
 #[test]
-fn a_memory_from_beyond_the_log_or_of_another_cluster_stops_nothing() {
+fn runtime_state_from_a_later_term_or_another_cluster_blocks_nothing() {
     // Only early releases left the cluster out.
     let (old, new) = (crate::common::LEGACY, rota_node::level::LEVEL);
     for (level, cluster) in [(new, "another"), (new, "sim"), (old, "another"), (old, "")] {
@@ -305,9 +302,9 @@ fn a_memory_from_beyond_the_log_or_of_another_cluster_stops_nothing() {
     }
 }
 
-/// Its certificate is good, and perhaps it was removed: nobody that leads says such a thing.
+/// The sender is authenticated, but no leader would send such a token.
 #[test]
-fn a_token_of_a_term_that_the_log_does_not_know_is_not_believed() {
+fn a_token_from_a_term_beyond_the_log_is_ignored() {
     let mut world = cluster();
     let host = (leader(&world) + 1) % 3;
     for from in [world.hosts[(host + 1) % 3].id, rota_ids::NodeId(77)] {
@@ -316,7 +313,7 @@ fn a_token_of_a_term_that_the_log_does_not_know_is_not_believed() {
         let message = rota_node::message::Message::Sync { token };
         world.event(host, rota_node::Event::Peer { from, message });
     }
-    // Everything must go there.
+    // Move all resources to that host.
     let others = [(host + 1) % 3, (host + 2) % 3];
     for other in others {
         world.later(0, What::Client(Step::Standby(other, true)));
@@ -330,10 +327,9 @@ fn a_token_of_a_term_that_the_log_does_not_know_is_not_believed() {
     peace(&world);
 }
 
-/// Somebody empties /run/rota of a host that goes on running: what runs there is neither forgotten
-/// nor left without its monitors.
+/// After /run/rota is emptied, the running resources must stay known and monitored.
 #[test]
-fn a_host_that_loses_its_run_directory_looks_for_what_it_runs() {
+fn a_host_that_loses_its_run_directory_probes_its_resources() {
     let mut world = cluster();
     let host = vip(&world);
     world.crash(host, 200 * MS);
@@ -348,11 +344,11 @@ fn a_host_that_loses_its_run_directory_looks_for_what_it_runs() {
     peace(&world);
 }
 
-/// Nobody could be elected any more, and `rota cluster recover` was the only way out.
+/// Otherwise no leader could be elected without `rota cluster recover`.
 #[test]
-fn of_two_hosts_either_may_lose_its_log() {
+fn either_of_two_hosts_can_lose_its_log() {
     let mut world = cluster_of(2);
-    // Also when it is numbered by a clock that is behind.
+    // Also with a store ID from a clock that is behind.
     for (host, number) in [(0, 9_000_000), (1, 9_000_000), (0, 5)] {
         world.crash(host, SECOND);
         world.hosts[host].disk.log.lose(number);
@@ -361,27 +357,26 @@ fn of_two_hosts_either_may_lose_its_log() {
     }
 }
 
-/// Seed 20002604: it followed a leader that did not hear it, and whom nobody else followed. All three had no
-/// majority, and only two of them knew.
+/// Seed 20002604: the leader has no majority, and receives nothing from its only follower.
 #[test]
-fn who_follows_a_leader_that_does_not_hear_it_is_alone() {
+fn a_follower_of_a_leader_without_a_majority_has_no_quorum() {
     let mut world = cluster();
     let follows = vip(&world);
     let (leads, third) = ((follows + 1) % 3, (follows + 2) % 3);
-    // Nobody is shot for it.
+    // Prevent fencing.
     (0..3).for_each(|host| world.hosts[host].card = Mood::Dead);
     world.net.cut(follows, third, true);
     world.net.cut(third, follows, true);
     world.net.cut(follows, leads, true);
-    // The third one votes, and takes nothing.
+    // The third node can vote, but receives no entries.
     world.net.post(leads, third).longest = 300;
     world.run_for(60 * SECOND);
     fine(&world);
 }
 
-/// Seed 20002708: it had one shot for not hearing it, and later another one, though four of five heard each other.
+/// Seed 20002708: four of five nodes reach each other, so the leader must not fence one after another.
 #[test]
-fn a_leader_that_two_do_not_hear_gives_way() {
+fn a_leader_that_two_nodes_cannot_reach_hands_over() {
     let mut world = cluster_of(5);
     let old = leader(&world);
     let (first, second) = ((old + 1) % 5, (old + 2) % 5);

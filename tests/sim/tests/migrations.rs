@@ -1,4 +1,4 @@
-//! Migrations that break off: both ends may have the resource.
+//! Interrupted migrations, after which either node may have the resource.
 
 use rota_cib::change::{Change, Configure, Edit, List};
 use rota_node::level::{LEVEL, OWED};
@@ -18,7 +18,7 @@ fn is_told(world: &World, since: Time, what: &str) -> bool {
     world.story.iter().any(|(at, line)| *at >= since && line.contains(what))
 }
 
-/// A migration has just begun, and goes so. With its source and its target.
+/// A cluster in which a migration with this fault has just begun, and its source and target.
 fn migrating(trick: Trick, before: impl FnOnce(&mut World)) -> (World, usize, usize) {
     let mut world = cluster(vec![migrant()], Vec::new());
     before(&mut world);
@@ -46,16 +46,16 @@ fn migrate(mut world: World, trick: Trick) -> (World, usize, usize) {
     (world, source, target)
 }
 
-/// The target had stopped it for want of a quorum before it arrived, and that was taken for the last word.
+/// The target's stop without quorum precedes the arrival, so it proves nothing.
 #[test]
-fn what_arrives_without_a_quorum_is_looked_for() {
+fn a_resource_that_arrives_without_quorum_is_probed() {
     for first_back in 0..3 {
         let (mut world, ..) = migrating(Trick::Slow, |world| world.net.migrates_apart = true);
         world.run_for(200 * MS);
         (0..3).for_each(|host| cut_off(&mut world, host, true));
         world.run_for(8 * SECOND);
         assert!(is_told(&world, 0, "ends vm_migrate_to"), "{}", tail(&world));
-        // Who tells first what it did alone is chance.
+        // Vary which node reports its results first.
         cut_off(&mut world, first_back, false);
         world.run_for(20 * MS);
         (0..3).for_each(|host| cut_off(&mut world, host, false));
@@ -65,7 +65,7 @@ fn what_arrives_without_a_quorum_is_looked_for() {
     }
 }
 
-/// The next DC asked the target before it had arrived, and nobody asked again.
+/// The next DC's probe of the target may precede the arrival.
 #[test]
 fn a_refresh_does_not_end_a_migration_under_way() {
     let ways = [(true, SECOND), (false, SECOND), (false, 2 * SECOND)];
@@ -101,7 +101,7 @@ fn lead(world: &mut World, host: usize) {
     }
 }
 
-/// Its history said that nothing runs there.
+/// The target's history does not show the resource.
 #[test]
 fn a_target_that_leaves_has_left_running_what_may_have_arrived() {
     let (mut world, _, target) = migrating(Trick::Lie, |_| {});
@@ -116,7 +116,7 @@ fn a_target_that_leaves_has_left_running_what_may_have_arrived() {
     place(&world, "vm");
 }
 
-/// No node is to be asked whether it runs there.
+/// Sets `resource-discovery=never` on all nodes.
 fn never(world: &mut World) {
     let nodes = (0..3).map(|host| world.name(host).to_string());
     let place = |node| {
@@ -128,9 +128,9 @@ fn never(world: &mut World) {
     world.run_for(5 * SECOND);
 }
 
-/// Its source lost its power when it had arrived, and the target was never to be asked.
+/// The source loses power after the arrival.
 #[test]
-fn a_target_is_asked_though_a_constraint_says_never() {
+fn the_target_is_probed_despite_resource_discovery_never() {
     let (mut world, source, target) = migrating(Trick::Slow, never);
     world.administer(Deed::Ban(0, target, 600));
     arrives_unheard(&mut world, source);
@@ -140,7 +140,7 @@ fn a_target_is_asked_though_a_constraint_says_never() {
     place(&world, "vm");
 }
 
-/// The record of the first arrival passed for that of the second one.
+/// The record of the first arrival must not count for the second.
 #[test]
 fn a_migration_is_not_over_because_an_earlier_one_went_the_same_way() {
     let there_and_back = |world: &mut World| {
@@ -173,7 +173,7 @@ fn a_minority_stops_what_arrives_after_it_has_stopped_everything() {
 }
 
 #[test]
-fn what_is_deleted_on_its_way_is_stopped_wherever_it_gets() {
+fn a_resource_deleted_during_its_migration_is_stopped_on_either_node() {
     let ways = [Trick::Slow, Trick::Lie].map(|trick| [(trick, false), (trick, true)]);
     for (trick, dc_dies) in ways.concat() {
         let (mut world, ..) = migrating(trick, |_| {});
@@ -188,7 +188,7 @@ fn what_is_deleted_on_its_way_is_stopped_wherever_it_gets() {
 }
 
 #[test]
-fn a_handful_of_worlds_survives_faults_that_are_aimed_at_migrations() {
+fn some_seeds_survive_faults_during_migrations() {
     for seed in [10_012, 10_057, 116_006, 116_014, 116_040] {
         let setup = Setup { hosts: 3, ..Setup::rough(seed).with_habits(seed) }.with_a_migrant();
         let (setup, profile) = (Some(setup), Some(Profile::rough(seed).moving()));
@@ -197,9 +197,9 @@ fn a_handful_of_worlds_survives_faults_that_are_aimed_at_migrations() {
     }
 }
 
-/// Its failure was forgotten first, and with it that anything had begun.
+/// Clearing its failure must not erase that the start has begun.
 #[test]
-fn what_is_deleted_while_its_start_fails_is_stopped() {
+fn a_resource_deleted_during_a_failing_start_is_stopped() {
     let mut world = cluster(vec![Piece::plain("vip", Kind::Single)], Vec::new());
     (0..3).for_each(|host| world.trick(host, "extra", "start", Trick::Hang));
     world.administer(Deed::Add);
@@ -209,7 +209,7 @@ fn what_is_deleted_while_its_start_fails_is_stopped() {
     assert!(is_told(&world, 0, "ends extra_stop"), "{}", tail(&world));
 }
 
-/// It has arrived, nobody has heard of it, and its source is about to lose its power.
+/// Lets the resource arrive while the source hangs and cannot report that.
 fn arrives_unheard(world: &mut World, source: usize) {
     let since = world.story.iter().rfind(|(_, line)| line.contains("begins vm_migrate_to"));
     world.run_until(since.expect("it has begun").0 + 3_700 * MS);
@@ -218,7 +218,7 @@ fn arrives_unheard(world: &mut World, source: usize) {
 }
 
 #[test]
-fn a_target_is_asked_though_it_is_banned_on_the_way_and_never_to_be_asked() {
+fn a_target_that_is_banned_without_discovery_during_the_migration_is_probed() {
     let (mut world, source, target) = migrating(Trick::Slow, |_| {});
     let node = world.name(target);
     let ban = format!("node='{node}' score='-INFINITY' resource-discovery='never'");
@@ -231,7 +231,7 @@ fn a_target_is_asked_though_it_is_banned_on_the_way_and_never_to_be_asked() {
 }
 
 #[test]
-fn what_is_deleted_and_forgotten_on_its_way_is_stopped_as_well() {
+fn a_resource_deleted_and_refreshed_during_its_migration_is_stopped() {
     let (mut world, source, _) = migrating(Trick::Slow, |_| {});
     delete(&mut world);
     world.run_for(SECOND);
@@ -248,9 +248,9 @@ fn delete(world: &mut World) {
     world.change(Change::Configure(Configure { edits, ..Configure::default() }));
 }
 
-/// The target was asked, and told to stop, by the new parameters: what had arrived ran on beside its successor.
+/// A probe and a stop with the new parameters would miss the instance that has arrived.
 #[test]
-fn what_is_edited_on_its_way_is_stopped_as_what_was_sent() {
+fn a_resource_edited_during_its_migration_is_stopped_with_its_old_parameters() {
     let faults: [fn(&mut World, usize); 3] = [
         |_, _| {},
         |world, _| world.crash(world.leaders()[0].0, 200 * MS),
@@ -272,16 +272,16 @@ fn what_is_edited_on_its_way_is_stopped_as_what_was_sent() {
         fine(&world);
         let runs_as = &world.hosts[place(&world, "vm")].run.services.editions;
         assert_eq!(runs_as.get("vm").map(|edition| edition.as_str()), Some("2"), "fault {fault}");
-        // It is not started over what has arrived.
+        // No instance with the old parameters may remain.
         world.administer(Deed::Disable(0, true));
         world.run_for(10 * SECOND);
         assert_eq!(world.active("vm"), [0_usize; 0], "fault {fault}\n{}", tail(&world));
     }
 }
 
-/// The target looked for what was sent, found nothing, and looked for that again without end.
+/// The target must not keep probing with the old parameters.
 #[test]
-fn what_is_edited_and_never_arrives_is_started_anew() {
+fn an_edited_resource_that_never_arrives_starts_with_its_new_parameters() {
     let (mut world, source, _) = migrating(Trick::Slow, |_| {});
     world.administer(Deed::Edit(0));
     world.run_for(100 * MS);
@@ -292,12 +292,12 @@ fn what_is_edited_and_never_arrives_is_started_anew() {
     assert_eq!(runs_as.get("vm").map(|edition| edition.as_str()), Some("2"));
 }
 
-/// A migration breaks off, its target is asked too soon, and the stop at its source fails and expires.
+/// A migration is interrupted, its target is probed too early, and the stop on its source fails and expires.
 fn expiring(level: u32, dc: usize, trick: Trick, is_probed: bool) -> World {
     let vm = Piece { failure_timeout_s: Some(10), ..migrant() };
     let mut world = stands_at(level, Setup::of_pieces(vec![vm], Vec::new()));
     lead(&mut world, dc);
-    // Quorum can spare neither of the others: nobody is fenced for the stop.
+    // Quorum needs both remaining nodes, so the failed stop causes no fencing.
     world.later(0, What::Client(Step::Leave(2)));
     world.run_for(10 * SECOND);
     if !is_probed {
@@ -314,9 +314,9 @@ fn expiring(level: u32, dc: usize, trick: Trick, is_probed: bool) -> World {
     world
 }
 
-/// The target was to be asked again after a stop at the source that never ended well.
+/// The second probe waits for a successful stop on the source, which never comes.
 #[test]
-fn a_target_is_asked_when_a_failure_at_the_source_expires() {
+fn the_target_is_probed_when_a_failure_on_the_source_expires() {
     let ways = [Trick::Slow, Trick::Lie, Trick::Hang].map(|trick| [(trick, false), (trick, true)]);
     let ways = ways.concat();
     let wrong_at = |level| -> Vec<String> {

@@ -1,4 +1,4 @@
-//! Two hosts and nobody else: whoever is left goes on, and never both.
+//! Two-node clusters: the survivor continues, and never both nodes.
 
 use rota_cib::change::{Change, Configure, Edit};
 use rota_ids::WallTime;
@@ -33,7 +33,7 @@ fn cut(world: &mut World, cut: bool) {
 }
 
 #[test]
-fn whoever_is_left_takes_over_within_a_second() {
+fn the_survivor_takes_over_within_a_second() {
     for host in [0, 1] {
         let mut world = pair();
         world.planning_max = SECOND / 100;
@@ -51,7 +51,7 @@ fn whoever_is_left_takes_over_within_a_second() {
 }
 
 #[test]
-fn when_the_cable_between_them_is_cut_one_goes_on_and_nothing_is_stopped_there() {
+fn after_a_split_one_node_continues_without_stopping_anything() {
     let mut world = pair();
     let leader = world.leaders()[0].0;
     let since = world.now;
@@ -67,9 +67,9 @@ fn when_the_cable_between_them_is_cut_one_goes_on_and_nothing_is_stopped_there()
     peace(&world);
 }
 
-/// It had the first shot if it led, and was waited for though it could not shoot.
+/// It cannot reach the fence devices, so its turn need not be awaited.
 #[test]
-fn who_has_lost_all_its_cables_is_not_waited_for() {
+fn a_fully_disconnected_peer_is_fenced_without_delay() {
     for host in [0, 1] {
         let mut world = pair_with_arp_check();
         cut(&mut world, true);
@@ -83,9 +83,9 @@ fn who_has_lost_all_its_cables_is_not_waited_for() {
     }
 }
 
-/// The other one has told a card at once, which takes its time.
+/// The peer has already sent its power-off to a slow BMC.
 #[test]
-fn who_finds_the_cards_again_a_moment_later_does_not_shoot_back() {
+fn a_node_that_regains_the_bmc_network_does_not_fence_back() {
     let mut world = pair_with_arp_check();
     let leader = world.leaders()[0].0;
     world.hosts[leader].card = Mood::Slow;
@@ -99,9 +99,9 @@ fn who_finds_the_cards_again_a_moment_later_does_not_shoot_back() {
     assert_eq!(world.hosts[1 - leader].boot, boot, "{}", tail(&world));
 }
 
-/// A card that is not reached is told again and again, and both were told in the moment in which they were back.
+/// Otherwise both retried power-offs would hit when the BMCs return.
 #[test]
-fn nobody_tries_to_shoot_before_a_card_has_answered() {
+fn no_power_off_is_sent_before_a_bmc_has_answered() {
     let mut world = pair();
     cut(&mut world, true);
     world.net.no_bmc.fill(true);
@@ -119,7 +119,7 @@ fn nobody_tries_to_shoot_before_a_card_has_answered() {
 }
 
 #[test]
-fn who_may_have_been_shot_a_moment_ago_does_not_shoot_at_once() {
+fn a_node_that_may_just_have_been_fenced_delays_its_own_fencing() {
     let mut world = pair_with_arp_check();
     let leader = world.leaders()[0].0;
     world.hosts[leader].card = Mood::Slow;
@@ -136,7 +136,7 @@ fn who_may_have_been_shot_a_moment_ago_does_not_shoot_at_once() {
 }
 
 #[test]
-fn a_switch_for_everything_that_is_out_for_seconds_costs_none_of_two() {
+fn a_short_outage_of_all_networks_fences_neither_node() {
     let mut world = pair();
     let since = world.now;
     cut(&mut world, true);
@@ -148,9 +148,9 @@ fn a_switch_for_everything_that_is_out_for_seconds_costs_none_of_two() {
     assert_eq!(power_losses(&world, since), 0, "{}", tail(&world));
 }
 
-/// Its proof could not come into the log without it, and it was switched off once more in the middle of its boot.
+/// The verdict cannot be committed without its vote, and a race would power it off during its boot.
 #[test]
-fn who_is_shot_for_a_failed_stop_is_not_shot_again_for_being_lost() {
+fn a_node_fenced_for_a_failed_stop_is_not_fenced_again_as_lost() {
     let mut world = pair();
     let sick = 1 - world.leaders()[0].0;
     let (piece, id) = if place(&world, "vip") == sick { (0, "vip") } else { (1, "db") };
@@ -163,9 +163,9 @@ fn who_is_shot_for_a_failed_stop_is_not_shot_again_for_being_lost() {
     assert!(world.hosts[sick].boot.is_some());
 }
 
-/// No device works: each keeps what it has, and takes nothing from the other one.
+/// Neither node takes over the other's resources.
 #[test]
-fn two_that_cannot_prove_each_other_off_keep_what_they_have() {
+fn two_nodes_that_cannot_fence_each_other_keep_their_resources() {
     let mut world = pair();
     (0..2).for_each(|host| world.hosts[host].card = Mood::Dead);
     let (vip, db) = (place(&world, "vip"), place(&world, "db"));
@@ -178,13 +178,13 @@ fn two_that_cannot_prove_each_other_off_keep_what_they_have() {
     peace(&world);
 }
 
-/// The other one may have gone on alone since, and hold what this one knows nothing of.
+/// The peer may have continued alone, and have newer state.
 #[test]
-fn who_boots_alone_waits_for_the_other_one() {
+fn a_node_that_boots_alone_waits_for_its_peer() {
     let mut world = pair();
     world.power_off(0);
     until(&mut world, 2 * SECOND, "nothing is recovered", |w| w.active("vip") == [1]);
-    // Nobody switches it on, and the one that went on dies.
+    // The first node is not powered on, and the survivor dies.
     (0..2).for_each(|host| world.hosts[host].card = Mood::Dead);
     world.later(0, What::Client(Step::Change));
     world.run_for(2 * SECOND);
@@ -203,7 +203,7 @@ fn who_boots_alone_waits_for_the_other_one() {
 }
 
 #[test]
-fn one_may_leave_and_the_other_one_goes_on() {
+fn one_node_continues_after_the_other_shuts_down() {
     for host in [0, 1] {
         let mut world = pair();
         world.later(0, What::Client(Step::Leave(host)));
@@ -222,9 +222,8 @@ fn one_may_leave_and_the_other_one_goes_on() {
     }
 }
 
-/// A word is enough where no device works.
 #[test]
-fn somebody_may_vouch_for_the_other_one() {
+fn a_manual_confirmation_lets_the_survivor_continue() {
     let mut world = pair();
     let left = 1 - place(&world, "vip");
     (0..2).for_each(|host| world.hosts[host].card = Mood::Dead);
@@ -240,9 +239,9 @@ fn somebody_may_vouch_for_the_other_one() {
     until(&mut world, 2 * SECOND + 500 * MS, "nothing is recovered", |w| w.active("vip") == [left]);
 }
 
-/// Seed 31100237 of worlds of two.
+/// Seed 31100237 with two hosts.
 #[test]
-fn who_has_lost_its_log_and_its_memory_says_no_goodbye() {
+fn a_node_without_log_and_runtime_state_reports_no_clean_shutdown() {
     let mut world = pair();
     let host = place(&world, "vip");
     (0..2).for_each(|each| world.hosts[each].card = Mood::Dead);
@@ -257,15 +256,14 @@ fn who_has_lost_its_log_and_its_memory_says_no_goodbye() {
     assert_eq!(world.active("vip"), [host]);
 }
 
-/// Seed 24000040: one of three had lost its log and was learning it again, and the vote of a second was on its way when
-/// that one died. The last one had it shot each time that it came back.
+/// Seed 24000040: one of three nodes is resynchronising when a second dies. That one must not be fenced at each return.
 #[test]
-fn of_three_without_a_log_on_one_nobody_is_shot_twice() {
+fn no_node_is_fenced_twice_while_another_resynchronises() {
     let pieces = vec![Piece::plain("vip", Kind::Single)];
     let mut world = stands(Setup::of_pieces(pieces, Vec::new()));
     let leader = world.leaders()[0].0;
     let (learns, dies) = ((leader + 1) % 3, (leader + 2) % 3);
-    // It gets nothing long.
+    // Large messages do not reach it.
     world.net.post(leader, learns).longest = 300;
     world.crash(learns, 200 * MS);
     world.hosts[learns].disk.log.lose(9_000_000);
@@ -283,9 +281,9 @@ fn of_three_without_a_log_on_one_nobody_is_shot_twice() {
     assert!(power_losses(&world, since) <= 2, "{}", tail(&world));
 }
 
-/// A bond that changes its cable is silent for a moment.
+/// A bond failover interrupts the link briefly.
 #[test]
-fn a_cable_that_is_out_for_a_second_costs_none_of_two() {
+fn a_one_second_link_outage_fences_neither_node() {
     for span in [500, 1_000, 1_400] {
         let mut world = pair();
         let since = world.now;
@@ -298,9 +296,9 @@ fn a_cable_that_is_out_for_a_second_costs_none_of_two() {
     }
 }
 
-/// It was off for days while the other one went on alone, whose disk is lost now.
+/// It was off while its peer continued alone, and the peer's disk is now lost.
 #[test]
-fn who_was_away_does_not_go_on_from_its_old_log() {
+fn a_node_that_was_offline_does_not_continue_from_its_old_log() {
     let mut world = pair();
     world.power_off(0);
     until(&mut world, 2 * SECOND, "nothing is recovered", |w| w.active("vip") == [1]);
@@ -315,9 +313,9 @@ fn who_was_away_does_not_go_on_from_its_old_log() {
     assert!(world.leaders().is_empty() && world.active("vip").is_empty(), "{}", tail(&world));
 }
 
-/// Cards lock out whoever tries a wrong password again and again.
+/// BMCs lock out repeated failed logins.
 #[test]
-fn a_card_that_says_no_is_not_asked_again_and_again() {
+fn a_refusing_bmc_is_retried_with_back_off() {
     let mut world = pair();
     (0..2).for_each(|host| world.hosts[host].card = Mood::Refusing);
     let since = world.now;
@@ -329,9 +327,9 @@ fn a_card_that_says_no_is_not_asked_again_and_again() {
     assert!(asked < 60, "{asked} times\n{}", tail(&world));
 }
 
-/// Without fencing both stop when they lose each other. A word was refused, and `recover` the only way out.
+/// Without fencing, both nodes stop their resources when they lose contact.
 #[test]
-fn a_word_is_enough_where_nobody_is_fenced() {
+fn a_manual_confirmation_works_with_fencing_disabled() {
     let pieces = vec![Piece::plain("vip", Kind::Single)];
     let setup = Setup { hosts: 2, fences: false, ..Setup::of_pieces(pieces, Vec::new()) };
     let mut world = stands(setup);
@@ -343,9 +341,9 @@ fn a_word_is_enough_where_nobody_is_fenced() {
     until(&mut world, 3 * SECOND, "nothing is recovered", |w| w.active("vip") == [left]);
 }
 
-/// Started again it had no quorum and knew of no shot: the other one stayed off, and all services down.
+/// The restarted daemon has no quorum until it powers its peer on.
 #[test]
-fn who_is_killed_in_the_middle_of_a_reboot_ends_it_when_it_is_started_again() {
+fn a_daemon_killed_during_a_reboot_completes_it_after_its_restart() {
     for (host, is_killed_at_once) in [(0, true), (0, false), (1, true), (1, false)] {
         let mut world = pair();
         let since = world.now;
@@ -353,7 +351,7 @@ fn who_is_killed_in_the_middle_of_a_reboot_ends_it_when_it_is_started_again() {
         let is_told = |w: &World, what: &str| {
             w.story.iter().any(|(at, line)| *at > since && line.contains(what))
         };
-        // Nobody shoots before a card has answered.
+        // No power-off is sent before the BMC has answered.
         until(&mut world, 20 * SECOND, "nobody looks", |w| is_told(w, "is told 'status'"));
         world.hosts[host].card = if is_killed_at_once { Mood::Slow } else { Mood::Mute };
         until(&mut world, 20 * SECOND, "nobody is shot", |w| is_told(w, "is told 'off'"));
@@ -367,15 +365,15 @@ fn who_is_killed_in_the_middle_of_a_reboot_ends_it_when_it_is_started_again() {
     }
 }
 
-/// Nobody leads during a race, and who had switched the fast one off switched it on again after five seconds.
+/// There is no leader during a race, so the executor might power the first supply on before the second is off.
 #[test]
-fn a_host_with_a_slow_strip_does_not_live_on_by_the_fast_one() {
+fn both_supplies_are_off_together_despite_a_slow_pdu() {
     let pieces = ["vip", "db"].map(|id| Piece::plain(id, Kind::Single)).into();
     let mut world =
         stands(Setup { hosts: 2, supplies: true, ..Setup::of_pieces(pieces, Vec::new()) });
     for host in [0, 1, 0, 1, 0, 1] {
         let since = world.now;
-        // Each order takes its own time, up to 20 s.
+        // Each command has its own delay, up to 20 s.
         world.hosts[host].card = Mood::Slow;
         world.pause(host, 600 * SECOND);
         until(&mut world, 90 * SECOND, "nothing is recovered", |w| {

@@ -3,7 +3,7 @@
 use rota_sim::run::{Plan, run};
 
 #[test]
-fn a_handful_of_worlds_survives_chance() {
+fn some_seeds_survive_random_faults() {
     for seed in 1..=6 {
         let outcome = run(&Plan::of(seed, 4));
         let found = outcome.violation.as_ref().map(|violation| violation.what.as_str());
@@ -12,7 +12,7 @@ fn a_handful_of_worlds_survives_chance() {
 }
 
 #[test]
-fn a_seed_is_the_same_world_each_time() {
+fn a_seed_gives_a_reproducible_run() {
     let (one, other) = (run(&Plan::of(3, 3)), run(&Plan::of(3, 3)));
     assert_eq!(one.world.events, other.world.events);
     assert_eq!(one.world.story, other.world.story);

@@ -1,4 +1,4 @@
-//! What nobody's seeds had found, and people who read the engine did.
+//! Regression scenarios for bugs that code review found and random runs did not.
 
 use rota_node::report;
 use rota_node::sight::Sight;
@@ -19,15 +19,15 @@ fn cluster(piece: Piece) -> World {
     stands(Setup::of_pieces(vec![piece], Vec::new()))
 }
 
-/// How often a line was told since then.
+/// How often this text was logged since then.
 fn told(world: &World, since: Time, what: &str) -> usize {
     world.story.iter().filter(|(at, line)| *at > since && line.contains(what)).count()
 }
 
-/// A cluster is brought over from another manager while its services run, and then one of them gets another
-/// address. The old one was to be taken down by the new definition: it stayed for ever.
+/// A running service is adopted from another cluster manager, and then gets a new address. A stop with the new
+/// definition would leave the old address up.
 #[test]
-fn what_ran_before_there_was_a_cluster_is_taken_down_as_what_it_is() {
+fn an_adopted_resource_is_stopped_with_the_parameters_that_it_was_found_with() {
     let habits = Habits { literal: true, begun_before: true, ..Habits::NONE };
     let mut world = cluster(Piece { habits, ..Piece::plain("vip", Kind::Single) });
     assert_eq!(told(&world, 0, "agent start vip"), 0, "{}", tail(&world));
@@ -36,9 +36,9 @@ fn what_ran_before_there_was_a_cluster_is_taken_down_as_what_it_is() {
     peace(&world);
 }
 
-/// While the promoted instance takes up a parameter it is to be demoted, and another one promoted.
+/// A switchover is requested while the primary reloads.
 #[test]
-fn who_reloads_while_it_is_promoted_is_demoted_before_another_one_is_promoted() {
+fn a_reloading_primary_is_demoted_before_another_is_promoted() {
     let habits = Habits { reloads: true, ..Habits::NONE };
     for after in [0, 5, 20, 60, 150, 400] {
         let mut world = cluster(Piece { habits, ..Piece::promotable("pg", Character::Stateful) });
@@ -59,10 +59,10 @@ fn who_reloads_while_it_is_promoted_is_demoted_before_another_one_is_promoted() 
     }
 }
 
-/// A host lacks the configuration file of a service and leaves in peace. It was shot when the service was
-/// started again elsewhere: a first look that could not look had passed for one that had found something.
+/// The host lacks the service's configuration file, and shuts down cleanly. It must not be fenced when the service
+/// starts elsewhere.
 #[test]
-fn who_could_not_even_look_has_left_nothing_behind() {
+fn a_probe_without_its_prerequisites_does_not_count_as_left_running() {
     let mut world = cluster(Piece::plain("db", Kind::Single));
     let other = (place(&world, "db") + 1) % 3;
     for operation in ["start", "monitor"] {
@@ -81,9 +81,9 @@ fn who_could_not_even_look_has_left_nothing_behind() {
     assert_eq!(power_losses(&world, since), 0, "{}", tail(&world));
 }
 
-/// What watches that a service is not where it should not be has failed there once; then the service comes.
+/// A monitor for the stopped role fails once, and then the service moves to that node.
 #[test]
-fn a_watch_that_has_failed_is_ended_once() {
+fn a_failed_monitor_for_the_stopped_role_is_cancelled_once() {
     let habits = Habits { watched_off_s: Some(7), ..Habits::NONE };
     let mut world = cluster(Piece { habits, ..Piece::plain("db", Kind::Single) });
     let old = place(&world, "db");
@@ -99,10 +99,9 @@ fn a_watch_that_has_failed_is_ended_once() {
     assert!(world.checks.plannings < before + 5, "{}", tail(&world));
 }
 
-/// The main loop of a host hangs and its heartbeats go on. It is shot for that, and the device switches another
-/// host: "off" was believed, and its database started a second time.
+/// The hung host's fence device controls another host. Trusting its "off" would start the database twice.
 #[test]
-fn whose_loop_hangs_is_not_off_while_it_talks() {
+fn a_hung_host_that_sends_heartbeats_does_not_count_as_fenced() {
     let db = Piece::plain("db", Kind::Single);
     let setup = Setup { hosts: 5, ..Setup::of_pieces(vec![db], Vec::new()) };
     let mut world = stands(setup);
@@ -120,7 +119,7 @@ fn whose_loop_hangs_is_not_off_while_it_talks() {
     fine(&world);
 }
 
-/// Backups make the disks of two hosts slow. The third one stopped all that it ran, for want of a quorum.
+/// Backups slow down the disks of two hosts. The third must not stop its resources for lack of quorum.
 #[test]
 fn slow_disks_of_others_stop_nothing() {
     let mut world = cluster(Piece::plain("db", Kind::Single));
@@ -140,9 +139,9 @@ fn slow_disks_of_others_stop_nothing() {
     }
 }
 
-/// Each vote has to be written. Whoever stood again too soon threw away those that were on their way.
+/// Each vote must be written to disk, and an early new candidacy discards the votes in transit.
 #[test]
-fn somebody_is_elected_whatever_the_disks_need() {
+fn a_leader_is_elected_despite_slow_disks() {
     for takes in [120, 400, 2_200] {
         let mut world = cluster(Piece::plain("db", Kind::Single));
         (0..3).for_each(|each| world.disk_slow(each, takes * MS));
@@ -154,9 +153,9 @@ fn somebody_is_elected_whatever_the_disks_need() {
     }
 }
 
-/// All hosts wait for the same storage, and go on one after the other: the last one was shot.
+/// All hosts stall on shared storage, and resume one after the other.
 #[test]
-fn nobody_is_shot_for_a_storage_that_all_wait_for() {
+fn no_host_is_fenced_after_a_shared_stall() {
     for (second, third) in [(100, 800), (20, 1_500), (700, 2_500), (0, 0)] {
         let mut world = cluster(Piece::plain("db", Kind::Single));
         let since = world.now;
@@ -171,7 +170,7 @@ fn nobody_is_shot_for_a_storage_that_all_wait_for() {
 
 /// The cable between the DC and one host is out for a moment, and again a while later.
 #[test]
-fn a_cable_that_is_out_twice_costs_nobody() {
+fn two_short_link_outages_cause_no_fencing() {
     for milliseconds in [450, 600, 900] {
         let mut world = cluster(Piece::plain("db", Kind::Single));
         let leader = world.leaders()[0].0;
@@ -192,10 +191,9 @@ fn a_cable_that_is_out_twice_costs_nobody() {
     }
 }
 
-/// Nobody can be fenced, and the DC is frozen for a minute. It woke with the majority that it had heard before,
-/// and began what was due by then.
+/// Fencing is disabled, and the DC is frozen for a minute. Its earlier contacts must not count as quorum.
 #[test]
-fn a_dc_that_was_frozen_begins_nothing_before_it_has_heard_the_others() {
+fn a_dc_that_was_frozen_starts_nothing_before_it_reaches_the_others() {
     let db = Piece::plain("db", Kind::Single);
     let mut world = stands(Setup { fences: false, ..Setup::of_pieces(vec![db], Vec::new()) });
     let leader = world.leaders()[0].0;
@@ -219,8 +217,8 @@ fn a_dc_that_was_frozen_begins_nothing_before_it_has_heard_the_others() {
     assert_eq!(told(&world, since, "begins db_start_0"), 0, "{}", tail(&world));
 }
 
-/// A firewall on the DC drops datagrams and lets streams pass. The others had lost it and went on following it:
-/// nobody led who could have made a view.
+/// A firewall on the DC drops datagrams and passes streams. If the others kept following it, no membership could be
+/// installed.
 #[test]
 fn a_dc_whose_heartbeats_are_blocked_does_not_stay_dc() {
     for (hosts, later) in [3, 5].into_iter().flat_map(|n| (0..3).map(move |k| (n, k * 27 * MS))) {
@@ -237,9 +235,9 @@ fn a_dc_whose_heartbeats_are_blocked_does_not_stay_dc() {
     }
 }
 
-/// All lose a dead host in the same moment. The DC waited for the next heartbeat of the others to learn that.
+/// The DC must not wait for the others' next heartbeats to learn that they have lost it too.
 #[test]
-fn a_dead_host_is_given_up_as_soon_as_all_have_lost_it() {
+fn a_dead_host_is_declared_lost_as_soon_as_all_have_detected_it() {
     for later in [0, 17, 34] {
         let mut world = cluster(Piece::plain("db", Kind::Single));
         world.run_for(later * MS);
@@ -254,7 +252,7 @@ fn a_dead_host_is_given_up_as_soon_as_all_have_lost_it() {
     }
 }
 
-/// A primary that is not on the DC, beside a clone that will not stop there. Its host takes long to be switched off.
+/// A primary on a host other than the DC, with a clone that will fail to stop there and a slow BMC.
 fn doomed_primary() -> (World, usize) {
     let pieces =
         vec![Piece::promotable("pg", Character::Stateful), Piece::plain("cx", Kind::Clone)];
@@ -267,9 +265,9 @@ fn doomed_primary() -> (World, usize) {
     (world, primary)
 }
 
-/// The view that follows the proof made another plan, which found nothing on that host.
+/// The membership change after the fencing causes a new transition, which sees nothing on that host.
 #[test]
-fn replicas_hear_that_a_primary_has_stopped_which_was_shot_alive() {
+fn replicas_are_notified_of_the_stop_of_a_primary_fenced_while_online() {
     let (mut world, primary) = doomed_primary();
     let since = world.now;
     world.administer(Deed::Ban(1, primary, 600));
@@ -277,9 +275,9 @@ fn replicas_hear_that_a_primary_has_stopped_which_was_shot_alive() {
     assert_eq!(told(&world, since, "begins pg_post_notify_stop"), 2, "{}", tail(&world));
 }
 
-/// The view came a moment before the proof: the plan was stale by then, and the next one found nothing there.
+/// The membership change aborts the transition just before the verdict.
 #[test]
-fn replicas_hear_that_a_primary_has_stopped_whose_proof_comes_with_the_view() {
+fn replicas_are_notified_when_the_verdict_and_the_membership_change_coincide() {
     let (mut world, primary) = doomed_primary();
     world.hosts[primary].card = Mood::Good;
     let since = world.now;
@@ -288,10 +286,10 @@ fn replicas_hear_that_a_primary_has_stopped_whose_proof_comes_with_the_view() {
     assert_eq!(told(&world, since, "begins pg_post_notify_stop"), 2, "{}", tail(&world));
 }
 
-/// While the primary's host is being shot, the stop fails on the others as well. The next plan held all three for
-/// doomed and told nobody anything; then two were spared.
+/// While the primary's host is being fenced, the stop fails on the others too. They are spared, and so need the
+/// notification.
 #[test]
-fn who_will_be_spared_hears_of_the_primary_that_is_shot() {
+fn spared_nodes_are_notified_of_the_fenced_primary() {
     let (mut world, primary) = doomed_primary();
     let since = world.now;
     (1..3).for_each(|next| world.trick((primary + next) % 3, "cx", "stop", Trick::Hang));
@@ -307,10 +305,9 @@ fn who_will_be_spared_hears_of_the_primary_that_is_shot() {
     assert!(troubles.iter().any(|trouble| says_so(&trouble.what)), "{troubles:#?}");
 }
 
-/// A stop fails on all of seven hosts. The DC has one shot, and is lost before the proof is in the log: the next DC
-/// took that one for merely lost, and had a second one shot.
+/// A stop fails on all seven hosts. The DC fences one, and is lost before the verdict is committed.
 #[test]
-fn a_new_dc_shoots_nobody_else_for_the_same_stop() {
+fn a_new_dc_fences_no_second_host_for_the_same_stop() {
     let cx = Piece::plain("cx", Kind::Clone);
     let mut world = stands(Setup { hosts: 7, ..Setup::of_pieces(vec![cx], Vec::new()) });
     let (leader, since) = (world.leaders()[0].0, world.now);
@@ -322,7 +319,7 @@ fn a_new_dc_shoots_nobody_else_for_the_same_stop() {
     assert_eq!(power_losses(&world, since), 2, "{}", tail(&world));
 }
 
-/// The record of its promotion was all that said that it had recovered, and that of the demotion took its place.
+/// The demotion's record replaces that of the promotion, which showed the recovery.
 #[test]
 fn a_primary_that_was_recovered_long_ago_is_only_demoted() {
     let mut world = cluster(Piece::promotable("pg", Character::Stateful));

@@ -1,4 +1,4 @@
-//! A daemon has lost its memory while services run that are no longer what the configuration says.
+//! A daemon loses its runtime state while services run with an outdated definition.
 
 use rota_cib::change::{Change, Configure, Edit, List};
 use rota_sim::admin::Deed;
@@ -25,7 +25,8 @@ fn lose_memory(world: &mut World, host: usize) {
     world.run_for(5 * SECOND);
 }
 
-/// Something is changed in maintenance, the host obeys other orders, and loses its memory before that ends.
+/// Makes a change in maintenance, runs another action on the host, and deletes its runtime state before maintenance
+/// ends.
 fn in_maintenance(world: &mut World, host: usize, change: impl FnOnce(&mut World)) {
     world.administer(Deed::Maintenance(true));
     world.run_for(SECOND);
@@ -38,7 +39,7 @@ fn in_maintenance(world: &mut World, host: usize, change: impl FnOnce(&mut World
 }
 
 #[test]
-fn what_was_deleted_is_stopped_with_the_parameters_that_it_had() {
+fn a_deleted_resource_is_stopped_with_its_old_parameters() {
     let (mut world, host) = with_an_address();
     in_maintenance(&mut world, host, |world| {
         let edits = vec![Edit::Remove { list: List::Resources, id: "vip".into() }];
@@ -52,7 +53,7 @@ fn what_was_deleted_is_stopped_with_the_parameters_that_it_had() {
 }
 
 #[test]
-fn what_was_edited_is_stopped_with_the_parameters_that_it_had() {
+fn an_edited_resource_is_stopped_with_its_old_parameters() {
     let (mut world, host) = with_an_address();
     in_maintenance(&mut world, host, |world| world.administer(Deed::Edit(0)));
     world.run_for(30 * SECOND);
@@ -62,7 +63,7 @@ fn what_was_edited_is_stopped_with_the_parameters_that_it_had() {
 }
 
 #[test]
-fn what_was_edited_and_restarted_long_before_runs_on() {
+fn a_resource_that_was_restarted_after_its_edit_keeps_running() {
     let (mut world, host) = with_an_address();
     world.administer(Deed::Edit(0));
     world.run_for(20 * SECOND);
@@ -77,9 +78,9 @@ fn what_was_edited_and_restarted_long_before_runs_on() {
     assert_eq!(told("vip_stop_0"), 0, "{}", tail(&world));
 }
 
-/// It was taken for stopped, and started elsewhere.
+/// It must not count as stopped and be started elsewhere.
 #[test]
-fn what_ran_by_the_log_may_run_though_its_agent_cannot_look() {
+fn a_resource_that_the_log_shows_active_may_run_despite_a_failed_probe() {
     let (mut world, host) = with_an_address();
     world.trick(host, "vip", "monitor", Trick::Blind);
     lose_memory(&mut world, host);

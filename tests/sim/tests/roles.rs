@@ -15,8 +15,7 @@ fn promoted(world: &World) -> usize {
     host
 }
 
-/// Each plan promoted another one beside it and was refused by its checker: nothing was recovered any more,
-/// and nobody fenced.
+/// If it were ignored, every transition would promote a second instance and be rejected by the checker.
 #[test]
 fn a_demotion_that_fails_is_not_ignored() {
     let db = Piece {
@@ -33,9 +32,9 @@ fn a_demotion_that_fails_is_not_ignored() {
     place(&world, "vip");
 }
 
-/// The best one was tried again for ever, and whoever had got the role meanwhile was demoted for that.
+/// The best candidate must not be retried forever at the expense of the current primary.
 #[test]
-fn who_cannot_be_promoted_does_not_keep_others_from_it() {
+fn an_instance_whose_promotion_fails_does_not_block_others() {
     let mut world = cluster(vec![Piece::promotable("db", Character::Stateful)], Vec::new());
     let best = promoted(&world);
     let wish = format!("node='{}' role='Promoted' score='500'", world.name(best));
@@ -50,7 +49,7 @@ fn who_cannot_be_promoted_does_not_keep_others_from_it() {
     let changes = |(at, line): &(_, String)| *at > since && line.contains("mote_0");
     assert!(!world.story.iter().any(changes), "the role stays\n{}", tail(&world));
 
-    // Somebody has mended it, and says so.
+    // An administrator repairs it and refreshes the resource.
     world.hosts[best].run.services.broken.clear();
     world.administer(Deed::Refresh(0));
     world.run_for(30 * SECOND);
@@ -58,16 +57,15 @@ fn who_cannot_be_promoted_does_not_keep_others_from_it() {
     assert_eq!(promoted(&world), best);
 }
 
-/// Seed 120001103 of two hosts and a witness. The only one that could be promoted was demoted after its failure,
-/// and nobody planned again.
+/// Seed 120001103 with two hosts and a witness: the demotion after the failure must be followed by another transition.
 #[test]
-fn the_only_one_that_can_be_promoted_is_tried_again_and_ever_more_slowly() {
+fn the_only_candidate_for_promotion_is_retried_with_back_off() {
     let db = Piece {
         on_fail: vec![("promote", "demote")],
         ..Piece::promotable("db", Character::Stateful)
     };
     let mut world = cluster(vec![db], Vec::new());
-    // A score that is written in the demotion would bring the next plan.
+    // A score written during the demotion would trigger that transition anyway.
     world.setup.pieces.as_mut().unwrap().pieces[0].character = Character::Plain;
     let old = promoted(&world);
     let (only, third) = ((old + 1) % 3, (old + 2) % 3);
@@ -91,9 +89,9 @@ fn the_only_one_that_can_be_promoted_is_tried_again_and_ever_more_slowly() {
     until(&mut world, 12 * SECOND, "nobody is promoted", |w| w.promoted("db") == [only]);
 }
 
-/// The failed demotion took the place of the failed promotion in the history: that node was tried for ever.
+/// The failed demotion replaces the failed promotion in the history.
 #[test]
-fn who_can_neither_be_promoted_nor_demoted_does_not_keep_others_from_it() {
+fn an_instance_whose_promotion_and_demotion_fail_does_not_block_others() {
     let mut world = cluster(vec![Piece::promotable("db", Character::Stateful)], Vec::new());
     let best = promoted(&world);
     let wish = format!("node='{}' role='Promoted' score='500'", world.name(best));
@@ -111,7 +109,7 @@ fn who_can_neither_be_promoted_nor_demoted_does_not_keep_others_from_it() {
     fine(&world);
 }
 
-/// The cleanup took along all that said that it was promoted, and its failed stop the failed probe.
+/// The refresh deletes the promotion's record, and the failed stop replaces the failed probe.
 #[test]
 fn a_primary_whose_agent_fails_at_everything_is_not_taken_for_a_replica_after_a_refresh() {
     let mut world = cluster(vec![Piece::promotable("db", Character::Stateful)], Vec::new());

@@ -1,4 +1,4 @@
-//! Agents that write, hang, lie and fail: what went wrong with real services, told to the second.
+//! Scenarios from real services, with agents that write attributes, hang, lie and fail.
 
 use rota_sim::admin::Deed;
 use rota_sim::agents::Trick;
@@ -12,8 +12,8 @@ use rota_sim::world::{What, World};
 
 use crate::common::{fine, peace, place, tail, until};
 
-/// Three hosts that have just been configured with these services. They met long before, so that
-/// every action is that of a DC, and in its order.
+/// Three hosts that were just configured with these services. They joined long before, so that the checkers attribute
+/// every action to a DC.
 fn configured(pieces: Vec<Piece>, ties: Vec<Tie>) -> World {
     let mut world = World::new(7, Setup::of_pieces(pieces, ties));
     world.profile = Profile::of_seed(1);
@@ -33,7 +33,7 @@ fn cluster(pieces: Vec<Piece>, ties: Vec<Tie>) -> World {
     world
 }
 
-/// How often the story has such a line since then.
+/// How often this text was logged since then.
 fn told(world: &World, since: Time, line: &str) -> usize {
     world.story.iter().filter(|(at, told)| *at >= since && told.contains(line)).count()
 }
@@ -42,17 +42,16 @@ fn follow(world: &World, resource: &str) -> usize {
     world.hosts.iter().filter(|host| host.run.services.follows.contains_key(resource)).count()
 }
 
-/// services.md D1: replicas that were told of no promotion had no data when they were needed.
+/// A replica that misses the notification does not replicate.
 #[test]
-fn replicas_hear_of_a_promotion_though_the_agent_writes_in_the_middle_of_it() {
+fn replicas_are_notified_of_a_promotion_during_which_the_agent_writes() {
     let mut world = configured(vec![Piece::promotable("redis", Character::Redis)], Vec::new());
     until(&mut world, 20 * SECOND, "nobody is promoted", |w| !w.promoted("redis").is_empty());
     until(&mut world, 10 * SECOND, "replicas follow nobody", |w| follow(w, "redis") == 3);
     let old = world.promoted("redis")[0];
     world.power_off(old);
     let next = |w: &World| w.promoted("redis").iter().any(|host| *host != old);
-    // Of what was lost with the host, and of the promotion, each instance is told before and after:
-    // five times five seconds where one hangs.
+    // Each instance is notified before and after each step, which takes five times five seconds if one hangs.
     until(&mut world, 40 * SECOND, "nobody is promoted again", next);
     let new = world.promoted("redis")[0];
     let name = world.name(new).to_string();
@@ -66,14 +65,14 @@ fn replicas_hear_of_a_promotion_though_the_agent_writes_in_the_middle_of_it() {
     until(&mut world, 10 * SECOND, "replicas follow the one that is dead", all_follow);
 }
 
-/// services.md D2: `attrd_updater -D` of what was never set, in each pre-promote notification.
+/// The agent runs `attrd_updater -D` on an unset attribute in each pre-promote notification.
 #[test]
-fn a_notification_that_deletes_what_was_never_set_does_not_begin_the_plan_anew() {
+fn deleting_an_unset_attribute_does_not_abort_the_transition() {
     let world = configured(vec![Piece::promotable("maria", Character::Mariadb)], Vec::new());
     promoted_with_few_notifications(world, "maria");
 }
 
-/// clients.md 3: PAF writes another (private) value in each pre-promote notification.
+/// PAF writes a new private value in each pre-promote notification.
 #[test]
 fn a_notification_that_writes_another_value_each_time_is_sent_once() {
     let world = configured(vec![Piece::promotable("pgsqld", Character::Paf)], Vec::new());
@@ -88,13 +87,12 @@ fn promoted_with_few_notifications(mut world: World, resource: &str) {
     peace(&world);
     let begins = format!("begins {resource}_pre_notify_promote_0");
     let many = told(&world, since, &begins);
-    // Once on each host, and once more should the first plan have known of fewer instances.
+    // Once per host, and once more if the first transition knew fewer instances.
     assert!(many <= 6, "{many} notifications before one promotion\n{}", tail(&world));
 }
 
-/// services.md D2 (b): what changes nothing is no change.
 #[test]
-fn a_write_that_changes_nothing_makes_no_plan() {
+fn a_no_op_write_triggers_no_transition() {
     let mut world = cluster(vec![Piece::plain("vip", Kind::Single)], Vec::new());
     let write =
         |value| Write { node: 1, name: "cookie".into(), value, private: false, dampened: false };
@@ -116,13 +114,13 @@ fn a_write_that_changes_nothing_makes_no_plan() {
         world.run_for(SECOND);
     }
     peace(&world);
-    // The version of the Cib is what clients see of it; monitors that found the same are not told.
+    // Monitors with an unchanged result add no entries either.
     assert_eq!(applied(&world), before, "entries for no change");
 }
 
-/// services.md D3: the bootstrap scores the others before it ends; they were promoted at once.
+/// The bootstrapping instance sets the others' scores before its promotion ends.
 #[test]
-fn nobody_is_promoted_while_the_first_promotion_is_under_way() {
+fn no_instance_is_promoted_during_the_first_promotion() {
     let galera = Piece {
         kind: Kind::Promotable(3),
         monitor_s: Some(2),
@@ -138,7 +136,7 @@ fn nobody_is_promoted_while_the_first_promotion_is_under_way() {
     peace(&world);
 }
 
-/// services.md D4: a monitor of the promoted role that runs after the demotion.
+/// A monitor for the promoted role must not run after the demotion.
 #[test]
 fn a_demotion_makes_no_false_failures() {
     let pg = Piece { monitor_s: Some(1), ..Piece::promotable("pg", Character::Stateful) };
@@ -158,9 +156,9 @@ fn a_demotion_makes_no_false_failures() {
     peace(&world);
 }
 
-/// Somebody said of another service whether it is managed: all had heard of a demotion that never came.
+/// Otherwise the instances would be notified of a demotion that never happens.
 #[test]
-fn what_was_announced_is_done_whoever_else_is_to_be_left_alone() {
+fn an_announced_demotion_survives_a_management_change_of_another_resource() {
     let mut world = cluster(vec![Piece::promotable("pg", Character::Stateful)], Vec::new());
     let (old, since) = (world.promoted("pg")[0], world.now);
     world.trick(old, "pg", "pre_notify_demote", Trick::Slow);
@@ -172,7 +170,7 @@ fn what_was_announced_is_done_whoever_else_is_to_be_left_alone() {
     assert_eq!(told(&world, since, "begins pg_pre_notify_demote_0"), 3, "{}", tail(&world));
 }
 
-/// resources-live.md 1: one sick replica held up the failover of all.
+/// One faulty replica must not block the failover.
 #[test]
 fn a_notification_that_fails_stops_nothing() {
     notifications_that(Trick::Fail);
@@ -197,10 +195,9 @@ fn notifications_that(trick: Trick) {
     broken.insert(("pg".into(), "notify".into()), trick);
     let since = world.now;
     world.power_off(old);
-    // The host itself may be back before one that hangs has heard of everything.
+    // The host may return before a hanging replica has had all its notifications.
     let next = |w: &World| !w.promoted("pg").is_empty();
-    // Of what was lost with the host, and of the promotion, each instance is told before and after:
-    // five times five seconds where one hangs.
+    // Each instance is notified before and after each step, which takes five times five seconds if one hangs.
     until(&mut world, 40 * SECOND, "nobody is promoted again", next);
     world.run_for(60 * SECOND);
     peace(&world);
@@ -210,9 +207,9 @@ fn notifications_that(trick: Trick) {
     assert!(calls <= 40, "{calls} notifications on the sick host\n{}", tail(&world));
 }
 
-/// resources-live.md 2, first form: the start under way was taken for the one after the stop.
+/// The start in flight must not be mistaken for the one after the stop.
 #[test]
-fn what_is_being_started_while_its_base_dies_is_started_again() {
+fn a_resource_whose_dependency_dies_during_its_start_is_restarted() {
     let va = Piece { monitor_s: Some(1), ..Piece::plain("va", Kind::Single) };
     let db = Piece { monitor_s: None, timeout_s: 8, ..Piece::plain("db", Kind::Single) };
     let tie = Tie { first: 0, then: 1, order: Some("Mandatory"), colocation: Some("INFINITY") };
@@ -231,7 +228,7 @@ fn what_is_being_started_while_its_base_dies_is_started_again() {
 
 /// The same within a group.
 #[test]
-fn the_back_of_a_group_that_is_being_started_while_its_front_dies_is_started_again() {
+fn a_group_member_whose_predecessor_dies_during_its_start_is_restarted() {
     let front = Piece { monitor_s: Some(1), timeout_s: 8, ..Piece::plain("g", Kind::Group(2)) };
     let mut world = cluster(vec![front], Vec::new());
     let host = place(&world, "gb");
@@ -243,12 +240,12 @@ fn the_back_of_a_group_that_is_being_started_while_its_front_dies_is_started_aga
     world.kill_service(host, "ga");
     world.run_for(40 * SECOND);
     peace(&world);
-    // A monitor that was ordered for the end of the first start ran after the stop.
+    // The monitor that follows the first start must not run after the stop.
     let fails = format!("gb_monitor_1000 on {} failed", world.name(host));
     assert_eq!(told(&world, since, &fails), 0);
 }
 
-/// resources-live.md 2, second form: start, start, stop.
+/// The wrong order would be start, start, stop.
 #[test]
 fn a_parameter_edited_during_the_start_ends_with_a_start() {
     for monitor_s in [None, Some(2)] {
@@ -271,7 +268,7 @@ fn a_parameter_edited_during_the_start_ends_with_a_start() {
     }
 }
 
-/// resources-live.md 3: a broken package, disabled everywhere.
+/// A clone with a broken agent is disabled.
 #[test]
 fn stops_that_fail_everywhere_leave_a_majority_alive() {
     let mut world = cluster(vec![Piece::plain("cx", Kind::Clone)], Vec::new());
@@ -294,7 +291,7 @@ fn stops_that_fail_everywhere_leave_a_majority_alive() {
     peace(&world);
 }
 
-/// resources-live.md 4: `failure-timeout` without anything else that happens.
+/// `failure-timeout` takes effect without any other event.
 #[test]
 fn a_failure_expires_by_itself() {
     let db = Piece { failure_timeout_s: Some(7), ..Piece::plain("db", Kind::Single) };
@@ -317,9 +314,9 @@ fn a_failure_expires_by_itself() {
     peace(&world);
 }
 
-/// public-reports.md W1: the death that a reboot begins with costs the quorum, or the DC.
+/// The power-off of a reboot may cost the quorum, or the DC.
 #[test]
-fn a_reboot_ends_with_the_host_on_though_its_death_costs_the_quorum() {
+fn a_reboot_ends_with_the_host_on_although_its_power_off_costs_quorum() {
     let mut world = cluster(vec![Piece::plain("vip", Kind::Single)], Vec::new());
     let leader = world.leaders()[0].0;
     let (gone, target) = ((leader + 1) % 3, (leader + 2) % 3);
@@ -332,7 +329,7 @@ fn a_reboot_ends_with_the_host_on_though_its_death_costs_the_quorum() {
     until(&mut world, 60 * SECOND, "it stays off", |w| w.hosts[target].boot.is_some());
 }
 
-/// The same, when whoever executes it is the DC, and dies in between.
+/// The same when the DC executes it, and dies before the power-on.
 #[test]
 fn a_reboot_ends_with_the_host_on_though_the_dc_dies_in_between() {
     let mut world = cluster(vec![Piece::plain("vip", Kind::Single)], Vec::new());
@@ -346,10 +343,10 @@ fn a_reboot_ends_with_the_host_on_though_the_dc_dies_in_between() {
     until(&mut world, 90 * SECOND, "it stays off", |w| w.hosts[target].boot.is_some());
 }
 
-/// public-reports.md W1 (b): a stop fails while only two are left of three. Fencing would cost the
-/// quorum and with it everything: the host is left alive, and people are told.
+/// A stop fails while two of three nodes are online. Fencing would cost quorum, so the host is spared and the failure
+/// is reported.
 #[test]
-fn a_stop_that_fails_at_the_edge_of_the_quorum_costs_nobody_its_life() {
+fn a_failed_stop_causes_no_fencing_that_would_cost_quorum() {
     let db = Piece { on_fail: vec![("stop", "fence")], ..Piece::plain("db", Kind::Single) };
     let mut world = cluster(vec![Piece::plain("vip", Kind::Single), db], Vec::new());
     let host = place(&world, "db");
@@ -368,10 +365,10 @@ fn a_stop_that_fails_at_the_edge_of_the_quorum_costs_nobody_its_life() {
     for other in (0..3).filter(|other| *other != gone) {
         assert!(world.hosts[other].boot.is_some(), "n{} was shot\n{}", other + 1, tail(&world));
     }
-    // All else goes on, also what fails.
+    // Other resources are still recovered.
     world.kill_service(place(&world, "vip"), "vip");
     until(&mut world, 20 * SECOND, "it is not started", |w| w.active("vip").len() == 1);
-    // With the third one back there is one to spare.
+    // Once the third node is back, the host can be fenced.
     world.power_on(gone, 3 * SECOND);
     until(&mut world, 60 * SECOND, "it is never shot", |w| w.hosts[host].boot.is_none());
     for host in &mut world.hosts {
@@ -383,7 +380,7 @@ fn a_stop_that_fails_at_the_edge_of_the_quorum_costs_nobody_its_life() {
     peace(&world);
 }
 
-/// resources-live.md 1: whoever has nothing to do with the sick clone does not wait for it.
+/// Unrelated resources do not wait for the faulty clone.
 #[test]
 fn a_failover_does_not_wait_for_notifications_of_others_that_hang() {
     let pg = Piece { timeout_s: 20, ..Piece::promotable("pg", Character::Stateful) };
@@ -409,7 +406,7 @@ fn a_failover_does_not_wait_for_notifications_of_others_that_hang() {
     peace(&world);
 }
 
-/// attacks.md A10: heard in between, it was there for ever, and its service was not.
+/// Its intermittent heartbeats must not keep it a member while its service is down.
 #[test]
 fn a_host_whose_daemon_keeps_dying_is_replaced() {
     let mut world = cluster(vec![Piece::plain("vip", Kind::Single)], Vec::new());
@@ -425,9 +422,9 @@ fn a_host_whose_daemon_keeps_dying_is_replaced() {
     peace(&world);
 }
 
-/// A slow disk is slow and no more: nobody is lost for it, the leader included.
+/// A slow disk costs no node its membership, not even the leader.
 #[test]
-fn an_fsync_of_a_third_of_a_second_costs_nobody_its_life() {
+fn an_fsync_of_a_third_of_a_second_causes_no_fencing() {
     let pg = Piece::promotable("pg", Character::Stateful);
     let mut world = cluster(vec![pg, Piece::plain("vip", Kind::Single)], Vec::new());
     for host in 0..3 {
@@ -447,7 +444,6 @@ fn an_fsync_of_a_third_of_a_second_costs_nobody_its_life() {
     peace(&world);
 }
 
-/// What is deleted is stopped first, also when its stop fails once.
 #[test]
 fn a_resource_that_is_deleted_stops() {
     let mut world = cluster(vec![Piece::plain("vip", Kind::Single)], Vec::new());
@@ -460,9 +456,8 @@ fn a_resource_that_is_deleted_stops() {
     peace(&world);
 }
 
-/// resources-live.md 10: what died at once was started again ten times a second.
 #[test]
-fn what_dies_again_and_again_is_started_ever_more_slowly() {
+fn a_resource_that_keeps_dying_is_restarted_with_back_off() {
     let vip = Piece { monitor_s: Some(1), ..Piece::plain("vip", Kind::Single) };
     let mut world = cluster(vec![vip], Vec::new());
     let since = world.now;
@@ -472,7 +467,7 @@ fn what_dies_again_and_again_is_started_ever_more_slowly() {
         }
         world.run_for(100 * MS);
     }
-    // Pauses of 0.1, 0.2, 0.4 … 10 s; else one a second at the least.
+    // The back-off is 0.1, 0.2, 0.4 … 10 s. Without it there would be at least one start per second.
     let starts = told(&world, since, "begins vip_start_0");
     assert!((5..=25).contains(&starts), "{starts} starts\n{}", tail(&world));
     world.run_for(60 * SECOND);

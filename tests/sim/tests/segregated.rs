@@ -1,5 +1,5 @@
-//! Hosts that are not meant for a service, and do not have its agent: nothing runs there for all the doubt of
-//! their daemons.
+//! A host that is banned from a service and lacks its agent records no failures, even if its daemon has lost its
+//! runtime state.
 
 use rota_sim::agents::Trick;
 use rota_sim::client::Step;
@@ -15,14 +15,14 @@ use crate::common::{constrain, cut_off, fine, power_losses, stands, tail, until}
 /// The host that lacks the agents.
 const BARE: usize = 2;
 
-/// What the daemon of that host knows of its boot.
+/// Whether that host's runtime state survives the restart.
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Memory {
     Kept,
     Lost,
 }
 
-/// Each way to keep services from that host, with each way for its daemon to have been restarted.
+/// Each kind of ban, combined with each kind of daemon restart.
 fn worlds(no_quorum: Option<&'static str>) -> impl Iterator<Item = World> {
     let ways = ["always", "never"].map(|word| [(word, Memory::Kept), (word, Memory::Lost)]);
     ways.into_iter().flatten().map(move |(discovery, memory)| {
@@ -39,7 +39,7 @@ fn worlds(no_quorum: Option<&'static str>) -> impl Iterator<Item = World> {
         });
         constrain(&mut world, &bans.concat());
         world.run_for(10 * SECOND);
-        // A new boot: no history tells of the time when it had them.
+        // Reboot, so that no history remains from when it had the agents.
         world.power_off(BARE);
         world.run_for(5 * SECOND);
         world.power_on(BARE, 2 * SECOND);
@@ -59,7 +59,7 @@ fn worlds(no_quorum: Option<&'static str>) -> impl Iterator<Item = World> {
     })
 }
 
-/// Nobody was shot since then, nothing counts as failed, and the services run on the other hosts.
+/// Asserts that no host was fenced since then, nothing has a fail count, and the services run.
 #[track_caller]
 fn unharmed(world: &World, since: u64) {
     fine(world);
@@ -73,7 +73,7 @@ fn unharmed(world: &World, since: u64) {
 }
 
 #[test]
-fn a_restart_of_its_daemon_costs_nothing() {
+fn a_daemon_restart_without_the_agents_causes_no_failure() {
     for mut world in worlds(None) {
         let since = world.now;
         world.run_for(60 * SECOND);
@@ -82,7 +82,7 @@ fn a_restart_of_its_daemon_costs_nothing() {
 }
 
 #[test]
-fn it_leaves_without_a_quorum() {
+fn a_host_without_the_agents_shuts_down_without_quorum() {
     for mut world in worlds(None) {
         world.run_for(10 * SECOND);
         world.hosts[BARE].card = Mood::Dead;
@@ -93,7 +93,7 @@ fn it_leaves_without_a_quorum() {
 }
 
 #[test]
-fn a_time_without_a_quorum_leaves_no_failure() {
+fn quorum_loss_leaves_no_failure_on_a_host_without_the_agents() {
     for mut world in worlds(None).chain(worlds(Some("demote"))) {
         let since = world.now;
         (0..3).for_each(|host| cut_off(&mut world, host, true));

@@ -1,4 +1,4 @@
-//! What a DC knew when it planned is not so any more.
+//! Scenarios in which the DC's knowledge becomes outdated.
 
 use rota_sim::admin::Deed;
 use rota_sim::agents::Trick;
@@ -12,14 +12,14 @@ use rota_sim::world::{What, World};
 
 use crate::common::{fine, peace, place, power_losses, stands, tail, until};
 
-/// Seed 83000449: it went on as it was until the next plan, a quarter of an hour later.
+/// Seed 83000449: the reload must not wait for `cluster-recheck-interval`.
 #[test]
-fn what_migrates_with_a_parameter_to_take_up_does_so_when_it_has_arrived() {
+fn a_migrated_resource_reloads_a_changed_parameter_on_arrival() {
     let habits = Habits { reloads: true, ..Habits::NONE };
     let vm = Piece { habits, ..Piece::plain("vm", Kind::Migrating) };
     let mut world = stands(Setup::of_pieces(vec![vm], Vec::new()));
     let (old, since) = (place(&world, "vm"), world.now);
-    // One plan is to meet both changes.
+    // One transition must see both changes.
     for deed in [Deed::Maintenance(true), Deed::Tune(0), Deed::Ban(0, old, 600)] {
         world.administer(deed);
         world.run_for(SECOND);
@@ -34,10 +34,10 @@ fn what_migrates_with_a_parameter_to_take_up_does_so_when_it_has_arrived() {
     peace(&world);
 }
 
-/// Seed 83001092: while the DC stood still the other member had lost its quorum, and stopped what it ran. A
-/// third gave the DC its majority back, and it began a service on top of what was gone.
+/// Seed 83001092: while the DC stalls, the other member loses quorum and stops its resources. A third node then
+/// restores the majority, and the DC must not start their dependents.
 #[test]
-fn a_dc_that_has_stood_still_hears_its_members_before_it_plans() {
+fn a_dc_that_has_stalled_queries_its_members_before_it_schedules() {
     let db = Piece { monitor_s: Some(3), ..Piece::plain("db", Kind::Single) };
     let tie = Tie { first: 0, then: 1, order: Some("Mandatory"), colocation: None };
     let mut world =
@@ -64,10 +64,10 @@ fn a_dc_that_has_stood_still_hears_its_members_before_it_plans() {
     assert!(!world.story.iter().any(is_early), "{}", tail(&world));
 }
 
-/// Seed 84002507: a stop has failed everywhere, and one host is being shot for it when the DC is asked to leave. That
-/// one is needed now, and its fencing is called off, too late. The DC was shot for the same stop.
+/// Seed 84002507: a stop fails everywhere, and the DC is asked to leave while one host is being fenced. That fencing is
+/// cancelled too late, and the DC must not be fenced for the same stop.
 #[test]
-fn a_shot_that_was_called_off_may_have_hit() {
+fn a_cancelled_fencing_counts_as_possibly_executed() {
     let pieces = vec![Piece::plain("sick", Kind::Clone), Piece::plain("vip", Kind::Single)];
     let mut world = stands(Setup { hosts: 5, ..Setup::of_pieces(pieces, Vec::new()) });
     let dc = world.leaders()[0].0;
@@ -92,10 +92,9 @@ fn a_shot_that_was_called_off_may_have_hit() {
     assert_eq!(power_losses(&world, since), 1, "{}", tail(&world));
 }
 
-/// Seed 85001900: the end of the lost boot ended the DC's job for the new one, or answered the wish. It was forgotten,
-/// or taken up by the next DC, minutes later.
+/// Seed 85001900: the end of the lost boot must neither cancel nor satisfy the request for the new one.
 #[test]
-fn a_wish_to_fence_a_boot_outlives_the_end_of_the_one_before() {
+fn a_request_to_fence_a_new_boot_outlives_the_end_of_the_previous_one() {
     for asked_after in [0, SECOND / 1000, SECOND / 50] {
         let pieces = vec![Piece::plain("vip", Kind::Single)];
         let mut world = stands(Setup::of_pieces(pieces, Vec::new()));

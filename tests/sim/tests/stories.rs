@@ -1,4 +1,4 @@
-//! Single faults with a known good outcome, told to the second.
+//! Scenarios of single faults with a known outcome.
 
 use rota_cib::change::{Change, Configure, Edit};
 use rota_fencing::Wish;
@@ -15,7 +15,7 @@ use rota_sim::fence::Mood;
 use rota_sim::setup::Setup;
 use rota_sim::world::{What, World};
 
-/// A cluster of three that stands and runs everything.
+/// A settled cluster of three.
 fn cluster() -> World {
     let mut world = World::new(7, Setup::SMALL);
     world.profile = Profile::of_seed(1);
@@ -38,7 +38,7 @@ fn peace(world: &World) {
     assert_eq!(world.unrest(0), None);
 }
 
-/// Where the address is.
+/// The host of the virtual IP.
 #[track_caller]
 fn vip(world: &World) -> usize {
     let active = world.active("vip");
@@ -51,7 +51,7 @@ fn power_losses(world: &World) -> usize {
     world.story.iter().filter(|(_, line)| line.contains("loses its power")).count()
 }
 
-/// Runs until the address answers on a host other than `old`; how long that took.
+/// Runs until the virtual IP is on a host other than `old`, and returns how long that took.
 #[track_caller]
 fn until_moved(world: &mut World, old: usize, patience: Time) -> Time {
     let began = world.now;
@@ -69,7 +69,7 @@ fn cut_off(world: &mut World, host: usize, cut: bool) {
 }
 
 #[test]
-fn a_power_cut_of_the_host_of_the_address_costs_a_second() {
+fn the_virtual_ip_fails_over_about_a_second_after_a_power_cut() {
     let mut world = cluster();
     let old = vip(&world);
     world.power_off(old);
@@ -80,7 +80,7 @@ fn a_power_cut_of_the_host_of_the_address_costs_a_second() {
 }
 
 #[test]
-fn with_a_dead_card_nothing_is_recovered_until_somebody_vouches() {
+fn with_a_dead_bmc_recovery_waits_for_a_manual_confirmation() {
     let mut world = cluster();
     let old = vip(&world);
     world.hosts[old].card = Mood::Dead;
@@ -94,7 +94,7 @@ fn with_a_dead_card_nothing_is_recovered_until_somebody_vouches() {
 }
 
 #[test]
-fn of_two_that_are_deaf_to_each_other_at_most_one_is_fenced() {
+fn at_most_one_of_two_nodes_that_cannot_reach_each_other_is_fenced() {
     let mut world = cluster();
     world.net.cut(1, 2, true);
     world.net.cut(2, 1, true);
@@ -129,7 +129,7 @@ fn a_host_that_is_cut_off_stops_by_itself_and_is_fenced_before_recovery() {
 }
 
 #[test]
-fn a_host_that_is_cut_off_tries_again_what_fails_to_stop() {
+fn an_isolated_host_retries_a_failed_stop() {
     let mut world = cluster();
     let old = vip(&world);
     for host in 0..world.hosts.len() {
@@ -143,7 +143,7 @@ fn a_host_that_is_cut_off_tries_again_what_fails_to_stop() {
 }
 
 #[test]
-fn a_host_that_is_cut_off_and_lost_its_store_stops_what_it_had_begun() {
+fn an_isolated_host_that_lost_its_store_stops_its_resources() {
     let mut world = cluster();
     let old = vip(&world);
     for host in 0..world.hosts.len() {
@@ -179,9 +179,8 @@ fn the_leader_dies_in_the_middle_of_a_failover() {
     peace(&world);
 }
 
-/// A cluster whose leader is in standby, so that the fence devices are driven by the others: one of
-/// these has just lost its power, and the other has just been asked to switch it off. Who drives,
-/// and who leads.
+/// A cluster whose leader is in standby, so that the others run the fence devices. One of them has lost power, and the
+/// other was just asked to fence it. Also returns that executor and the leader.
 fn fenced_from_afar() -> (World, usize, usize) {
     let mut world = cluster();
     let leader = world.leaders()[0].0;
@@ -198,7 +197,7 @@ fn fenced_from_afar() -> (World, usize, usize) {
 }
 
 #[test]
-fn who_drives_a_fence_device_may_be_restarted_without_costing_its_timeout() {
+fn a_restart_of_the_fencing_executor_does_not_cost_the_device_timeout() {
     let (mut world, driver, _) = fenced_from_afar();
     world.crash(driver, 200 * MS);
     let took = until_moved(&mut world, usize::MAX, 30 * SECOND);
@@ -206,7 +205,7 @@ fn who_drives_a_fence_device_may_be_restarted_without_costing_its_timeout() {
 }
 
 #[test]
-fn a_proof_that_is_lost_on_its_way_is_told_again() {
+fn a_lost_device_reply_is_sent_again() {
     let (mut world, driver, leader) = fenced_from_afar();
     world.net.cut(driver, leader, true);
     world.run_for(300 * MS);
@@ -215,11 +214,10 @@ fn a_proof_that_is_lost_on_its_way_is_told_again() {
     assert!(took < 3 * SECOND, "took {} ms", took / MS);
 }
 
-/// A plan that takes a start under way for a failure of long ago would begin it a second time: the
-/// checker refuses it, and nothing at all is recovered meanwhile.
+/// A transition that mistook a start in flight for an expired failure would repeat it, and be rejected by the checker.
 #[test]
-fn a_start_under_way_is_no_failure_that_expires() {
-    // As it is, and with clocks that make the last look at a resource newer than its start.
+fn a_start_in_flight_is_not_an_expired_failure() {
+    // Also with clocks that date the last probe after the start.
     for fast in [0, 7_200] {
         let setup = Setup { forgets_failures: true, ..Setup::of_seed(700_003) };
         let mut world = World::new(700_003, setup);
@@ -232,7 +230,7 @@ fn a_start_under_way_is_no_failure_that_expires() {
     }
 }
 
-/// A failure that its own host's clock dates back has not expired for that.
+/// A slow clock on its host must not make a failure look expired.
 #[test]
 fn a_service_is_recovered_whatever_the_clock_of_its_host_says() {
     for fast in [-7_200, 7_200] {
@@ -256,7 +254,7 @@ fn a_service_is_recovered_whatever_the_clock_of_its_host_says() {
     }
 }
 
-/// The log takes entries up to a size: who asks for more is told so, on whatever node.
+/// The client gets the refusal on any node.
 #[test]
 fn a_change_that_is_too_large_for_the_log_is_refused() {
     let mut world = cluster();
@@ -271,9 +269,9 @@ fn a_change_that_is_too_large_for_the_log_is_refused() {
     peace(&world);
 }
 
-/// Somebody may be at work in the host by then.
+/// The host may be under maintenance by then.
 #[test]
-fn a_request_to_switch_on_is_carried_out_once_and_not_by_every_leader_to_come() {
+fn a_power_on_request_is_not_repeated_by_later_leaders() {
     let mut world = cluster();
     let leader = world.leaders()[0].0;
     let (host, other) = ((leader + 1) % 3, (leader + 2) % 3);
@@ -323,9 +321,8 @@ fn a_node_is_removed_in_the_middle_of_a_failover() {
     assert_eq!(state.view.members.len(), 4);
 }
 
-/// Whichever message to the node that leaves is lost, it is told again.
 #[test]
-fn a_node_that_shall_leave_leaves_though_a_message_is_lost() {
+fn a_shutdown_completes_despite_a_lost_message() {
     for offset in 0..16 {
         let mut world = cluster();
         let leader = world.leaders()[0].0;
@@ -342,7 +339,7 @@ fn a_node_that_shall_leave_leaves_though_a_message_is_lost() {
 }
 
 #[test]
-fn who_waits_for_the_cluster_hears_of_it_though_a_message_is_lost() {
+fn an_idle_query_is_answered_despite_a_lost_message() {
     for (from_leader, offset) in [(true, 0), (true, 1), (false, 0)] {
         let mut world = cluster();
         let leader = world.leaders()[0].0;
@@ -363,12 +360,11 @@ fn who_waits_for_the_cluster_hears_of_it_though_a_message_is_lost() {
     }
 }
 
-/// It was about to leave in peace, and nobody has heard that it did: what it had begun meanwhile,
-/// being the DC itself, nobody else knows.
+/// Its shutdown was never confirmed, and as the DC it may have started actions that no other node knows of.
 #[test]
-fn a_node_that_is_lost_while_it_leaves_is_proven_off_before_recovery() {
+fn a_node_that_is_lost_during_its_shutdown_is_fenced_before_recovery() {
     let mut world = cluster();
-    // Nothing else is there, of which the log would tell.
+    // The log must show no other resource on that node.
     let leader = vip(&world);
     for _ in 0..10 {
         let present = world.leaders()[0].0;
@@ -411,16 +407,16 @@ fn run_for_in_spite_of_all(world: &mut World, span: Time) {
     }
 }
 
-/// Its fence device switches off somebody else, or nobody, and says that it did. For a moment there
-/// are two of what runs there, and nothing can be done about that; but it must not stay so.
+/// Its fence device reports a false success. Its resources then briefly run twice, which cannot be prevented but must
+/// not last.
 #[test]
-fn a_node_that_is_held_for_off_and_is_not_stops_what_runs_there() {
+fn a_node_wrongly_recorded_as_fenced_stops_its_resources() {
     for policy in ["stop", "freeze"] {
         let mut world = cluster();
         world.set_property("no-quorum-policy", policy);
         let old = vip(&world);
         world.bug = Some(Bug::NoProof);
-        // Of who is heard nobody would believe it.
+        // The confirmation would be rejected while its heartbeats arrive.
         for other in (0..3).filter(|other| *other != old) {
             world.net.cut(old, other, true);
             world.net.cut(other, old, true);
@@ -451,10 +447,9 @@ fn a_host_that_boots_slowly_after_a_cold_start_is_not_fenced_for_it() {
     assert_eq!(power_losses(&world), before);
 }
 
-/// Power work: all were stopped in good order, and one is open for new memory when the others are switched on. It
-/// was held for lost, and switched on.
+/// After a clean cluster shutdown, one host stays off for maintenance.
 #[test]
-fn who_left_with_all_others_is_neither_waited_for_nor_switched_on() {
+fn a_host_that_left_in_a_cluster_shutdown_is_neither_awaited_nor_powered_on() {
     let mut world = cluster();
     for host in 0..3 {
         world.later(host as u64 * 20 * MS, What::Client(Step::Leave(host)));
@@ -476,12 +471,12 @@ fn who_left_with_all_others_is_neither_waited_for_nor_switched_on() {
     peace(&world);
 }
 
-/// Seed 17000074: the others had to wait for it, and it went with what did not stop.
+/// Seed 17000074: the others must not wait for it, and it must not leave the resource running.
 #[test]
-fn where_something_does_not_stop_a_host_stays_and_the_others_leave() {
+fn a_host_with_a_failed_stop_stays_while_the_others_shut_down() {
     let mut world = cluster();
     let stuck = world.active("db")[0];
-    // What could switch it off has gone, too.
+    // Prevent fencing.
     world.hosts.iter_mut().for_each(|host| host.card = Mood::Dead);
     world.break_package("db", "stop", Trick::Error);
     for host in 0..3 {
@@ -494,7 +489,7 @@ fn where_something_does_not_stop_a_host_stays_and_the_others_leave() {
     fine(&world);
 }
 
-/// It was fenced, did not boot, and somebody took it out of its rack. Each new DC switched it on.
+/// It was fenced, failed to boot, and may be under repair.
 #[test]
 fn a_host_that_did_not_come_back_is_not_switched_on_by_later_dcs() {
     let mut world = cluster();
@@ -516,7 +511,7 @@ fn a_host_that_did_not_come_back_is_not_switched_on_by_later_dcs() {
     assert_eq!(told(&world), before);
 }
 
-/// Its log still holds the view of before the power-cut, in which an earlier life was a member.
+/// Its log still has the membership from before the power cut, with its earlier incarnation.
 #[test]
 fn a_node_that_was_just_switched_on_does_not_call_itself_online() {
     let mut world = cluster();

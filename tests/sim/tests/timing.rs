@@ -1,4 +1,4 @@
-//! Another detection time for a cluster that runs: what is silent for less costs nothing, and everything else works
+//! Changing the failure detection time of a running cluster. Shorter outages have no effect, and everything else works
 //! as before.
 
 use std::time::Duration;
@@ -36,7 +36,7 @@ fn isolate(world: &mut World, host: usize, cut: bool) {
     }
 }
 
-/// Nobody was given up, and nothing was stopped.
+/// Asserts that no node was lost and no resource was stopped.
 #[track_caller]
 fn untouched(world: &World, since: Time) {
     peace(world);
@@ -48,7 +48,7 @@ fn untouched(world: &World, since: Time) {
 }
 
 #[test]
-fn who_is_paused_or_cut_off_for_less_is_waited_for_and_stops_nothing() {
+fn a_pause_or_partition_within_the_detection_time_stops_nothing() {
     for hosts in [2, 3] {
         let mut world = lost_after(cluster(hosts, 1), 30 * SECOND);
         let since = world.now;
@@ -66,7 +66,7 @@ fn who_is_paused_or_cut_off_for_less_is_waited_for_and_stops_nothing() {
 }
 
 #[test]
-fn who_loses_its_power_is_replaced_after_that_time_and_not_before() {
+fn a_dead_host_is_replaced_after_the_detection_time_and_not_before() {
     for (hosts, time) in [(3, 200 * MS), (3, 10 * SECOND), (2, 200 * MS), (2, 20 * SECOND)] {
         let mut world = lost_after(cluster(hosts, 1), time);
         world.planning_max = 10 * MS;
@@ -85,7 +85,7 @@ fn who_loses_its_power_is_replaced_after_that_time_and_not_before() {
 }
 
 #[test]
-fn of_two_that_lose_each_other_one_goes_on_and_stops_nothing() {
+fn one_of_two_split_nodes_continues_and_stops_nothing() {
     let mut world = lost_after(cluster(2, 1), 20 * SECOND);
     let since = world.now;
     isolate(&mut world, 0, true);
@@ -95,9 +95,9 @@ fn of_two_that_lose_each_other_one_goes_on_and_stops_nothing() {
     assert!(!world.story.iter().any(|(at, line)| *at > since && line.contains("_stop_0")));
 }
 
-/// It counts as heard for long after its card has switched it off: the card would be held for that of another host.
+/// It counts as reachable long after its power-off, which must not make its BMC look miswired.
 #[test]
-fn a_living_host_is_fenced_and_its_card_believed() {
+fn the_fencing_of_a_live_host_is_confirmed_despite_a_long_detection_time() {
     let mut world = lost_after(cluster(3, 1), 30 * SECOND);
     let by = world.leaders()[0].0;
     let (host, since) = ((by + 1) % 3, world.now);
@@ -109,7 +109,7 @@ fn a_living_host_is_fenced_and_its_card_believed() {
 }
 
 #[test]
-fn letters_take_another_link_as_soon_as_ever() {
+fn link_failover_is_not_delayed_by_a_long_detection_time() {
     let mut world = lost_after(cluster(3, 2), 30 * SECOND);
     let (since, leaders) = (world.now, world.leaders());
     for (from, to) in (0..3).flat_map(|from| (0..3).map(move |to| (from, to))) {
@@ -121,11 +121,11 @@ fn letters_take_another_link_as_soon_as_ever() {
 }
 
 #[test]
-fn nodes_get_on_with_each_other_while_they_go_from_one_end_to_the_other() {
+fn nodes_interoperate_while_the_detection_time_alternates_between_its_limits() {
     let mut world = cluster(3, 1);
     let since = world.now;
     for round in 0..40 {
-        // One of them hears of it late.
+        // One node applies the change late.
         world.hang(round % 3, 700 * MS);
         ask(&mut world, [30 * SECOND, 200 * MS][round % 2]);
         world.run_for(2 * SECOND);
@@ -134,7 +134,7 @@ fn nodes_get_on_with_each_other_while_they_go_from_one_end_to_the_other() {
 }
 
 #[test]
-fn who_was_away_takes_the_time_when_it_is_back() {
+fn an_offline_node_adopts_the_detection_time_when_it_returns() {
     let mut world = cluster(3, 1);
     let away = (world.leaders()[0].0 + 1) % 3;
     world.later(0, What::Client(Step::Leave(away)));
@@ -149,7 +149,7 @@ fn who_was_away_takes_the_time_when_it_is_back() {
 }
 
 #[test]
-fn an_older_node_meets_no_other_time_be_it_there_or_away() {
+fn the_detection_time_cannot_change_while_any_node_has_an_older_release() {
     let mut world = World::new(7, Setup::SMALL);
     world.profile = rota_sim::chaos::Profile::CALM;
     world.hosts.iter_mut().for_each(|host| host.level = WISHES);
@@ -176,9 +176,9 @@ fn an_older_node_meets_no_other_time_be_it_there_or_away() {
     assert!(is_taken(&mut world));
 }
 
-/// 'rota cluster stop' ended with an error, while the node did leave.
+/// Otherwise 'rota cluster stop' would fail although the node leaves.
 #[test]
-fn who_has_a_node_leave_that_has_no_quorum_is_told_that_it_does() {
+fn a_shutdown_request_without_quorum_is_acknowledged() {
     for has_booted in [true, false] {
         let mut world = lost_after(cluster(3, 1), 10 * SECOND);
         (usize::from(!has_booted)..3).for_each(|host| world.power_off(host));
@@ -190,9 +190,9 @@ fn who_has_a_node_leave_that_has_no_quorum_is_told_that_it_does() {
     }
 }
 
-/// Who is cut off keeps its services for the old time.
+/// An isolated node keeps its services for the old time.
 #[test]
-fn without_fencing_a_shorter_time_is_refused_while_somebody_is_silent() {
+fn without_fencing_a_shorter_time_is_refused_while_a_node_is_unreachable() {
     let pieces = vec![Piece::plain("vip", Kind::Single)];
     let world = stands(Setup { hosts: 3, fences: false, ..Setup::of_pieces(pieces, Vec::new()) });
     let mut world = lost_after(world, 30 * SECOND);

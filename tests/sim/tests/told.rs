@@ -1,4 +1,4 @@
-//! Instances of a clone hear of its steps, whatever happens to the plan or to the DC meanwhile.
+//! Clone notifications are delivered despite aborted transitions and DC changes.
 
 use rota_node::message::Message;
 use rota_node::order::OrderTask;
@@ -13,8 +13,7 @@ use rota_sim::world::{What, World};
 use crate::common;
 use crate::common::{cluster, fine, tail, until};
 
-/// A replica is about to be promoted and another one is to follow it, and the DC has neither: it is given as
-/// well.
+/// A cluster in which one replica is being promoted and another is to follow it, and its DC, which runs neither.
 fn promoting_beside_the_dc() -> (World, usize) {
     promoting_beside_the_dc_at(rota_node::level::LEVEL)
 }
@@ -39,7 +38,7 @@ fn promoting_beside_the_dc_at(level: u32) -> (World, usize) {
     (world, dc)
 }
 
-/// Whoever has a replica learns in time whom it is to follow.
+/// Asserts that all replicas soon follow the primary.
 #[track_caller]
 fn all_follow(mut world: World) {
     let follow = |w: &World| {
@@ -54,7 +53,7 @@ fn all_follow(mut world: World) {
     all_have_heard(&world);
 }
 
-/// The next DC would tell it again.
+/// Asserts that no notification is still pending, which the next DC would repeat.
 #[track_caller]
 fn all_have_heard(world: &World) {
     let leader = world.leaders()[0].0;
@@ -62,17 +61,16 @@ fn all_have_heard(world: &World) {
     assert!(state.unheard.is_empty(), "{:?}\n{}", state.unheard, tail(world));
 }
 
-/// The next DC planned as if the promotion had been told to all: the failover after that lost what had been
-/// written since.
+/// Otherwise they would not replicate, and the next failover would lose data.
 #[test]
-fn replicas_hear_of_a_promotion_though_the_dc_dies_in_the_middle_of_it() {
+fn replicas_are_notified_although_the_dc_dies_during_the_promotion() {
     let (mut world, dc) = promoting_beside_the_dc();
     world.crash(dc, 5 * SECOND);
     all_follow(world);
 }
 
 #[test]
-fn replicas_hear_of_a_promotion_though_the_dc_leaves_in_the_middle_of_it() {
+fn replicas_are_notified_although_the_dc_leaves_during_the_promotion() {
     let (mut world, dc) = promoting_beside_the_dc();
     world.later(0, What::Client(Step::Leave(dc)));
     all_follow(world);
@@ -80,7 +78,7 @@ fn replicas_hear_of_a_promotion_though_the_dc_leaves_in_the_middle_of_it() {
 
 /// The promotion has ended, and the DC dies with the notifications on their way.
 #[test]
-fn replicas_hear_of_a_promotion_though_the_dc_dies_after_it() {
+fn replicas_are_notified_although_the_dc_dies_after_the_promotion() {
     let (mut world, dc) = promoting_beside_the_dc_at(common::LEGACY);
     world.loses = Some(|letter| {
         let Message::Order(order) = letter else { return false };
@@ -92,9 +90,9 @@ fn replicas_hear_of_a_promotion_though_the_dc_dies_after_it() {
     all_follow(world);
 }
 
-/// Another plan came while they heard of its demotion, and knew nothing of it any more.
+/// A new transition begins during the notifications of its demotion.
 #[test]
-fn replicas_hear_of_the_stop_of_a_lost_primary_though_another_plan_comes() {
+fn replicas_are_notified_of_a_lost_primarys_stop_despite_a_new_transition() {
     let mut world = cluster(vec![Piece::promotable("redis", Character::Redis)], Vec::new());
     let primary = world.promoted("redis")[0];
     (0..3).for_each(|each| world.trick(each, "redis", "notify", Trick::Slow));
@@ -111,9 +109,9 @@ fn replicas_hear_of_the_stop_of_a_lost_primary_though_another_plan_comes() {
     until(&mut world, 60 * SECOND, "nobody hears of the stop", |w| hears(w, "post_notify_stop"));
 }
 
-/// The demotion of a primary that has crashed fails. Replicas that hear nothing of its end go on following it.
+/// The demotion of a crashed primary fails. Without the notification, replicas would keep following it.
 #[test]
-fn replicas_hear_of_a_demotion_that_has_failed_also_from_the_next_dc() {
+fn replicas_are_notified_of_a_failed_demotion_even_by_the_next_dc() {
     for dc_dies in [false, true] {
         let (mut world, dc) = promoting_beside_the_dc_at(if dc_dies {
             common::LEGACY
@@ -147,9 +145,9 @@ fn replicas_hear_of_a_demotion_that_has_failed_also_from_the_next_dc() {
     }
 }
 
-/// The next plan took the promotion for done, and the address came up while replicas followed the old primary.
+/// Otherwise the virtual IP would start while replicas still follow the old primary.
 #[test]
-fn what_comes_after_a_promotion_waits_until_all_have_heard_of_it_though_another_plan_comes() {
+fn a_dependent_waits_for_the_post_promote_notifications_despite_a_new_transition() {
     let pieces =
         vec![Piece::promotable("redis", Character::Redis), Piece::plain("vip", Kind::Single)];
     let mut world = cluster(pieces, Vec::new());

@@ -1,4 +1,4 @@
-//! Watchdogs as the last fence device: every management card is dead here.
+//! Watchdog fencing. All BMCs are dead in these tests.
 
 use rota_sim::admin::Deed;
 use rota_sim::agents::Trick;
@@ -19,7 +19,7 @@ fn setup(hosts: usize) -> Setup {
     Setup { hosts, watchdog_s: Some(WAIT_S), ..Setup::of_pieces(pieces, Vec::new()) }
 }
 
-/// A cluster that stands, and who holds its address.
+/// A settled cluster, and the host of its virtual IP.
 fn cluster(setup: Setup) -> (World, usize) {
     let mut world = stands(setup);
     world.hosts.iter_mut().for_each(|host| host.card = Mood::Dead);
@@ -38,7 +38,7 @@ fn cut_off(world: &mut World, host: usize) {
     }
 }
 
-/// The address comes to another host, and not before the wait is over.
+/// Asserts that the virtual IP moves, but not before the watchdog timeout.
 #[track_caller]
 fn moves_after_the_wait(world: &mut World, holder: usize) {
     let since = world.now;
@@ -48,7 +48,7 @@ fn moves_after_the_wait(world: &mut World, holder: usize) {
 }
 
 #[test]
-fn a_host_that_lost_its_power_with_its_card_is_recovered_from() {
+fn resources_are_recovered_from_a_host_that_lost_power_with_its_bmc() {
     let (mut world, holder) = cluster(setup(3));
     assert_eq!(armed(&world), 3);
     world.power_off(holder);
@@ -61,7 +61,7 @@ fn a_host_that_lost_its_power_with_its_card_is_recovered_from() {
 }
 
 #[test]
-fn a_host_that_stands_still_is_reset_before_its_address_moves() {
+fn a_stalled_host_is_reset_before_its_virtual_ip_moves() {
     let stands_still: [fn(&mut World, usize); 3] = [
         |world, host| world.pause(host, 60 * SECOND),
         |world, host| world.hang(host, 60 * SECOND),
@@ -79,7 +79,7 @@ fn a_host_that_stands_still_is_reset_before_its_address_moves() {
 }
 
 #[test]
-fn a_host_that_has_stopped_everything_is_reset_only_when_it_hears_of_its_end() {
+fn an_empty_host_is_reset_only_when_it_learns_of_its_fencing() {
     let (mut world, holder) = cluster(setup(3));
     let since = world.now;
     cut_off(&mut world, holder);
@@ -92,16 +92,16 @@ fn a_host_that_has_stopped_everything_is_reset_only_when_it_hears_of_its_end() {
     assert_eq!(power_losses(&world, since), 1, "{}", tail(&world));
 }
 
-/// `iptables -A INPUT -j DROP`, as people try their fencing.
+/// `iptables -A INPUT -j DROP` is a common way to test fencing.
 #[test]
-fn a_host_that_is_deaf_is_recovered_from() {
+fn resources_are_recovered_from_a_host_that_receives_nothing() {
     let (mut world, holder) = cluster(setup(3));
     (0..3).filter(|other| *other != holder).for_each(|other| world.net.cut(other, holder, true));
     moves_after_the_wait(&mut world, holder);
 }
 
 #[test]
-fn what_is_left_running_without_a_quorum_costs_the_host() {
+fn a_host_that_keeps_resources_without_quorum_is_reset() {
     let (mut world, holder) = cluster(Setup { no_quorum: Some("freeze"), ..setup(3) });
     let since = world.now;
     cut_off(&mut world, holder);
@@ -119,7 +119,7 @@ fn a_watchdog_that_resets_nothing_is_found_by_the_checker() {
 }
 
 #[test]
-fn no_wait_proves_anything_of_a_host_that_is_heard_and_should_have_been_reset() {
+fn a_host_that_still_sends_heartbeats_after_its_timeout_is_not_fenced_by_waiting() {
     let faults: [fn(&mut World, usize); 2] = [
         |world, host| world.hang(host, 90 * SECOND),
         |world, host| (0..3).for_each(|other| world.net.post(other, host).cut = other != host),
@@ -135,7 +135,7 @@ fn no_wait_proves_anything_of_a_host_that_is_heard_and_should_have_been_reset() 
 }
 
 #[test]
-fn a_stop_that_fails_costs_its_host_and_no_other() {
+fn a_failed_stop_resets_only_its_own_host() {
     let (mut world, holder) = cluster(setup(3));
     let since = world.now;
     world.trick(holder, "vip", "stop", Trick::Fail);
@@ -152,7 +152,7 @@ fn a_stop_that_fails_costs_its_host_and_no_other() {
 }
 
 #[test]
-fn a_switch_that_restarts_costs_no_host() {
+fn a_switch_restart_resets_no_host() {
     let with_short_devices = Setup { watchdog_s: Some(120), watchdog_has_s: 8, ..setup(5) };
     for setup in [setup(5), with_short_devices] {
         let (mut world, _) = cluster(setup);
@@ -168,7 +168,7 @@ fn a_switch_that_restarts_costs_no_host() {
 }
 
 #[test]
-fn daemons_that_are_started_anew_or_leave_cost_no_host() {
+fn a_daemon_restart_or_shutdown_resets_no_host() {
     let (mut world, holder) = cluster(setup(3));
     let since = world.now;
     for host in 0..3 {
@@ -184,7 +184,7 @@ fn daemons_that_are_started_anew_or_leave_cost_no_host() {
 }
 
 #[test]
-fn the_option_can_be_changed_and_taken_away_while_all_runs() {
+fn the_watchdog_timeout_can_be_changed_and_disabled_at_runtime() {
     let (mut world, holder) = cluster(setup(3));
     let since = world.now;
     for (wait, dogs) in [("60", 3), ("12", 3), ("0", 0)] {
@@ -204,7 +204,7 @@ fn of_two_hosts_neither_arms_its_watchdog() {
 }
 
 #[test]
-fn a_host_that_hears_of_its_own_end_resets_itself_where_that_is_wanted() {
+fn a_host_that_learns_of_its_fencing_resets_with_fence_reaction_panic() {
     for (reaction, resets) in [("stop", 0), ("panic", 1)] {
         let (mut world, holder) = cluster(setup(3));
         world.set_property("stonith-watchdog-timeout", "300");
@@ -221,7 +221,7 @@ fn a_host_that_hears_of_its_own_end_resets_itself_where_that_is_wanted() {
     }
 }
 
-/// The fencing that was wanted while it was away outlived its return, until the next plan.
+/// Its fencing job outlives its return until the next transition.
 #[test]
 fn a_host_that_is_back_in_time_is_not_reset() {
     let (mut world, holder) = cluster(Setup { watchdog_s: Some(30), ..setup(3) });
@@ -249,7 +249,7 @@ fn in_maintenance_mode_no_host_is_reset() {
     assert_eq!((power_losses(&world, since), world.active("vip")), (0, vec![holder]));
 }
 
-/// A machine may be on its way to any of them: none can say that it is empty, and the last one has no quorum.
+/// With a migratable resource no host counts as empty, and the last one has no quorum.
 #[test]
 fn the_last_host_that_is_stopped_is_not_reset() {
     let (mut world, _) = cluster(Setup { migratable: true, pieces: None, ..setup(3) });

@@ -1,30 +1,30 @@
 //! How agents misbehave.
 
-/// What the next run of an agent will do instead of its work.
+/// A fault injected into an agent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Trick {
-    /// It fails, and has done its work half or not at all.
+    /// It fails after doing part of its work, or none.
     Fail,
-    /// It hangs until its time runs out.
+    /// It hangs until its timeout.
     Hang,
-    /// It does its work and says that it failed.
+    /// It does its work but reports failure.
     Lie,
-    /// It needs most of its time.
+    /// It uses most of its timeout.
     Slow,
     /// It cannot be executed at all.
     Error,
-    /// It says that all is well and has done nothing.
+    /// It reports success without doing anything.
     Pretend,
-    /// It does its work; a monitor says that the service works, and not well.
+    /// It works, but a monitor reports the service as degraded.
     Degraded,
-    /// What it needs is not on this host: where the service does not run it says so.
+    /// A prerequisite is missing on this host, which it reports unless the service is running.
     Unfit,
-    /// Its data say that it was promoted when it died. It finds that, and can do nothing about it.
+    /// Its data shows that the service died while promoted. It reports that, and cannot repair it.
     Wrecked,
-    /// This host does not have it.
+    /// It is not installed.
     Missing,
-    /// It says that its parameters are wrong, and does nothing.
+    /// It reports invalid parameters and does nothing.
     Blind,
-    /// It looks at once, and needs most of its time to say that it has found nothing.
+    /// It checks at once, but uses most of its timeout to report "not running".
     Hasty,
 }

@@ -1,4 +1,4 @@
-//! Runs many seeds and prints those that fail, or one seed with its story.
+//! Runs many seeds and prints those that fail, or runs one seed with its log.
 
 use std::process::ExitCode;
 use std::time::Instant;

@@ -92,7 +92,7 @@ impl World {
         }
     }
 
-    /// What a service needs is not on a host any more. Where it runs it goes on.
+    /// Removes a service's prerequisite from a host. A running instance continues.
     fn strike_host_for(&mut self, resource: &Text, host: usize) {
         self.tell(format!("* {} is not fit for {resource}", self.name(host)));
         let broken = &mut self.hosts[host].run.services.broken;
@@ -103,7 +103,7 @@ impl World {
         self.later(span, What::Undo(Undo::Packages));
     }
 
-    /// An update has broken an agent on all hosts; where its stop fails, somebody wants it stopped.
+    /// Breaks an agent on all hosts. If its stop is broken, the resource is also disabled.
     fn strike_package(&mut self, resource: &str) {
         let operation =
             ["start", "stop", "stop", "monitor", "promote", "notify"][self.rng.index(6)];
@@ -118,7 +118,7 @@ impl World {
         }
     }
 
-    /// The next run of this operation of an agent on a host will go otherwise.
+    /// Injects a fault into the next run of this operation on a host.
     pub fn trick(&mut self, host: usize, resource: &str, operation: &str, trick: Trick) {
         self.tell(format!(
             "* next {operation} of {resource} on {} will {trick:?}",
@@ -128,7 +128,7 @@ impl World {
         tricks.insert((resource.into(), operation.into()), trick);
     }
 
-    /// Every run of this operation of an agent goes otherwise from now on, on all hosts.
+    /// Injects a fault into every run of this operation on all hosts.
     pub fn break_package(&mut self, resource: &str, operation: &str, trick: Trick) {
         self.tell(format!("* every {operation} of {resource} will {trick:?}"));
         for host in &mut self.hosts {

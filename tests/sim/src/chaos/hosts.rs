@@ -8,7 +8,7 @@ use crate::clock::{MS, SECOND, Time};
 use crate::fence::Mood;
 use crate::world::{What, World};
 
-/// How long a removal may wait for its place in the log, and in who votes.
+/// How long a removal may take to be committed and to change the voters.
 const REMOVED_WITHIN: Time = 15 * SECOND;
 
 impl World {
@@ -28,7 +28,7 @@ impl World {
                 self.tell(format!("* disk of {} will fail soon", self.name(host)));
                 self.hosts[host].disk.log.fail_after(calls);
             }
-            // With its card.
+            // The BMC loses power too.
             4 => {
                 self.hosts[host].card = Mood::Dead;
                 self.power_off(host);
@@ -37,7 +37,7 @@ impl World {
                     self.later(dark / 2, What::Client(Step::Confirm(host)));
                 }
                 self.later(dark, What::Undo(Undo::PowerOn(host)));
-                // Nobody sees to a card as long as the host works.
+                // The BMC is not repaired while the host works.
                 let dead = dark + self.some_while();
                 self.later(dead, What::Undo(Undo::Card(host)));
             }
@@ -106,8 +106,7 @@ impl World {
         }
     }
 
-    /// Whoever has asked for a host to be fenced may think better of it: while its card is at work, or after rounds
-    /// that have failed.
+    /// May withdraw a fencing request, during the device operation or after failed rounds.
     fn regret(&mut self, host: usize) {
         if self.profile.regrets && self.rng.chance(500) {
             let within = if self.rng.chance(600) { SECOND / 4 } else { 10 * SECOND };
@@ -116,8 +115,8 @@ impl World {
         }
     }
 
-    /// A store is lost while its daemon is down, when all others have theirs: more than one at a
-    /// time would be a loss that no log survives.
+    /// Deletes a store while its daemon is down, if all others are intact. The log cannot survive several losses at
+    /// once.
     pub(super) fn strike_store(&mut self, host: usize) {
         let all_vote = self.leaders().first().is_some_and(|(leader, _)| {
             self.hosts[*leader].daemon.as_ref().is_some_and(|daemon| {
@@ -130,16 +129,16 @@ impl World {
                     && self.hosts.iter().all(has_its_store)
             })
         });
-        // Whoever has yet to hear that it votes again is nobody alone.
+        // A node that does not know yet that it votes again cannot replace the lost vote.
         let knows = |host: &crate::host::Host| {
             host.daemon.as_ref().is_none_or(|d| d.node.members().voters.len() == self.hosts.len())
         };
-        // Who is being taken out helps nobody: of two that are left both logs are needed.
+        // A removal may leave two voters, both of whose logs are needed.
         let is_removing = self.client.removal_at.is_some_and(|at| self.now < at + REMOVED_WITHIN);
         let all_vote = all_vote && self.hosts.iter().all(knows);
         let others_up = (0..self.hosts.len())
             .all(|other| other == host || self.hosts[other].is_working(self.now));
-        // Of two the other one must not boot before it has taught the log again; that wants `cluster recover`.
+        // With two nodes, a reboot of the peer before the resynchronisation would need `cluster recover`.
         let is_pair = self.hosts.len() == 2;
         if is_pair || is_removing || !all_vote || !others_up || self.hosts[host].boot.is_none() {
             return;
@@ -159,13 +158,13 @@ impl World {
         self.hosts[host].disk.log.lose(id);
     }
 
-    /// What comes next hits the DC, while a promotion or a fencing is under way.
+    /// Arms a fault that hits the DC during the next promotion or fencing.
     pub(super) fn lie_in_wait(&mut self) {
         self.tell("* something will happen to the DC at the wrong moment".into());
         self.ambush = true;
     }
 
-    /// A promotion or a fencing has begun.
+    /// Triggers that fault, because a promotion or a fencing has begun.
     pub(crate) fn spring(&mut self) {
         if std::mem::take(&mut self.ambush) {
             let soon = self.rng.between(0, 400 * MS);
@@ -173,7 +172,7 @@ impl World {
         }
     }
 
-    /// A card is told to switch a host off: now and then the daemon that drives it is killed.
+    /// Sometimes kills the daemon that has just sent a power-off.
     pub(crate) fn spring_on_driver(&mut self, driver: usize) {
         if !(self.profile.drivers && self.rng.chance(150)) {
             return self.spring();
@@ -207,8 +206,7 @@ impl World {
         if is_large { self.rng.between(100 * MS, 10 * SECOND) } else { 0 }
     }
 
-    /// Somebody empties `/run` while the daemon is down: what it remembers of this boot is gone, and
-    /// what was known of its agents.
+    /// Empties `/run` while the daemon is down, which loses its runtime state and its agents' results.
     pub(super) fn strike_memory(&mut self, host: usize) {
         if self.hosts[host].daemon.is_none() {
             return;
@@ -230,7 +228,7 @@ impl World {
         }
     }
 
-    /// Somebody sets a host's wall clock, or its time service does.
+    /// Makes a host's wall clock jump.
     pub(super) fn strike_wall(&mut self, host: usize) {
         let spans = [5, 90, 3_700, 5 * 3_600, 400 * 86_400];
         let span = spans[self.rng.index(spans.len())];

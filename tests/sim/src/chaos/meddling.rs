@@ -1,5 +1,4 @@
-//! Administrators who do not wait for an agent: what they type is aimed at the steps of a promotable service, which
-//! take seconds of ten minutes.
+//! Administrator actions timed to hit the operations of a promotable resource, which random timing would rarely do.
 
 use rota_transition::ResourceOp;
 
@@ -35,7 +34,7 @@ fn has_roles(piece: &Piece) -> bool {
 }
 
 impl World {
-    /// Somebody gives a primary something to do, at which its agent is slow or fails.
+    /// Causes an operation on a primary, and makes its agent slow or failing.
     pub(super) fn strike_primary(&mut self) {
         let mut pieces = self.setup.pieces.iter().flat_map(|all| &all.pieces).enumerate();
         let Some((piece, id)) = pieces.find_map(|(at, it)| has_roles(it).then_some((at, it.id)))
@@ -60,14 +59,14 @@ impl World {
         self.administer(deed);
     }
 
-    /// An agent begins. If a role is at stake, somebody may be about to meddle.
+    /// May schedule interference when an operation that affects a role begins.
     pub(crate) fn aim_at_step(&mut self, host: usize, op: &ResourceOp) {
         if self.profile.meddles == 0 || self.calm || !STEPS.contains(&op.operation.as_str()) {
             return;
         }
         let Some(pieces) = &self.setup.pieces else { return };
         let piece = pieces.place_of(&op.resource).filter(|at| has_roles(&pieces.pieces[*at]));
-        // Seldom enough for what follows from it to die down.
+        // Rarely enough for the cluster to settle in between.
         if let Some(piece) = piece.filter(|_| self.rng.chance(150)) {
             let within = [100 * MS, 3 * SECOND][self.rng.index(2)];
             let soon = self.rng.between(0, within);

@@ -1,4 +1,4 @@
-//! Hosts that are taken out of the cluster for good, and replaced or used again.
+//! Hosts that are removed from the cluster, and then replaced or reused.
 
 use crate::chaos::Undo;
 use crate::client::Step;
@@ -7,15 +7,15 @@ use crate::disk::SimDisk;
 use crate::fence::Mood;
 use crate::world::{What, World};
 
-/// How long an administrator waits between a goodbye, or a death, and the removal.
+/// The delay between a shutdown or failure and the removal.
 const REMOVED_AFTER: u64 = 15 * SECOND;
 
-/// How long after a death somebody vouches for it.
+/// The delay between a failure and its manual confirmation.
 const CONFIRMED_AFTER: u64 = 8 * SECOND;
 
 impl World {
-    /// A host leaves or dies for good, is removed, and comes back as a new node. One at a time, and never
-    /// the first one: what clients were promised is written there.
+    /// Stops or kills a host, removes it, and adds it as a new node. Only one at a time, and never the first, whose
+    /// attributes hold the acknowledged client writes.
     pub(super) fn strike_member(&mut self, host: usize) {
         let all_there = self.hosts.iter().all(|host| host.disk.provisioned);
         if host == 0 || !all_there || !self.client.configured {
@@ -23,7 +23,7 @@ impl World {
         }
         self.tell(format!("* {} is to be replaced", self.name(host)));
         if self.rng.chance(400) {
-            // With its card, or it would be switched on again. Somebody has looked.
+            // The BMC fails too, or fencing would power the host on again.
             self.hosts[host].card = Mood::Dead;
             self.power_off(host);
             self.later(CONFIRMED_AFTER, What::Client(Step::Confirm(host)));
@@ -36,7 +36,7 @@ impl World {
         self.later(3 * REMOVED_AFTER, What::Undo(Undo::PowerOn(host)));
     }
 
-    /// The cluster has forgotten this host: its disk is wiped, and it joins anew.
+    /// Wipes the disk of a removed host, and has it join again.
     pub(crate) fn was_removed(&mut self, host: usize) {
         self.tell(format!("* {} was removed, and is wiped", self.name(host)));
         self.daemon_gone(host);
@@ -56,8 +56,7 @@ impl World {
         self.later(back, What::Client(Step::Token(host)));
     }
 
-    /// It was a node of a cluster of another name since its boot: what its daemon remembers is of
-    /// that one.
+    /// Makes the host's runtime state look like that of another cluster.
     fn was_in_another_cluster(&mut self, host: usize) {
         let Some(memory) = &mut self.hosts[host].run.memory else { return };
         let named =
@@ -67,7 +66,7 @@ impl World {
         }
     }
 
-    /// A removed host was let in again.
+    /// A removed host has been admitted again.
     pub(crate) fn is_new_member(&mut self, host: usize, newcomer: &rota_node::entry::Member) {
         let number = self.next_serial();
         let machine = &mut self.hosts[host];
@@ -75,7 +74,7 @@ impl World {
         machine.disk.log = SimDisk::new(u64::from(newcomer.id.0), 2_000 + number);
     }
 
-    /// An administrator looks whether a host is a node, and makes it one again if it is not.
+    /// Adds a host to the cluster again if it is not a node.
     pub(crate) fn see_to_membership(&mut self, host: usize) {
         let leader = self.leaders().first().map(|(leader, _)| *leader);
         let daemon = leader.and_then(|leader| self.hosts[leader].daemon.as_ref());
@@ -84,7 +83,7 @@ impl World {
         let known = roster.values().find(|member| member.name == name).map(|member| member.id);
         match known {
             Some(known) if known == id && self.hosts[host].disk.provisioned => {}
-            // Let in, and the answer was lost: nobody will ever use that number.
+            // It was admitted but the reply was lost, so that ID is unusable.
             Some(_) => self.client_step(Step::Remove(host)),
             None if self.hosts[host].disk.provisioned => self.was_removed(host),
             None => self.client_step(Step::Token(host)),

@@ -1,4 +1,4 @@
-//! How what chance did ends.
+//! Ends faults.
 
 use crate::admin::Deed;
 use crate::chaos::Undo;
@@ -70,7 +70,7 @@ impl World {
         self.expect_calm();
         for host in 0..self.hosts.len() {
             self.hosts[host].card = Mood::Good;
-            // Else a ban until two o'clock could outlast the world.
+            // Otherwise a timed ban could outlast the run.
             self.hosts[host].run.services.wall_is_fast = 0;
             self.hosts[host].run.services.tricks.clear();
             self.hosts[host].run.services.broken.clear();
@@ -81,12 +81,12 @@ impl World {
             if let Some(daemon) = &mut self.hosts[host].daemon {
                 daemon.crash_after = None;
             }
-            // A disk that was about to fail is replaced by one that holds the same.
+            // Cancel a pending disk failure.
             self.hosts[host].disk.log.fail_after(u64::MAX);
             self.later(0, What::Undo(Undo::Disk(host)));
             self.later(0, What::Undo(Undo::Return(host)));
             self.later(0, What::Undo(Undo::PowerOn(host)));
-            // Who leaves or is switched off only now is brought back as well; it may stay a minute for a slow card.
+            // Also restart hosts that go down later; a shutdown may wait a minute for a slow BMC.
             for late in [20, 40, 60, 80] {
                 self.later(late * SECOND, What::Undo(Undo::Return(host)));
                 self.later(late * SECOND, What::Undo(Undo::PowerOn(host)));

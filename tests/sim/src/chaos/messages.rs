@@ -5,11 +5,11 @@ use rota_node::message::Message;
 use crate::chaos::Undo;
 use crate::world::{Loses, What, World, seconds};
 
-/// The longest letter that passes where an MTU is wrong.
+/// The largest message that passes with a wrong MTU.
 const PASSES: usize = 1_300;
 
 impl World {
-    /// Some kinds of letters get lost, and heartbeats pass.
+    /// Drops some messages, but no heartbeats.
     pub(crate) fn strike_post(&mut self, host: usize) {
         if self.rng.chance(250) {
             return self.strike_kind_of_letters();
@@ -34,7 +34,7 @@ impl World {
         self.note_outsiders();
     }
 
-    /// All letters of one kind get lost.
+    /// Drops all messages of one type.
     fn strike_kind_of_letters(&mut self) {
         let kinds: [(&str, Loses); 6] = [
             ("proposals", |letter| matches!(letter, Message::Propose(_) | Message::Ask(_))),

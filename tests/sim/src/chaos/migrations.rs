@@ -1,4 +1,4 @@
-//! Faults that are aimed at migrations: these take seconds of ten minutes, and chance alone hardly ever hits one.
+//! Faults timed to hit migrations, which random timing would rarely do.
 
 use rota_transition::ResourceOp;
 
@@ -29,7 +29,7 @@ impl World {
         self.setup.pieces.as_ref()?.place_of("vm")
     }
 
-    /// Somebody moves it away from where it is.
+    /// Moves the migratable resource off its host.
     pub(super) fn strike_migrant(&mut self) {
         let (Some(piece), Some(&source)) = (self.migrant(), self.active("vm").first()) else {
             return;
@@ -41,7 +41,7 @@ impl World {
         self.administer(Deed::Ban(piece, source, seconds));
     }
 
-    /// An agent begins. If that is a migration, something is about to happen.
+    /// Schedules faults when a migration begins.
     pub(crate) fn aim_at_migration(&mut self, source: usize, op: &ResourceOp) {
         if self.profile.moves == 0
             || self.now < crate::run::FOUNDING
@@ -60,7 +60,7 @@ impl World {
         }
     }
 
-    /// Somebody has it looked for where it has not arrived yet, and may want it elsewhere by now.
+    /// Has the resource probed on its target before it arrives, and may ban it from there.
     fn look_early(&mut self, piece: usize, target: usize) {
         if self.rng.chance(500) {
             self.administer(Deed::Ban(piece, target, 60));

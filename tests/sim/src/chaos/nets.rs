@@ -1,4 +1,4 @@
-//! What happens to networks, and to the management cards behind them.
+//! Network and BMC faults.
 
 use crate::chaos::Undo;
 use crate::clock::{MS, SECOND, Time};
@@ -88,9 +88,8 @@ impl World {
         self.later(span, What::Undo(Undo::Card(host)));
     }
 
-    /// A host loses its power, and its card does not tell the truth: it says "done" and does
-    /// nothing, or it is wired to the plug of the next host. That a host is off is true all the
-    /// same, so that nothing that is started elsewhere runs twice.
+    /// Cuts a host's power and makes its BMC lie or control the next host. The host really is off, so a recovery cannot
+    /// start anything twice.
     pub(super) fn strike_truth(&mut self, host: usize) {
         if self.hosts[host].boot.is_none() {
             return;

@@ -1,5 +1,5 @@
-//! *Data*: replicas hold what the promoted instance has written as long as they follow it, and who
-//! holds it is promoted before who does not.
+//! *Data*: replicas have the primary's writes while they follow it, and an up-to-date replica is promoted before an
+//! outdated one.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,27 +12,26 @@ use crate::pieces::{Kind, Piece};
 use crate::script::Character;
 use crate::world::World;
 
-/// How long who is better may be so until it counts: a score has to come into a plan.
+/// How long a better score may take to reach the scheduler.
 const KNOWN_WITHIN: Time = 10 * SECOND;
 
-/// What databases hold.
+/// The contents of the simulated databases.
 #[derive(Debug, Default)]
 pub(crate) struct Data {
-    /// How much each instance holds; its disk keeps that.
+    /// How much data each instance has on its disk.
     written: BTreeMap<(usize, Text), u64>,
-    /// Instances without which others have gone on.
+    /// Instances that have missed writes.
     behind: BTreeSet<(usize, Text)>,
-    /// Whose own agent failed to follow.
+    /// Instances that are excused from following the primary.
     failed_to_follow: BTreeSet<(usize, Text)>,
-    /// Whose last start failed. What that has left, blocked, is found running after a cleanup: no start follows,
-    /// and no notification.
+    /// Instances whose last start failed. After a cleanup they are found running, and get no start or notification.
     failed_to_start: BTreeSet<(usize, Text)>,
-    /// Since when an instance is better than another one: the first host, and the second.
+    /// Since when the instance on the first host has been a better candidate than that on the second.
     better: BTreeMap<(Text, usize, usize), Time>,
 }
 
 impl Data {
-    /// Whether an instance knows that others have gone on without it.
+    /// Whether an instance knows that it has missed writes.
     pub(crate) fn is_behind(&self, place: usize, leaf: &Text) -> bool {
         self.behind.contains(&(place, leaf.clone()))
     }
@@ -49,7 +48,7 @@ impl World {
         pieces.filter(|piece| is_replicated(piece)).map(|piece| piece.id.into()).collect()
     }
 
-    /// Time passes: who is promoted writes, and who follows copies.
+    /// Lets each primary write, and its replicas copy.
     pub(super) fn databases_go_on(&mut self) {
         for leaf in self.databases() {
             if let &[promoted] = self.promoted(&leaf).as_slice()
@@ -74,8 +73,7 @@ impl World {
         data.behind.extend(without.into_iter().map(|host| (host, leaf.clone())));
     }
 
-    /// Whether an instance copies what the promoted one writes. Those of some characters do so only when
-    /// they were told of its promotion.
+    /// Whether an instance replicates from the primary. Some agents do so only after the promotion's notification.
     fn follows(&self, host: usize, promoted: usize, leaf: &Text) -> bool {
         let services = &self.hosts[host].run.services;
         let piece = self.setup.pieces.as_ref().and_then(|pieces| pieces.of(leaf));
@@ -90,23 +88,23 @@ impl World {
             && (!must_be_told || was_told())
     }
 
-    /// Who failed in the notification that says whom to follow has itself to blame.
+    /// Records the instances that cannot be expected to follow, for example because their notification failed.
     pub(super) fn note_who_failed_to_follow(
         &mut self,
         place: usize,
         op: &ResourceOp,
         outcome: &AgentOutcome,
     ) {
-        // Of two primaries, as there can be without fencing, one is demoted; no promotion follows that it could hear of.
+        // Without fencing, one of two primaries may be demoted, and no promotion notification follows.
         let has_rival = || self.promoted(&op.resource).iter().any(|other| *other != place);
         if op.operation == "demote" && !self.setup.fences && has_rival() {
-            // Nor could those who followed it.
+            // The same applies to its replicas.
             let is_lost = |host: &usize| *host == place || self.follows(*host, place, &op.resource);
             let lost: Vec<usize> = (0..self.hosts.len()).filter(is_lost).collect();
             let lost = lost.into_iter().map(|host| (host, op.resource.clone()));
             self.expect.data.failed_to_follow.extend(lost);
         }
-        // Nor does one that was given up without fencing, and runs on without its daemon.
+        // Without fencing, an instance may keep running without its daemon, and is not notified.
         if op.operation == "promote" && !self.setup.fences {
             let away = self.active(&op.resource).into_iter();
             let away = away.filter(|host| self.hosts[*host].daemon.is_none());
@@ -126,7 +124,7 @@ impl World {
         };
     }
 
-    /// What each instance says of itself, as the DC knows it, beside what it holds.
+    /// Compares each instance's promotion score on the DC with its data.
     fn note_who_is_better(&mut self, leaf: &Text) {
         let &[(dc, _)] = self.leaders().as_slice() else { return };
         let Some(cib) = self.hosts[dc].daemon.as_ref().map(|daemon| &daemon.node.state().cib)
@@ -169,8 +167,8 @@ impl World {
         self.expect.data.better.extend(better);
     }
 
-    /// Nobody is promoted who has missed what another one holds that is there and says so. Where
-    /// others want to be beside it, or away from it, the score does not decide alone.
+    /// An outdated instance is not promoted while a more recent one has a better score. Colocated resources are exempt,
+    /// because other scores count too.
     pub(super) fn expect_newest(&mut self, place: usize, op: &ResourceOp) {
         let Some(pieces) = self.setup.pieces.as_ref().filter(|_| op.operation == "promote") else {
             return;
@@ -181,7 +179,7 @@ impl World {
         });
         let mut better = self.expect.data.better.iter();
         let found = better.find(|((leaf, one, worse), since)| {
-            // It may have been stopped since the last look.
+            // It may have stopped since the last check.
             self.active(leaf).contains(one)
                 && *leaf == op.resource
                 && *worse == place
@@ -197,7 +195,7 @@ impl World {
         }
     }
 
-    /// A replica that follows nobody though all is quiet: what is written now it will not have.
+    /// A replica that does not follow the primary in a quiet cluster, and so misses writes.
     pub(super) fn forgotten_replica(&self) -> Option<String> {
         self.databases().into_iter().find_map(|leaf| {
             let &[promoted] = self.promoted(&leaf).as_slice() else { return None };
@@ -207,9 +205,9 @@ impl World {
                     && !self.follows(*host, promoted, &leaf)
                     && !failed_to_follow.contains(&(*host, leaf.clone()))
                     && !failed_to_start.contains(&(*host, leaf.clone()))
-                    // What is blocked hears of nothing, and is found running after a cleanup.
+                    // A blocked instance is not notified, and is found running after a cleanup.
                     && !self.expect.left_alone.contains(&(*host, leaf.clone()))
-                    // Where it did not stop, its host was to be fenced, and spared: nobody is told anything there.
+                    // Neither is one whose host was spared from fencing after a failed stop.
                     && !self.expect.failed_to_stop.contains(&(*host, leaf.clone()))
             })?;
             let (replica, promoted) = (host + 1, promoted + 1);

@@ -1,5 +1,4 @@
-//! *Economy*: no healthy host is shot without a cause, never so many that quorum goes, and who was
-//! switched off to be switched on again is on again.
+//! *Economy*: no host is fenced without a cause, fencing never costs quorum, and a rebooted host is powered on again.
 
 use std::collections::BTreeMap;
 
@@ -11,79 +10,80 @@ use crate::host::OWN_CLUSTER;
 use crate::pieces::Kind;
 use crate::world::World;
 
-/// How long a cause counts: until the view has changed, and one device after the other has been tried.
-/// While the card of the host is ill, or nobody leads who could have it shot, no time passes for it.
+/// How long a cause justifies fencing: a membership change and one round of devices. The time does not run while the
+/// BMC is faulty or there is no DC.
 const CAUSE_COUNTS: Time = 30 * SECOND;
 
-/// How long a host may be off that a card has switched off, while a majority works and all cards
-/// are good: a reboot's "on" may have to wait for a new DC.
+/// How long a rebooted host may stay off while a majority and all BMCs work. The power-on may have to wait for a new
+/// DC.
 const ON_AGAIN_WITHIN: Time = 90 * SECOND;
 
-/// How long a daemon may have been away and still owe what it did.
+/// How long a daemon may be down and still have to complete its pending power-ons.
 const INHERITS_WITHIN: Time = 60 * SECOND;
 
-/// How long nobody can know that a host has fallen. What a card was told till then it does.
+/// How long a host's failure may go unnoticed. A BMC executes the commands sent until then.
 const NOTICED_WITHIN: Time = SECOND;
 
-/// How long a host whose letters do not arrive may yet be taken for one that follows.
+/// How long a host whose messages are lost may still count as responsive.
 pub(super) const FOLLOWS_WITHIN: Time = 4 * SECOND;
 
-/// A failure that is a cause to shoot its host, once.
+/// A resource failure that justifies one fencing of its host.
 #[derive(Clone, Debug)]
 struct Failure {
-    /// In which boot: whoever was shot for it has paid.
+    /// The boot in which it occurred. It does not justify fencing a later one.
     boot: u64,
     is_stop: bool,
     at: Time,
     why: String,
-    /// Since when it is over: the service was stopped or started well, or somebody has cleaned up.
+    /// When a successful stop or start, or a cleanup, resolved it.
     over: Option<Time>,
 }
 
-/// What could be the cause of a shot.
+/// The possible causes of fencing.
 #[derive(Debug, Default)]
 pub(super) struct Economy {
-    /// The host did not work, or could not be reached, or was asked for, at this time.
+    /// When each host was last faulty, unreachable, or the target of a fencing request.
     trouble: BTreeMap<usize, Time>,
-    /// When its daemon or its power went last, or when it stood still.
+    /// When it last crashed, lost power or stalled.
     pub(super) fell_at: BTreeMap<usize, Time>,
-    /// Since when it does not work or cannot be reached.
+    /// Since when it has been faulty or unreachable.
     ill_since: BTreeMap<usize, Time>,
-    /// What failed where that the configuration answers with fencing.
+    /// The failures that the configuration answers with fencing.
     failed: BTreeMap<(usize, Text), Failure>,
-    /// For whose failed stop alone how many hosts were shot, and nobody has looked into it since.
+    /// How many hosts were fenced only for each resource's failed stop since its last cleanup.
     costly: BTreeMap<Text, usize>,
-    /// Since when a host is off by a card while a majority works.
+    /// Since when a fenced host has been off while a majority works.
     off_since: BTreeMap<usize, Time>,
-    /// Who switched a host off last, and which life of its daemon.
+    /// The host and daemon that last powered off each host.
     shot_by: BTreeMap<usize, (usize, u64)>,
-    /// By host, the first life of its daemon from which on each has left the next one what it owes; and when one ran last.
+    /// For each host: the first daemon whose pending power-ons were passed on to the current one, and when a daemon
+    /// last ran.
     owes_since: BTreeMap<usize, (u64, Time)>,
-    /// When that was.
+    /// When each host was last fenced.
     shot_at: BTreeMap<usize, Time>,
-    /// Whom somebody wanted fenced, and when.
+    /// When each host's fencing was last requested.
     asked: BTreeMap<usize, Time>,
-    /// Since when a host is no node any more.
+    /// When each removed host was removed.
     removed: BTreeMap<usize, Time>,
-    /// When two hosts could hear each other last: links may flap.
+    /// When each pair of hosts could last exchange heartbeats, because links may flap.
     reached: BTreeMap<(usize, usize), Time>,
-    /// When letters between two hosts arrived last.
+    /// When each pair could last exchange messages.
     served: BTreeMap<(usize, usize), Time>,
 }
 
 impl World {
-    /// Something was done to a host that may well cost its membership.
+    /// Records a fault that may cost a host its membership.
     pub(crate) fn trouble(&mut self, place: usize) {
         self.expect.economy.trouble.insert(place, self.now);
     }
 
-    /// Somebody wants it fenced, whatever that costs.
+    /// Records a manual fencing request, which justifies any consequence.
     pub(crate) fn asked_to_fence(&mut self, place: usize) {
         self.trouble(place);
         self.expect.economy.asked.insert(place, self.now);
     }
 
-    /// Its daemon or its power is gone, or it stands still from now on.
+    /// Records that a host has crashed, lost power or stalled.
     pub(crate) fn fell(&mut self, place: usize) {
         self.trouble(place);
         self.expect.economy.fell_at.insert(place, self.now);
@@ -108,8 +108,7 @@ impl World {
         }
     }
 
-    /// A service was stopped or started well: what failed before is no cause any more, and who stops has
-    /// got over it.
+    /// Resolves a failure after a successful stop or start. A stop also resets the resource's fencing count.
     pub(super) fn note_end_of_failure(&mut self, place: usize, op: &ResourceOp) {
         let now = self.now;
         if let Some(failure) = self.expect.economy.failed.get_mut(&(place, op.resource.clone())) {
@@ -120,7 +119,7 @@ impl World {
         }
     }
 
-    /// Somebody has cleaned up after a resource.
+    /// Records the cleanup of a resource.
     pub(crate) fn was_cleaned_up(&mut self, resource: &Text) {
         let now = self.now;
         for host in &mut self.hosts {
@@ -134,7 +133,7 @@ impl World {
         }
     }
 
-    /// Looks who may be lost as things are now: it may be over before the checkers look again.
+    /// Records the hosts that may be lost now, because the fault may end before the next check.
     pub fn note_outsiders(&mut self) {
         self.note_who_is_reached();
         for place in self.outsiders() {
@@ -142,7 +141,7 @@ impl World {
         }
     }
 
-    /// Whether a host counts for the quorum of another one, be its disk slow.
+    /// Whether a host counts towards another's quorum, even with a slow disk.
     fn counts(&self, place: usize, of: usize) -> bool {
         let host = &self.hosts[place];
         let ways = [(place, of), (of, place)];
@@ -190,7 +189,7 @@ impl World {
                 self.expect.economy.removed.entry(place).or_insert(self.now);
             }
         }
-        // Who has lost its log leads nobody, and learns only from a majority.
+        // A node without a log cannot lead, and catches up only from a majority.
         let knows = |daemon: &crate::host::Daemon| !daemon.node.members().voters.is_empty();
         let works = |place: &usize| {
             let host = &self.hosts[*place];
@@ -218,7 +217,7 @@ impl World {
         }
     }
 
-    /// No time passes for a cause while nobody can have the host shot.
+    /// Keeps causes from expiring while the host cannot be fenced.
     fn let_causes_age(&mut self) {
         let now = self.now;
         let decides = |(place, _): &(usize, u64)| {
@@ -227,7 +226,7 @@ impl World {
         };
         let nobody_decides = !self.leaders().iter().any(decides);
         let is_unreached = self.net.no_bmc.iter().any(|no_bmc| *no_bmc);
-        // Nobody has itself switched off: that waits for somebody else.
+        // A host does not fence itself, so it waits for another.
         let works = |place: &usize| self.hosts[*place].is_working(now);
         let working: Vec<usize> = (0..self.hosts.len()).filter(works).collect();
         let economy = &mut self.expect.economy;
@@ -244,7 +243,7 @@ impl World {
         }
     }
 
-    /// Whoever switches a host off to switch it on again needs nobody else for it.
+    /// Whether the daemon that powered a host off, or its successor, works. It needs no quorum for the power-on.
     fn still_works_who_shot(&self, target: usize) -> bool {
         self.expect.economy.shot_by.get(&target).is_some_and(|(executor, serial)| {
             let first = self.expect.economy.owes_since.get(executor);
@@ -253,7 +252,7 @@ impl World {
         })
     }
 
-    /// A daemon starts. It owes what the one before did, if that has left a memory a short while ago.
+    /// A new daemon inherits the pending power-ons if its predecessor saved its runtime state recently.
     pub(crate) fn inherits_debts(&mut self, place: usize, serial: u64) {
         let memory = self.hosts[place].run.memory.as_deref().unwrap_or_default();
         let remembers = memory.windows(OWN_CLUSTER.len()).any(|bytes| bytes == OWN_CLUSTER);
@@ -266,7 +265,7 @@ impl World {
         owes.insert(place, (first, now));
     }
 
-    /// A card is about to switch a host off, as one life of a host's daemon asked at `told_at`.
+    /// Checks a power-off that the daemon `by` requested at `told_at`.
     pub(crate) fn expect_shot(&mut self, by: (usize, u64), target: usize, told_at: Time) {
         let (executor, _) = by;
         self.expect.economy.shot_by.insert(target, by);
@@ -276,7 +275,7 @@ impl World {
         }
         let counts = |at: &Time| told_at < at + CAUSE_COUNTS;
         let was_asked = self.expect.economy.asked.get(&target).is_some_and(counts);
-        // A slow card does what it was told when the host was a node.
+        // A slow BMC may execute a command from before the removal.
         let removed = self.expect.economy.removed.get(&target);
         if removed.is_some_and(|at| told_at > *at) && !was_asked {
             return self.violated(format!("n{} is shot, and is no node", target + 1));
@@ -284,7 +283,7 @@ impl World {
         let trouble = self.expect.economy.trouble.get(&target);
         let is_outside = self.outsiders().contains(&target);
         if is_outside || trouble.is_some_and(counts) {
-            // Whose daemon died a moment ago may be shot for being lost, also by a card that refused at first.
+            // A host that has just crashed may be fenced as lost, even by a BMC that refused at first.
             let is_shaken = trouble.is_some_and(|at| self.now < at + 10 * SECOND);
             if is_outside || is_shaken || was_asked {
                 return;
@@ -298,7 +297,7 @@ impl World {
         }
     }
 
-    /// What failed on a host that it may be shot for.
+    /// The resource failures that justify fencing a host.
     fn causes(&self, target: usize, told_at: Time) -> Vec<(Text, Failure)> {
         let boot = self.hosts[target].boot.map_or(0, |boot| boot.0);
         let failed = self.expect.economy.failed.iter();
@@ -309,15 +308,15 @@ impl World {
         causes.map(|((_, resource), failure)| (resource.clone(), failure.clone())).collect()
     }
 
-    /// A host is shot that could go on but for what failed there: a majority must be left.
+    /// Fencing a live host for a resource failure must leave a majority.
     fn expect_majority_without(&mut self, executor: usize, target: usize, told_at: Time) {
         let causes = self.causes(target, told_at);
         let Some((_, Failure { why, .. })) = causes.first() else { return };
-        // With the whole cluster the last ones are about to stop as well; who asked the card may be gone by now.
+        // In a cluster shutdown the others are stopping too, and the executor may already be gone.
         if self.is_asked_to_leave(executor, target) || self.is_asked_to_leave(target, target) {
             return;
         }
-        // Whom a card has switched off the cluster knows to be off.
+        // The cluster knows that a host that it fenced is off.
         let economy = &self.expect.economy;
         let seemed_well = |place: usize| {
             let fell = [economy.fell_at.get(&place), economy.ill_since.get(&place)];
@@ -325,10 +324,10 @@ impl World {
             let shot = economy.shot_at.get(&place).filter(|_| self.hosts[place].off_by_card);
             shot.is_none_or(|at| *at > told_at) && fell.into_iter().flatten().any(is_news)
         };
-        // Who decides knows who follows it, and not whether these could follow each other.
+        // The DC knows only its own connectivity, not that between the others.
         let dc = self.leaders().first().map_or(executor, |(place, _)| *place);
         let voters = self.voters();
-        // Who votes alone did not when a slow card was told: the other one has fallen since.
+        // The peer may have been fenced after a slow BMC got this command.
         let has_fallen = |place: usize| {
             let shot = economy.shot_at.get(&place);
             place != target && shot.is_some_and(|at| *at > told_at)
@@ -340,14 +339,14 @@ impl World {
             *place != target && (*place == dc || self.counts(*place, dc) || seemed_well(*place))
         };
         let left = voters.iter().filter(|place| is_left(place)).count();
-        // Of two the one that is left goes on alone.
+        // One of two voters can continue alone.
         let needed = if voters.len() == 2 { 1 } else { voters.len() / 2 + 1 };
         if left < needed && voters.contains(&target) {
             self.violated(format!("n{} is shot ({why}): that leaves no majority", target + 1));
         }
     }
 
-    /// Whether the log of a host says that another one shall leave.
+    /// Whether a host's state has a shutdown request for `target`.
     fn is_asked_to_leave(&self, place: usize, target: usize) -> bool {
         let id = self.hosts[target].id.to_string();
         let daemon = self.hosts[place].daemon.iter();
@@ -356,13 +355,13 @@ impl World {
         own.is_some_and(|own| own.attributes.iter().any(|set| set.get("shutdown").is_some()))
     }
 
-    /// How many hosts a resource may cost: where a replica waits to take over, one more.
+    /// How many hosts may be fenced for a resource: one more if a replica can take over.
     fn may_cost(&self, resource: &Text) -> usize {
         let piece = self.setup.pieces.as_ref().and_then(|pieces| pieces.of(resource));
         1 + usize::from(piece.is_some_and(|piece| matches!(piece.kind, Kind::Promotable(_))))
     }
 
-    /// A resource that does not stop costs one host its life, and not one after the other.
+    /// A failing stop must not get one host after another fenced.
     fn expect_first_of_its_kind(&mut self, target: usize, told_at: Time) {
         let causes = self.causes(target, told_at);
         let Some((_, Failure { why, .. })) = causes.first() else { return };
@@ -376,7 +375,7 @@ impl World {
             let what = format!("n{} is shot ({why}), and is not the first one", target + 1);
             return self.violated(what);
         }
-        // A wreck that its host has lived with is not what it is shot for, when something else has just failed.
+        // Attribute the fencing to a recent failure rather than to an old one.
         let is_news = |failure: &Failure| told_at < failure.at + CAUSE_COUNTS;
         let has_news = causes.iter().any(|(_, failure)| is_news(failure));
         for (resource, _) in causes.into_iter().filter(|(_, one)| is_news(one) || !has_news) {

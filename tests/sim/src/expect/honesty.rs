@@ -1,4 +1,4 @@
-//! *Honesty*: a failure is counted only where an agent failed in truth, or a service died.
+//! *Honesty*: a fail count rises only where an agent really failed, or a service died.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,18 +9,17 @@ use rota_transition::ResourceOp;
 use crate::clock::{SECOND, Time};
 use crate::world::World;
 
-/// How long after the harm its count may show: the next monitor has to run and to time out, and a
-/// DC that died meanwhile is to be replaced.
+/// How long a failure may take to be counted: the next monitor and its timeout, and a change of DC.
 const SHOWS_WITHIN: Time = 60 * SECOND;
 
-/// What harm was done where, and the counts as they were seen last.
+/// The real failures, and the fail counts last seen.
 #[derive(Debug, Default)]
 pub(super) struct Honesty {
     harmed: BTreeMap<(usize, Text), Time>,
-    /// What failed or died there and was neither started nor stopped well since.
+    /// The failures without a successful start or stop since.
     open: BTreeSet<(usize, Text)>,
     counts: BTreeMap<(Text, Text), i64>,
-    /// Up to which entry of the log.
+    /// The log index of those counts.
     applied: u64,
 }
 
@@ -31,7 +30,7 @@ impl Honesty {
     }
 }
 
-/// Whether a service was found as it should be, be it degraded.
+/// Whether an exit code is the expected one, or its degraded variant.
 fn is_as_expected(op: &ResourceOp, rc: i32) -> bool {
     let rc = match rc {
         190 => 0,
@@ -42,22 +41,22 @@ fn is_as_expected(op: &ResourceOp, rc: i32) -> bool {
 }
 
 impl World {
-    /// An agent that failed of its own accord is harm.
+    /// Records an agent's result.
     pub(super) fn note_failure(&mut self, place: usize, op: &ResourceOp, outcome: &AgentOutcome) {
-        // Nothing can run there, and nobody has asked for that.
+        // The resource cannot run on this host, and is not meant to.
         if outcome.status == ExecStatus::NotInstalled {
             return;
         }
         let looks = op.operation == "monitor";
         let fails = outcome.status.number() != 0 || (!looks && outcome.rc != 0);
         let dead = looks && !matches!(outcome.rc, 0 | 7 | 8 | 190 | 191);
-        // What a repeated look finds dead may be answered with fencing, too.
+        // A failed recurring monitor may also lead to fencing.
         if looks && op.interval > 0 && !is_as_expected(op, outcome.rc) {
             self.note_cause_of_failure(place, op);
         }
         if fails || dead {
             self.harmed(place, &op.resource);
-            // What could not even be executed says nothing about the host.
+            // A stop that could not be executed does not justify fencing.
             if op.operation != "stop" || outcome.status != ExecStatus::NotExecuted {
                 self.note_cause_of_failure(place, op);
             }
@@ -68,13 +67,13 @@ impl World {
         self.note_who_failed_to_follow(place, op, outcome);
     }
 
-    /// Whether anything failed or died there that nobody has made good since.
+    /// Whether the resource has an unrecovered failure on this host.
     pub(super) fn was_harmed(&self, place: usize, resource: &Text) -> bool {
         self.expect.honesty.open.contains(&(place, resource.clone()))
     }
 
-    /// Whether a service may be dead though all is quiet: nobody looks after it, or its failure is to be
-    /// left as it is, and it did fail or die somewhere.
+    /// Whether a service may be down in a quiet cluster: it has failed somewhere, and is not monitored or not
+    /// configured to recover.
     pub(crate) fn may_be_dead(&self, resource: &Text) -> bool {
         let harmed = |place| self.was_harmed(place, resource);
         !self.setup.is_watched(resource) && (0..self.hosts.len()).any(harmed)
@@ -83,12 +82,12 @@ impl World {
     pub(super) fn expect_honest_counts(&mut self) {
         let now = self.now;
         let (hosts, honesty) = (&self.hosts, &mut self.expect.honesty);
-        // Nothing is left of what was there before a power-cut.
+        // A power cut ends a host's failures.
         honesty.open.retain(|(place, _)| hosts[*place].boot.is_some());
-        // What is dead goes on failing until somebody starts it.
+        // A dead service keeps failing until it is started.
         for (key @ (place, resource), at) in &mut honesty.harmed {
             let is_dead = !hosts[*place].run.services.active.contains(resource);
-            // Who is without quorum tells of it later.
+            // A node without quorum reports its failures later.
             let is_untold = self.expect.unquorate.get(place) == Some(&now)
                 || hosts[*place].hung_until + SECOND >= now;
             let goes_on = is_untold || is_dead && honesty.open.contains(key);
@@ -96,8 +95,7 @@ impl World {
                 *at = now;
             }
         }
-        // Without a leader the first host that is there may remember counts that were cleared since; a
-        // new one may have to catch up.
+        // Use only a leader that has caught up: other replicas may have counts that were cleared since.
         let leader = self.leaders().first().map(|(place, _)| *place);
         let Some(daemon) = leader.and_then(|place| self.hosts[place].daemon.as_ref()) else {
             return;

@@ -1,5 +1,5 @@
-//! The checkers of rough worlds: each dumb, and each about one promise. They know the
-//! configuration and see what agents do; they know nothing of plans.
+//! The checkers of `--rough` runs, each for one guarantee. They know the configuration and observe the agents, but know
+//! nothing of transitions.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -25,11 +25,10 @@ mod stays_off;
 mod truth;
 mod wishes;
 
-/// After a node was without quorum (which stops what its policy says, in an order of its own) its
-/// actions say nothing about orders of a DC for so long.
+/// For this long after a node had no quorum, its actions may be its own and not the DC's.
 const AFTER_A_MINORITY: Time = 20 * SECOND;
 
-/// What the checkers of rough worlds remember.
+/// The state of these checkers.
 #[derive(Debug, Default)]
 pub struct Expect {
     pub(crate) on: bool,
@@ -45,25 +44,25 @@ pub struct Expect {
     wishes: wishes::Wishes,
     bases: order::Bases,
     ordered: order::Ordered,
-    /// What databases hold.
+    /// The contents of the simulated databases.
     pub(crate) data: data::Data,
-    /// What could not be stopped, and where: it is blocked, or its host is fenced, and hears of nothing.
+    /// Instances whose stop failed. They are blocked or their host is fenced, so they get no notifications.
     pub(crate) failed_to_stop: BTreeSet<(usize, Text)>,
-    /// What has failed and is left alone for it (`on-fail=block`), and where.
+    /// Failed instances with `on-fail=block`.
     pub(crate) left_alone: BTreeSet<(usize, Text)>,
-    /// How many agents were run that change something, or are told of it.
+    /// The number of agent calls other than monitors.
     pub calls: u64,
 }
 
 impl Expect {
-    /// Checkers for a world of this setup: they look at worlds made of pieces.
+    /// The checkers for this setup. They are active only if it has pieces.
     pub fn new(setup: &Setup) -> Self {
         Self { on: setup.pieces.is_some(), ..Self::default() }
     }
 }
 
 impl World {
-    /// A daemon tells something.
+    /// Records a node's log message.
     pub(crate) fn take_note(&mut self, story: &Story) {
         self.checks.tale(self.now, story);
         self.expect.ordered.note(self.now, story);
@@ -137,7 +136,7 @@ impl World {
         }
     }
 
-    /// Now and then.
+    /// Runs the periodic checks.
     pub(crate) fn expect_now(&mut self) {
         if !self.expect.on {
             return;
@@ -164,13 +163,13 @@ impl World {
         }
     }
 
-    /// Whether a host has obeyed nobody but a DC for a while.
+    /// Whether a host has had quorum long enough that all its actions come from a DC.
     fn obeys_a_dc(&self, place: usize) -> bool {
         let since = self.expect.unquorate.get(&place);
         since.is_none_or(|since| self.now > since + AFTER_A_MINORITY)
     }
 
-    /// The operations that are under way everywhere, by what they are run with.
+    /// The running operations on all hosts.
     fn under_way(&self) -> impl Iterator<Item = (usize, &ResourceOp)> {
         self.hosts.iter().enumerate().flat_map(|(place, host)| {
             let runs = host.run.services.runs.values();
@@ -179,7 +178,7 @@ impl World {
         })
     }
 
-    /// An administrator changes this clone, or all: what it owed before may be owed no more.
+    /// Drops the expected notifications of a clone, or of all, after a configuration change.
     pub(crate) fn expect_anew(&mut self, piece: Option<usize>) {
         let pieces = self.setup.pieces.as_ref();
         let changed = |leaf: &Text| {
@@ -188,7 +187,7 @@ impl World {
         self.expect.owed.retain(|owed| !changed(&owed.leaf));
     }
 
-    /// What a fail count may be about from now on.
+    /// Records a real failure, which justifies a fail count.
     pub(crate) fn harmed(&mut self, place: usize, resource: &Text) {
         let now = self.now;
         self.expect.honesty.harm(place, resource, now);

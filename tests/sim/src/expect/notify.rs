@@ -1,5 +1,5 @@
-//! *Notify*: what has ended, but for a stop that failed, is told to all who should hear of it, before the
-//! clone's next step; and nobody is told the same twice at once.
+//! *Notify*: every operation except a failed stop is followed by its post-notifications before the clone's next
+//! operation, and no notification is queued twice.
 
 use std::collections::BTreeMap;
 
@@ -12,26 +12,26 @@ use crate::clock::{SECOND, Time};
 use crate::script::listed;
 use crate::world::World;
 
-/// How long a post-notification may take: others of its phase may still hang until their time is
-/// out, one after the other what stands before it in their lines, then notifications that hang.
+/// How long a post-notification may take. Other operations of its phase, those queued before it, and notifications may
+/// each hang until their timeout.
 const TOLD_WITHIN: Time = 60 * SECOND;
 
-/// The DC: its host, and which life of its daemon, in which term.
+/// The DC's host, daemon serial and term.
 pub(super) type Dc = (usize, u64, u64);
 
-/// A notification that is owed.
+/// An expected post-notification.
 #[derive(Clone, Debug)]
 pub(super) struct Owed {
     /// The instance's primitive.
     pub(super) leaf: Text,
     operation: Text,
     place: usize,
-    /// The life of the daemon that tells of its end.
+    /// The daemon that reports the operation's result.
     serial: u64,
-    /// Since when this DC could have seen to it.
+    /// Since when the current DC could have sent it.
     since: Time,
     dc: Option<Dc>,
-    /// Who has yet to be told, and which life of the daemon there.
+    /// The remaining recipients, with their daemon serials.
     whom: BTreeMap<usize, u64>,
 }
 
@@ -51,7 +51,7 @@ impl World {
         Some((place, self.hosts[place].daemon.as_ref()?.serial, term))
     }
 
-    /// Whether the DC has a host in its view.
+    /// Whether a host is in the DC's membership.
     pub(super) fn is_member(&self, host: usize) -> bool {
         let daemon = self.dc().and_then(|dc| self.hosts[dc.0].daemon.as_ref());
         let view = daemon.map(|daemon| &daemon.node.state().view);
@@ -81,10 +81,10 @@ impl World {
             self.expect.left_alone.contains(&(host, leaf.clone()))
                 || may_block && self.was_harmed(host, &leaf)
         };
-        // Who is to be fenced is told nothing, be it spared for the quorum.
+        // A node that is due to be fenced is not notified, even if it is spared for quorum.
         let doomed = self.unclean(dc.map_or(place, |dc| dc.0));
-        // Whom the same plan stops is not on its list, and may yet be spared by the next one. Nor is who was
-        // started by another plan meanwhile.
+        // Instances that the same transition stops are not recipients, even if the next one keeps them. Neither are
+        // those that another transition has started meanwhile.
         let listed = |what: &str| listed(op, &format!("CRM_meta_notify_{what}_uname"));
         let is_to_stop = listed("stop");
         let started = if op.operation == "start" { listed("start") } else { Vec::new() };
@@ -108,7 +108,7 @@ impl World {
         self.expect.owed.push(Owed { leaf, operation, place, serial, since, dc, whom });
     }
 
-    /// Whom the cluster has lost nobody tells anything, and what ended there the log may never hold.
+    /// Drops the expectations for lost nodes: they are not notified, and their results may never be committed.
     pub(crate) fn expect_nothing_of_the_lost(&mut self, story: &Story) {
         let Story::View { lost, .. } = story else { return };
         for host in lost.iter().filter_map(|name| self.place_named(name)).collect::<Vec<_>>() {
@@ -119,7 +119,7 @@ impl World {
         }
     }
 
-    /// Something of a clone begins: what it owes its instances must be told by now.
+    /// When a clone operation begins, all earlier post-notifications must have been delivered.
     pub(super) fn expect_told_before(&mut self, place: usize, op: &ResourceOp) {
         if let Some(what) = op.key.operation.strip_prefix("post_notify_") {
             for owed in &mut self.expect.owed {
@@ -130,13 +130,13 @@ impl World {
             return;
         }
         let operation = op.operation.as_str();
-        // Who stops hears of nothing that goes on at the same time.
+        // A stopping instance is not notified of concurrent operations.
         if operation == "stop" {
             for owed in self.expect.owed.iter_mut().filter(|owed| owed.leaf == op.resource) {
                 owed.whom.remove(&place);
             }
         }
-        // Who is without quorum does what its policy says, and asks nobody.
+        // A node without quorum applies its policy without notifications.
         let is_a_step = matches!(operation, "start" | "stop" | "promote" | "demote");
         if !is_a_step || !self.obeys_a_dc(place) {
             return;
@@ -164,8 +164,8 @@ impl World {
         }
     }
 
-    /// Drops what is owed no more: to whoever died or was stopped meanwhile. A new DC takes the debts over,
-    /// and has its time for them; none runs while there is no DC, or one that waits for the end of a node.
+    /// Drops the recipients that have died or stopped. The deadline restarts with a new DC, and does not run without a
+    /// DC or while one waits for fencing.
     fn settle_owed(&mut self) {
         if self.expect.owed.is_empty() {
             return;
@@ -177,7 +177,7 @@ impl World {
         let lives = |host: usize, serial: u64| {
             self.hosts[host].daemon.as_ref().is_some_and(|daemon| daemon.serial == serial)
         };
-        // What ended with its daemon is told by the next one, perhaps as something else.
+        // After a daemon restart, the operation may be reported with another result.
         owed.retain(|owed| lives(owed.place, owed.serial));
         for owed in &mut owed {
             if waits || owed.dc != dc {

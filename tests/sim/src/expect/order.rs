@@ -1,4 +1,4 @@
-//! *Order*: no agent begins while what the configuration puts before it is under way.
+//! *Order*: no operation begins while one that is ordered before it is running.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use crate::pieces::{Kind, Piece, Pieces};
 use crate::script::listed;
 use crate::world::World;
 
-/// How long nobody may know that a host is lost, and with it what others are ordered behind.
+/// How long the loss of a host, and of the resources that others depend on, may go unnoticed.
 const IS_MISSED_WITHIN: Time = 5 * SECOND;
 
 /// When each piece was last up anywhere.
@@ -20,16 +20,16 @@ pub(super) struct Bases {
     up_at: BTreeMap<usize, Time>,
 }
 
-/// When a DC has ordered what, by node and key; and whether by its present plan, which within one moment comes after
-/// what older plans have announced.
+/// When each action was requested, by node and key, and whether by the current transition. At equal times, that comes
+/// after older transitions.
 #[derive(Debug, Default)]
 pub(super) struct Ordered(BTreeMap<(NodeName, Text), (Time, bool)>);
 
 impl Ordered {
-    /// Takes the word of a DC.
+    /// Records a DC's log message.
     pub(super) fn note(&mut self, now: Time, story: &Story) {
         if let Story::Ordered { node, key, why } = story {
-            // Only the present plan gives reasons.
+            // Only the current transition gives reasons.
             self.0.insert((node.clone(), key.clone()), (now, why.is_some()));
         }
     }
@@ -49,7 +49,7 @@ struct Step<'a> {
 }
 
 impl World {
-    /// Looks which pieces are up.
+    /// Records which pieces are up.
     pub(super) fn note_bases(&mut self) {
         let Some(pieces) = &self.setup.pieces else { return };
         for (piece, one) in pieces.pieces.iter().enumerate() {
@@ -63,7 +63,7 @@ impl World {
         }
     }
 
-    /// Nothing starts while what it is ordered behind is down altogether.
+    /// No resource starts while one that it is ordered after is down everywhere.
     fn expect_base(&mut self, place: usize, op: &ResourceOp) {
         self.note_bases();
         let Some(pieces) = &self.setup.pieces else { return };
@@ -72,7 +72,7 @@ impl World {
         };
         let is_down = |first: usize| {
             let up_at = self.expect.bases.up_at.get(&first).copied().unwrap_or_default();
-            // What died and was not found yet nobody can heed.
+            // The cluster cannot react to a failure that it has not detected.
             let leaves = pieces.pieces[first].leaves();
             let died = |leaf: &Text| (0..self.hosts.len()).any(|host| self.was_harmed(host, leaf));
             self.now > up_at + IS_MISSED_WITHIN && !leaves.iter().any(died)
@@ -97,12 +97,11 @@ impl World {
         let found = self.under_way().find_map(|(host, other)| {
             let before = step(pieces, host, other)?;
             let is_itself = host == place && other.key == op.key;
-            // Somebody changed the configuration while its order was on its way: what ought to have come first
-            // comes at once.
+            // The configuration changed while this request was in transit, so the other one was issued later.
             let ordered = &self.expect.ordered;
             let (own, others) = (ordered.at(&name, op), ordered.at(&self.name(host), other));
             let was_ordered_first = own.zip(others).is_some_and(|(own, others)| own < others);
-            // Where nobody is fenced silence is taken for death, also that of a host which only stands still.
+            // Without fencing, a stalled host is assumed to be down.
             let is_given_up = !self.setup.fences && !self.is_seen_by(place, host);
             let why = if is_itself || was_ordered_first || is_given_up || !self.obeys_a_dc(host) {
                 None
@@ -134,13 +133,13 @@ fn step<'a>(pieces: &Pieces, host: usize, op: &'a ResourceOp) -> Option<Step<'a>
     Some(Step { piece, leaf: &op.resource, operation: &op.operation, host })
 }
 
-/// Whether one plan does this operation and the same one on that node side by side.
+/// Whether one transition runs this operation in parallel with the same one on that node.
 fn is_one_phase(op: &ResourceOp, node: &str) -> bool {
     let list = format!("CRM_meta_notify_{}_uname", op.operation);
     listed(op, &list).iter().any(|name| name == node)
 }
 
-/// Why what begins must wait for what is under way.
+/// Why `begins` must wait for `before`, if it must.
 fn too_early(
     pieces: &Pieces,
     before: Step<'_>,
@@ -158,7 +157,7 @@ fn too_early(
         let mut ties = pieces.ties.iter();
         ties.any(|t| t.first == first && t.then == then && t.order == Some("Mandatory"))
     };
-    // Of interleaved clones each instance waits for the one on its own node.
+    // In interleaved clones, each instance waits only for the one on its node.
     let apart = a.is_clone() && b.is_clone() && begins.host != before.host;
     let up = |piece: &Piece| match piece.kind {
         Kind::Promotable(_) => ("promote", "demote"),

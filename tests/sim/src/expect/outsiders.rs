@@ -1,5 +1,5 @@
-//! Whom the others may well lose: who does not work, and who is outside of the largest group that
-//! hears itself. Whoever is within it has no reason to be shot for what happens to the others.
+//! The hosts that may legitimately be declared lost: faulty ones, and those outside the largest connected group. Hosts
+//! inside it must not be fenced for the faults of others.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,11 +7,11 @@ use super::economy::FOLLOWS_WITHIN;
 use crate::clock::{SECOND, Time};
 use crate::world::World;
 
-/// How long a main loop may wait for its disk without anybody being lost for it.
+/// How long a main loop may stall without its host counting as faulty.
 const WAITS_FOR_ITS_DISK: Time = SECOND;
 
 impl World {
-    /// Who votes, as the log says that has got furthest; all nodes, as long as none does.
+    /// The voters according to the most advanced replica; all nodes if there are none yet.
     pub(crate) fn voters(&self) -> BTreeSet<usize> {
         let nodes = self.hosts.iter().filter_map(|host| Some(&host.daemon.as_ref()?.node));
         let newest = nodes.max_by_key(|node| node.replica().applied());
@@ -23,8 +23,7 @@ impl World {
         votes.map(|(place, _)| place).collect()
     }
 
-    /// Whom the others may well lose as things are now. Where several groups are equally large, any of
-    /// them may go on.
+    /// The hosts that may be declared lost now. Of several equally large groups, any may survive.
     pub(super) fn outsiders(&self) -> BTreeSet<usize> {
         if self.net.rough || self.loses.is_some() {
             return (0..self.hosts.len()).collect();
@@ -32,12 +31,12 @@ impl World {
         let hear = |a, b| self.net.hear_each_other(a, b);
         let mut outside =
             self.outside_of(&|host| self.runs(host) && !self.has_ill_disk(host), &hear);
-        // Of a full disk nobody knows before there is something to write, nor of letters that are lost before
-        // somebody writes one; then any of the two may be held for the one that does not follow.
+        // A full disk goes unnoticed until a write, and message loss until a message. Either end of a lossy link may
+        // then be declared lost.
         if (0..self.hosts.len()).any(|host| self.has_ill_disk(host)) {
             outside.extend(self.outside_of(&|host| self.runs(host), &hear));
         }
-        // Nor of a loop that has only just begun to hang: who is deaf to that host may be the one to go.
+        // A new hang goes unnoticed too, so a host that cannot reach the hung one may be excluded.
         if (0..self.hosts.len()).any(|host| self.hangs_unnoticed(host)) {
             let seems_well = |host| self.runs(host) || self.hangs_unnoticed(host);
             outside.extend(self.outside_of(&seems_well, &hear));
@@ -51,7 +50,7 @@ impl World {
         outside
     }
 
-    /// Who does not work, or is not in each of the largest groups of those who do.
+    /// The hosts that do not work, or are missing from any of the largest groups of working hosts.
     fn outside_of(
         &self,
         works: &dyn Fn(usize) -> bool,
@@ -62,8 +61,8 @@ impl World {
             let ranks = inside.iter().enumerate().filter(|(_, host)| is_in(**host));
             ranks.fold(0_u64, |set, (rank, _)| set | 1 << rank)
         };
-        // Those who are deaf to the same hosts are in a largest group all together or not at all: of 64 hosts
-        // not every choice can be tried.
+        // Hosts with the same unreachable peers are treated as one, because trying every subset of 64 hosts is
+        // infeasible.
         let mut alike: BTreeMap<u64, u64> = BTreeMap::new();
         for (rank, a) in inside.iter().enumerate() {
             let deaf = set_of(&|b| b != *a && !(hear(*a, b) && hear(b, *a)));
@@ -76,7 +75,7 @@ impl World {
             let chosen = alike.iter().enumerate().filter(|(kind, _)| choice & 1 << kind != 0);
             let (deaf, group) =
                 chosen.fold((0_u64, 0_u64), |all, (_, one)| (all.0 | one.0, all.1 | one.1));
-            // Of two that vote each races for itself, whoever stands by without a vote.
+            // Two voters race regardless of any learners.
             let all = if voters.len() == 2 { 0 } else { group.count_ones() };
             let size = ((group & votes).count_ones(), all);
             if size < largest || deaf & group != 0 {
@@ -104,7 +103,7 @@ impl World {
             && self.now + WAITS_FOR_ITS_DISK >= host.hung_until
     }
 
-    /// Whether its heart beats, and its loop has not owed an answer for long enough to be lost.
+    /// Whether the host's loop hangs, but not yet for long enough to be detected.
     fn hangs_unnoticed(&self, place: usize) -> bool {
         let host = &self.hosts[place];
         let since = self.expect.economy.fell_at.get(&place);

@@ -1,19 +1,18 @@
-//! *Patience*: when all faults have ended, the cluster comes to rest after a bounded number of plans
-//! and calls of agents. Monitors do not count: they go on for ever.
+//! *Patience*: after all faults have ended, the cluster converges within a bounded number of transitions and agent
+//! calls, not counting monitors.
 
 use crate::world::World;
 
-/// Plans after the end of all faults, beside those for each host: administrators write the whole
-/// configuration and delete a resource four times, forget all failures twice, and each of that is
-/// followed by what it sets free.
+/// The base allowance of transitions. Administrators restore the configuration and delete a resource four times, and
+/// clean up twice, each with follow-up transitions.
 const PLANS: u64 = 150;
 
-/// Plans for each host: it boots, joins a view, is asked what it runs, and is probed; its standby
-/// ends three times; it may be lost and come back once more.
+/// The allowance per host: it boots, joins, is queried and probed, leaves standby three times, and may be lost once
+/// more.
 const PLANS_OF_A_HOST: u64 = 60;
 
-/// Calls of agents for each service on each host: probed, stopped, started, promoted, demoted, each
-/// with notifications before and after, some a second time because a failure was forgotten.
+/// The allowance of agent calls per service and host: probe, stop, start, promote and demote with their notifications,
+/// some repeated after a cleanup.
 const CALLS_OF_A_SERVICE: u64 = 60;
 
 /// The counts at the end of all faults; none before.
@@ -28,7 +27,7 @@ impl World {
         self.expect.patience.since = Some((self.checks.plannings, self.expect.calls));
     }
 
-    /// Plans and calls of agents since all faults have ended.
+    /// The numbers of transitions and agent calls since all faults ended.
     pub fn since_calm(&self) -> Option<(u64, u64)> {
         let (plans, calls) = self.expect.patience.since?;
         Some((self.checks.plannings - plans, self.expect.calls - calls))

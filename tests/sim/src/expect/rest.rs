@@ -1,5 +1,5 @@
-//! *Rest*: when the DC has nothing left to do, a plan made anew has nothing to do either. What
-//! expires has its effect at once: the new plan is made for the present time.
+//! *Rest*: when the DC is idle, a fresh scheduler run finds nothing to do. That run uses the current time, so expiries
+//! must take effect promptly.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,21 +13,19 @@ use crate::clock::{self, SECOND, Time};
 use crate::pieces::Piece;
 use crate::world::World;
 
-/// How long a DC may have yet to notice: a failure that expires between two whole seconds, a
-/// change on its way through the log.
+/// How long the DC may take to notice an expiry or a change that is being committed.
 const NOTICES_WITHIN: Time = 3 * SECOND;
 
-/// How long what has expired may take until it has its effect.
+/// How long an expiry may take to have its effect.
 const EXPIRES_WITHIN: Time = 2 * SECOND;
 
-/// What was seen at the last look.
+/// The state at the last check.
 #[derive(Debug, Default)]
 pub(super) struct Rest {
-    /// The DC, its term, the entry that it had applied, and whom it could not do without: that changes with
-    /// whom it hears, before any entry says so.
+    /// The DC, its term, its applied index, and the nodes needed for quorum, which can change without an entry.
     seen: (usize, u64, u64, BTreeSet<Text>),
     since: Time,
-    /// When a plan was made last to see whether it is empty.
+    /// When this checker last ran the scheduler.
     planned: Time,
 }
 
@@ -50,8 +48,7 @@ impl World {
             return;
         }
         rest.planned = self.now;
-        // A start that failed and was ignored is counted, and bars its node when it goes well the next time
-        // (as Pacemaker's planner has it).
+        // As in Pacemaker, an ignored start failure is counted, and bans its node after the next successful start.
         let ignores = |piece: &Piece| piece.on_fail_of("start") == Some("ignore");
         if self.setup.pieces.as_ref().is_some_and(|known| known.pieces.iter().any(ignores)) {
             return;
@@ -68,12 +65,12 @@ impl World {
         let options = Options { explain: false, ..options };
         let graph = plan(&cib, wall, &options).graph;
         let elsewhere = self.put_elsewhere(&graph);
-        // What a node in maintenance went away with waits for its return.
+        // Resources that a node in maintenance left running wait for its return.
         let left = node.state().left_running();
         let waits = left.values().flatten();
         let waits: BTreeSet<&str> = waits.map(|left| leaf(&left.id)).collect();
-        // A node that would be fenced but for maintenance keeps its monitors. That it is needed a moment later, and would
-        // not be, makes no plan.
+        // A node whose fencing only maintenance prevents keeps its monitors. Becoming needed for quorum later triggers
+        // no transition.
         let has_become_needed = |action: &Action| {
             crate::checks::is_in_maintenance(&cib)
                 && action.node.iter().any(|name| options.needed.contains(&name.0))
@@ -99,9 +96,8 @@ impl World {
         }
     }
 
-    /// What would only change its place, and what stands on it. A place that is better now that everything
-    /// runs is taken at the next occasion, as Pacemaker does it; what must run or stop, or be restarted
-    /// where it is, must not wait for one.
+    /// The resources that would only move, and their dependents. As in Pacemaker, a better placement may wait for the
+    /// next transition, but a start, stop or restart may not.
     fn put_elsewhere(&self, graph: &Graph) -> BTreeSet<Text> {
         let mut ends: BTreeMap<(Text, &str), BTreeSet<&NodeName>> = BTreeMap::new();
         for action in &graph.actions {
@@ -113,7 +109,7 @@ impl World {
             let (from, to) = (ends.get(&(leaf.clone(), from)), ends.get(&(leaf.clone(), to)));
             from.zip(to).is_some_and(|(from, to)| from.is_disjoint(to))
         };
-        // What watches that a service is not there moves with the place that it would have.
+        // A monitor for the stopped role moves with the resource's placement.
         let is_watch = |action: &Action, leaf: &str, every: u32| match &action.task {
             Task::Resource(op) => op.leaf() == leaf && op.interval == every && op.expected_rc == 7,
             _ => false,
@@ -134,7 +130,7 @@ impl World {
         let Some(pieces) = &self.setup.pieces else { return elsewhere };
         let mut moved: BTreeSet<usize> =
             elsewhere.iter().filter_map(|leaf| pieces.place_of(leaf)).collect();
-        // Who is promoted may follow whom it is to be with, or make room for who is there already.
+        // A primary may move towards or away from a colocated resource.
         for tie in pieces.ties.iter().rev().filter(|tie| tie.colocation.is_some()) {
             let first = &pieces.pieces[tie.first];
             if changes(&first.id.into(), "demote", "promote") {
@@ -142,7 +138,7 @@ impl World {
             }
         }
         for tie in &pieces.ties {
-            // What must be apart from it may only have a place once it has gone.
+            // An anti-colocated resource may be placeable only after the move.
             let depends = tie.order.is_some() || tie.colocation == Some("-INFINITY");
             if depends && moved.contains(&tie.first) {
                 moved.insert(tie.then);

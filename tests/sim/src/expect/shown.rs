@@ -1,5 +1,5 @@
-//! *Honesty*, second part: what people are shown is so. While the DC rests, services run where its
-//! status says, and nowhere else; and nobody is told that all is done while an agent is at work.
+//! *Honesty*, second part: while the DC is idle, the status shows exactly where services run, and no client is told
+//! that the cluster is idle while an agent is running.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -11,36 +11,35 @@ use crate::agents::RunState;
 use crate::clock::{SECOND, Time};
 use crate::world::World;
 
-/// How long a service may be dead, or back, until a monitor has seen it: its interval, its timeout,
-/// and once more, should the first one have been told wrong.
+/// How long a monitor may take to detect a change: twice its interval and timeout, in case the first result is wrong.
 const SEEN_WITHIN: Time = 30 * SECOND;
 
-/// How long a letter that says "nothing left to do" may be on its way.
+/// How long the "idle" answer may be in transit.
 const TOLD_WITHIN: Time = 2 * SECOND;
 
-/// How often people look.
+/// How often the status is checked.
 const LOOKS_EVERY: Time = 2 * SECOND;
 
-/// What is shown otherwise than it is, where, and since when.
+/// The instances that the status shows wrongly, and since when.
 #[derive(Debug, Default)]
 pub(super) struct Shown {
     wrong: BTreeMap<(Text, usize), Time>,
     looked: Time,
-    /// The last answer of [`World::unclean`], and to which question: several checkers ask at each step.
+    /// Caches [`World::unclean`], which several checkers call at each step.
     unclean: RefCell<Option<(UncleanAsked, BTreeSet<NodeName>)>>,
 }
 
-/// By the state of which host, which life of its daemon, which entry and which time.
+/// The cache key: host, daemon serial, applied index and time.
 type UncleanAsked = (usize, u64, u64, WallTime);
 
 impl World {
-    /// While the DC rests its status is compared with the truth.
+    /// Compares an idle DC's status with the ground truth.
     pub(super) fn expect_shown_as_it_is(&mut self) {
         let &[(dc, _)] = self.leaders().as_slice() else { return };
         let node = self.hosts[dc].daemon.as_ref().map(|daemon| &daemon.node);
         let rests = node.is_some_and(|node| node.is_idle() && node.is_quorate());
         let looks = self.now >= self.expect.shown.looked + LOOKS_EVERY;
-        // What nobody hears of for a minute is not shown for a minute.
+        // The status cannot be current while messages are being dropped.
         if self.loses.is_some() {
             self.expect.shown.wrong.clear();
             return;
@@ -48,7 +47,7 @@ impl World {
         if !rests || !looks || !self.hosts[dc].is_working(self.now) {
             return;
         }
-        // Time in which nobody could look does not count.
+        // Time without checks does not count.
         if self.now > self.expect.shown.looked + 2 * LOOKS_EVERY {
             self.expect.shown.wrong.clear();
         }
@@ -61,7 +60,7 @@ impl World {
         for (resource, hosts) in &shown {
             for host in (0..self.hosts.len()).filter(is_seen) {
                 let runs = self.hosts[host].run.services.active.contains(resource);
-                // What nobody watches over may be dead for long.
+                // An unmonitored service may be dead without the cluster knowing.
                 let is_known = self.setup.is_watched(resource) || !self.was_harmed(host, resource);
                 if runs != hosts.contains(&host) && is_known {
                     let place = (resource.clone(), host);
@@ -79,7 +78,7 @@ impl World {
         self.expect.shown.wrong = wrong;
     }
 
-    /// Members that are to be fenced, and are spared for the quorum: what failed there stays as it is.
+    /// The members that are due to be fenced. If they are spared for quorum, their failures remain.
     pub(super) fn unclean(&self, dc: usize) -> BTreeSet<NodeName> {
         let Some(daemon) = &self.hosts[dc].daemon else { return BTreeSet::new() };
         let now = self.local_now(dc).wall;
@@ -93,7 +92,7 @@ impl World {
         unclean
     }
 
-    /// Where the status says that services run which are not left as they are.
+    /// Where the status shows services running, except for failed, blocked and unmanaged pieces.
     fn shown(&self, dc: usize) -> BTreeMap<Text, BTreeSet<usize>> {
         let Some(daemon) = &self.hosts[dc].daemon else { return BTreeMap::new() };
         let sight = rota_node::sight::Sight::of(&daemon.node);
@@ -105,14 +104,14 @@ impl World {
         for one in report.resources {
             let resource = Text::from(leaf(&one.id));
             let Some(piece) = pieces.place_of(&resource) else { continue };
-            // What holds up one member of a group holds up all.
+            // One blocked member blocks its whole group.
             if one.failed || one.blocked || !one.managed {
                 left_alone.insert(piece);
             }
             let places = one.nodes.iter().filter_map(|name| self.place_named(name));
             shown.entry(resource).or_default().extend(places);
         }
-        // Nor can what must outlast it be restarted: it may be dead, and its failure forgotten.
+        // A resource that it depends on cannot restart either, and may be dead with its failure expired.
         for tie in pieces.ties.iter().rev().filter(|tie| tie.order.is_some()) {
             if left_alone.contains(&tie.then) {
                 left_alone.insert(tie.first);
@@ -131,7 +130,7 @@ impl World {
         life.is_some() && member == life.as_ref() && self.hosts[host].is_working(self.now)
     }
 
-    /// Somebody is told that there is nothing left to do.
+    /// Checks an answer that the cluster is idle.
     pub(crate) fn expect_nothing_to_do(&mut self) {
         if !self.expect.on || self.net.rough {
             return;

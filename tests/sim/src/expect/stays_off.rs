@@ -1,4 +1,5 @@
-//! Part of *economy*: a host that somebody has had switched off for good is not switched on by anybody who can know.
+//! Part of *economy*: a host that was powered off on request is not powered on by any node that could know of the
+//! request.
 
 use std::collections::BTreeMap;
 
@@ -6,10 +7,10 @@ use crate::clock::{SECOND, Time};
 use crate::host::Host;
 use crate::world::World;
 
-/// How long who drives a card may not know yet what somebody was promised.
+/// How long the executor of a fence device may take to learn of an acknowledged request.
 const HEARD_WITHIN: Time = 2 * SECOND;
 
-/// A time in which a host has read no log.
+/// A period in which a host received no log entries.
 #[derive(Debug)]
 struct Away {
     /// When its daemon ran last.
@@ -18,56 +19,55 @@ struct Away {
     until: Option<Time>,
 }
 
-/// Who is wanted off, and who cannot know.
+/// The hosts that must stay off, and the nodes that cannot know it.
 #[derive(Debug, Default)]
 pub(super) struct StaysOff {
-    /// Which boot somebody has asked to end for good, by host; and whether the cluster knew of it.
+    /// For each host: the boot whose power-off was requested, and whether the cluster knew that boot.
     ends: BTreeMap<usize, (Option<rota_ids::BootId>, bool)>,
-    /// Whom somebody wants to stay off, and since when.
+    /// The hosts with an acknowledged power-off request, and since when.
     promised: BTreeMap<usize, Time>,
-    /// The last such time of each host.
+    /// Each host's latest period without the log.
     away: BTreeMap<usize, Away>,
 }
 
 impl World {
-    /// Somebody was told that this host will be switched off, and not on again.
+    /// A power-off request for this host was acknowledged.
     pub(crate) fn is_to_stay_off(&mut self, place: usize) {
-        // A request is about the boot of its moment, or the one before if there is none: another one has
-        // answered it.
+        // A request applies to the current or last boot, so a newer boot has already satisfied it.
         let boot = self.hosts[place].boot;
         if self.expect.stays_off.ends.get(&place) == Some(&(boot, true)) {
             self.expect.stays_off.promised.insert(place, self.now);
         }
     }
 
-    /// Somebody asks for a host to be switched off for good.
+    /// Records a power-off request.
     pub(crate) fn asked_to_end(&mut self, place: usize) {
         self.asked_to_fence(place);
-        // Till it is a member the cluster knows only of the boot before.
+        // Until the host joins, the cluster knows only its previous boot.
         let is_known = self.dc().is_some_and(|(dc, ..)| self.is_seen_by(dc, place));
         let boot = self.hosts[place].boot;
         self.expect.stays_off.ends.insert(place, (boot, is_known || boot.is_none()));
     }
 
-    /// Nothing is promised any more, whichever answer comes first or is lost.
+    /// A withdrawal ends the guarantee, whichever answer arrives first or is lost.
     pub(crate) fn asked_to_take_back(&mut self, place: usize) {
         self.may_be_switched_on(place);
         self.expect.stays_off.ends.entry(place).and_modify(|(_, is_promised)| *is_promised = false);
     }
 
-    /// It is on, or somebody wants it to be.
+    /// Ends the guarantee, because the host is on or is meant to be.
     pub(crate) fn may_be_switched_on(&mut self, place: usize) {
         self.expect.stays_off.promised.remove(&place);
     }
 
-    /// A card is about to switch a host on, as one host asked at `told_at`.
+    /// Checks a power-on that `executor` requested at `told_at`.
     pub(crate) fn expect_switched_on(&mut self, executor: usize, target: usize, told_at: Time) {
         let wanted_off = self.expect.stays_off.promised.get(&target);
-        // Who stands still in the middle of a reboot hears nothing, and ends it when it wakes.
+        // An executor that stalls during a reboot misses the request, and completes the reboot afterwards.
         let Host { paused_until, hung_until, .. } = self.hosts[executor];
         let woke = [paused_until, hung_until].into_iter().filter(|at| *at <= told_at).max();
         let knows = |at: &Time| told_at > woke.unwrap_or(0).max(*at) + HEARD_WITHIN;
-        // Nor does who was away at the promise, and ends its reboot without a quorum: the "on" needs no leader.
+        // So does one that was down at the time, because the power-on needs no quorum.
         let has_missed = |at: &Time| {
             self.expect.stays_off.away.get(&executor).is_some_and(|away| {
                 away.since < at + HEARD_WITHIN && away.until.is_none_or(|until| told_at < until)
@@ -79,7 +79,7 @@ impl World {
         }
     }
 
-    /// Whether somebody has asked for that, whatever the answer was: the request may outlive a DC, and a boot.
+    /// Whether a power-off was ever requested, whatever the answer. The request may outlive a DC and a boot.
     pub(super) fn may_stay_off(&self, place: usize) -> bool {
         self.expect.stays_off.ends.contains_key(&place)
     }

@@ -1,10 +1,10 @@
-//! What must be true when all is quiet, and no count of active services shows.
+//! Checks of a quiet cluster beyond the number of active instances.
 
 use crate::pieces::Kind;
 use crate::world::World;
 
 impl World {
-    /// What runs otherwise than it is configured.
+    /// A service that does not run as configured.
     pub(crate) fn untruth(&self) -> Option<String> {
         self.out_of_date().or_else(|| self.apart()).or_else(|| self.forgotten_replica())
     }
@@ -32,7 +32,7 @@ impl World {
         })
     }
 
-    /// A service that is not where it has to be.
+    /// A service that violates a mandatory colocation.
     fn apart(&self) -> Option<String> {
         let pieces = self.setup.pieces.as_ref()?;
         let bound = pieces.ties.iter().filter(|tie| tie.colocation == Some("INFINITY"));

@@ -1,5 +1,5 @@
-//! *Wishes*: as long as somebody's wish to fence a host stands, the DC is at it. One that lies forgotten is
-//! taken up by the next DC, and hits a host that has been healthy ever since.
+//! The DC has a job for every pending fencing request. A forgotten one would be resumed by the next DC, and fence a
+//! host that has long been healthy.
 
 use std::collections::BTreeMap;
 
@@ -8,10 +8,10 @@ use rota_ids::NodeName;
 use crate::clock::{SECOND, Time};
 use crate::world::World;
 
-/// How long a job may be over before its verdict has gone through the log, on slow disks.
+/// How long a finished job's verdict may take to commit on slow disks.
 const ANSWERED_WITHIN: Time = 15 * SECOND;
 
-/// Since when the DC of a term has no job for a wish that stands.
+/// Since when the DC of a term has had no job for a pending request.
 #[derive(Debug, Default)]
 pub(super) struct Wishes(BTreeMap<(u64, NodeName), Time>);
 
@@ -24,7 +24,7 @@ impl World {
         let Some(node) = node.filter(|node| node.is_quorate() && host.is_working(self.now)) else {
             return;
         };
-        // Its verdict may wait for a majority that takes long letters.
+        // The verdict may be uncommitted because large messages are lost.
         if node.replica().commit_index() < node.replica().last_index() {
             return;
         }

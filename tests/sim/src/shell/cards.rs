@@ -1,4 +1,4 @@
-//! What the daemon does with management cards, and what they do.
+//! Fence device operations and the simulated BMCs.
 
 use rota_fencing::roll_call::CutOff;
 use rota_fencing::{Action, AttemptId, Reply};
@@ -13,7 +13,7 @@ use crate::fence::Mood;
 use crate::world::{CardOrder, What, World};
 
 impl World {
-    /// To "start" or "monitor" a fence device is to try whether its card answers.
+    /// Starts or monitors a fence device by testing whether its BMC answers.
     pub(super) fn try_device(&mut self, place: usize, serial: u64, run: RunId, op: &ResourceOp) {
         let target = op.params.iter().find(|(name, _)| name == "pcmk_host_list");
         let otherwise =
@@ -75,7 +75,7 @@ impl World {
         }
     }
 
-    /// Every kernel answers that has power and its cable, and every card that is not dead.
+    /// Simulates the ARP check. Every connected host with power answers, and so does every BMC that is not dead.
     pub(super) fn call_the_roll(
         &mut self,
         place: usize,
@@ -110,13 +110,13 @@ impl World {
         }
         let hits_another = matches!(mood, Mood::NextPlug | Mood::Elsewhere);
         if is_dark && mood == Mood::NextPlug || mood == Mood::Elsewhere {
-            // Whoever is shot for that has done nothing.
+            // Excuse the host that is hit by mistake.
             self.trouble(next);
             target = next;
         }
         let does_nothing = is_dark && mood == Mood::Liar;
         let attempt = order.attempt;
-        // Taken back before it began; later nothing can be taken back.
+        // A cancellation works only if it arrives before the BMC acts.
         if self.cancelled_cards.remove(&(executor, attempt)).is_some() && self.rng.chance(500) {
             return;
         }
@@ -125,7 +125,7 @@ impl World {
         let reply = match order.action {
             Action::Off if lives_on => Reply::ProvenOff { how: "the outlet is off".into() },
             Action::Off => {
-                // Whom a card hits by mistake nobody has shot.
+                // The cluster did not choose the host that a miswired BMC hits.
                 if !hits_another {
                     self.expect_shot((executor, serial), target, told_at);
                 }
@@ -134,7 +134,7 @@ impl World {
                 Reply::ProvenOff { how: "seen off".into() }
             }
             Action::On => {
-                // What a card hits by mistake nobody has asked for.
+                // The same applies to a power-on.
                 if !hits_another {
                     self.expect_switched_on(executor, target, told_at);
                 }
@@ -158,7 +158,7 @@ impl World {
         }
     }
 
-    /// A strip acts, where hosts have two supplies; whether the host has power by one of them then.
+    /// Switches one of two power supplies. Returns whether the host still has power.
     fn switches_supply(&mut self, target: usize, order: &DeviceOrder) -> bool {
         let dead = &mut self.hosts[target].dead_supplies;
         match order.action {

@@ -1,5 +1,4 @@
-//! What hosts do together: keys, links, upgrades. Whoever uses keys that the other side does not
-//! understand is not heard.
+//! Key rotation, link changes and upgrades. A message is dropped unless the receiver accepts the sender's keys.
 
 use rota_node::keys::{KeyChange, Ring, Step};
 use rota_node::links::LinkTrial;
@@ -19,7 +18,7 @@ impl World {
         self.event(place, Event::Followed(Followed::Keys { number, step }));
     }
 
-    /// An older program would end at an entry that it does not know.
+    /// An older release would exit on an entry that it cannot decode.
     pub(crate) fn check_level(&mut self, place: usize, logged: &Logged) {
         if let Logged::Applied { proposal, .. } = logged
             && proposal.entry.level() > self.hosts[place].level
@@ -28,18 +27,18 @@ impl World {
         }
     }
 
-    /// Every host here can have every address.
+    /// A link test always succeeds in the simulation.
     pub(crate) fn try_links(&mut self, place: usize, trial: &LinkTrial) {
         let (number, refused) = (trial.number, None);
         self.event(place, Event::Followed(Followed::Links { number, refused }));
     }
 
-    /// Whether what one host says can be read by the other.
+    /// Whether `to` accepts the keys that `from` uses.
     pub(crate) fn understands(&self, to: usize, from: usize) -> bool {
         self.hosts[to].disk.keys.understands(self.hosts[from].disk.keys.current.number)
     }
 
-    /// What a newcomer is given, as the daemon does it.
+    /// Gives a new node its keys, as the daemon does.
     pub(crate) fn give_keys(&mut self, place: usize, by: usize) {
         let host = &self.hosts[by];
         let change = host.daemon.as_ref().and_then(|daemon| daemon.node.state().keys.as_ref());

@@ -1,4 +1,4 @@
-//! What the daemon does with agents: handed out, cancelled, ended, told.
+//! Starts, cancels and completes agent runs.
 
 use rota_ids::BootId;
 use rota_node::{AgentOutcome, Event, RunId};
@@ -87,7 +87,7 @@ impl World {
             let level = leaves.levels.remove(&resource);
             leaves.leave(&resource);
             let arrives = &mut self.hosts[target].run.services;
-            // What ran here once says nothing of what arrives, even if nobody knows how that was started.
+            // Discard the parameters of an earlier instance, even if those of the arriving one are unknown.
             arrives.editions.remove(&resource);
             arrives.levels.remove(&resource);
             arrives.editions.extend(edition.map(|edition| (resource.clone(), edition)));
@@ -110,14 +110,14 @@ impl World {
         }
     }
 
-    /// What leaves this host and arrives at another in the moment when this run ends.
+    /// The resource that migrates when this run ends, and its target.
     fn migrates(&mut self, place: usize, run: RunId) -> Option<(rota_ids::Text, usize)> {
         let (resource, target) = self.hosts[place].run.services.migrates_to(run)?;
         let state = &self.hosts[place].run.services.runs.get(&run)?.state;
         let &RunState::Running { since, .. } = state else { return None };
         let target = self.place_named(&target).filter(|target| {
             let host = &self.hosts[*target];
-            // Who has lost its power on the way receives nothing, nor does its next boot.
+            // A target that lost power during the migration receives nothing, even after a reboot.
             let is_reached = self.net.migrates_apart || self.net.reaches(place, *target);
             host.boot.is_some() && !host.booting && host.on_since <= since && is_reached
         });
@@ -127,7 +127,7 @@ impl World {
         Some((resource, target?))
     }
 
-    /// As agents of databases do it: with each look they say how well they could be promoted.
+    /// Sets the promotion score after each start and monitor, as database agents do.
     fn tell_promotion_score(&mut self, place: usize, run: RunId) {
         let Some(resource) = self.setup.promotable() else { return };
         let services = &self.hosts[place].run.services;

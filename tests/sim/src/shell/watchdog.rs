@@ -1,4 +1,4 @@
-//! The watchdog of each host: hardware, which goes on counting whatever stands still.
+//! The hardware watchdog of each host, which keeps counting while software stalls.
 
 use rota_ids::{BootId, Moment};
 use rota_node::{Event, Followed};
@@ -12,7 +12,7 @@ use crate::world::{What, World};
 pub struct Dog {
     timeout: Time,
     bites_at: Time,
-    /// The life of the daemon that has it open.
+    /// The serial of the daemon that has it open.
     held_by: u64,
 }
 
@@ -39,7 +39,7 @@ impl World {
         self.later(late + timeout, What::Bite(place, boot));
     }
 
-    /// The kernel feeds it once more when the program dies that has it open.
+    /// The kernel feeds the watchdog once more when the process that holds it dies.
     pub(super) fn close_watchdog(&mut self, place: usize) {
         let (now, host) = (self.now, &mut self.hosts[place]);
         let (Some(boot), Some(dog), Some(daemon)) = (host.boot, &mut host.run.dog, &host.daemon)

@@ -1,4 +1,4 @@
-//! What stories share: a cluster that stands, and what must be so.
+//! Shared setup and assertions for the scenario tests.
 
 use rota_cib::change::{Change, Configure, Edit};
 use rota_sim::chaos::Profile;
@@ -7,12 +7,12 @@ use rota_sim::pieces::{Piece, Tie};
 use rota_sim::setup::Setup;
 use rota_sim::world::World;
 
-/// A cluster that runs its services, and in which nothing breaks by itself.
+/// A settled cluster without random faults.
 pub fn stands(setup: Setup) -> World {
     stands_at(rota_node::level::LEVEL, setup)
 }
 
-/// The same with programs of this level: an older one has the faults that later ones have mended.
+/// The same at this feature level. Older levels have the bugs that later ones fixed.
 pub fn stands_at(level: u32, setup: Setup) -> World {
     let mut world = World::new(7, setup);
     world.hosts.iter_mut().for_each(|host| host.level = level);
@@ -33,14 +33,14 @@ pub fn tail(world: &World) -> String {
     lines.map(|(at, line)| format!("{:>9.3} {line}\n", *at as f64 / 1e9)).collect()
 }
 
-/// No checker has found anything.
+/// Asserts that there is no violation.
 #[track_caller]
 pub fn fine(world: &World) {
     let found = world.violation.as_ref().map(|violation| violation.what.as_str());
     assert!(found.is_none(), "{found:?}\n{}", tail(world));
 }
 
-/// And everything is as it should be.
+/// Asserts that there is no violation and the cluster is healthy.
 #[track_caller]
 pub fn peace(world: &World) {
     fine(world);
@@ -48,7 +48,7 @@ pub fn peace(world: &World) {
     assert!(unrest.is_none(), "{unrest:?}\n{}", tail(world));
 }
 
-/// It is so within this time.
+/// Asserts that a condition holds within this time.
 #[track_caller]
 pub fn until(world: &mut World, patience: Time, what: &str, is_so: impl FnMut(&World) -> bool) {
     let came = world.run_till(patience, is_so);
@@ -56,7 +56,7 @@ pub fn until(world: &mut World, patience: Time, what: &str, is_so: impl FnMut(&W
     assert!(came, "{what}\n{}", tail(world));
 }
 
-/// The host where a service of which there is one is active.
+/// The only host on which a resource is active.
 #[track_caller]
 pub fn place(world: &World, resource: &str) -> usize {
     let active = world.active(resource);
@@ -75,7 +75,7 @@ pub fn cluster(pieces: Vec<Piece>, ties: Vec<Tie>) -> World {
     stands(Setup::of_pieces(pieces, ties))
 }
 
-/// Cuts a host off from all others, or mends that.
+/// Isolates or reconnects a host.
 pub fn cut_off(world: &mut World, host: usize, cut: bool) {
     for other in (0..world.hosts.len()).filter(|other| *other != host) {
         world.net.cut(host, other, cut);
