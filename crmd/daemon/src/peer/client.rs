@@ -7,8 +7,11 @@
 use std::io::{Error, ErrorKind, Result};
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
+use std::time::Duration;
 
 use hyper_util::rt::TokioIo;
+use nix::sys::socket::setsockopt;
+use nix::sys::socket::sockopt::TcpUserTimeout;
 use rota_ids::NodeId;
 use rota_settings::server_name;
 use rota_wire::peer::peer_client::PeerClient;
@@ -25,6 +28,9 @@ use tower::service_fn;
 
 use crate::peer::MESSAGE_MAX;
 use crate::peer::timeouts::Timeouts;
+
+/// How long a keepalive may queue behind a transfer that is making progress on a slow link.
+const QUEUEING_MAX: Duration = Duration::from_secs(15);
 
 /// One link to a peer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -58,7 +64,7 @@ impl Credentials {
         });
         let channel = Endpoint::from_shared(format!("http://{}", route.to))?
             .http2_keep_alive_interval(limits.keepalive_interval)
-            .keep_alive_timeout(limits.keepalive)
+            .keep_alive_timeout(limits.keepalive + QUEUEING_MAX)
             .connect_with_connector(open)
             .await?;
         Ok(PeerClient::new(channel).max_encoding_message_size(MESSAGE_MAX))
@@ -75,6 +81,9 @@ impl Credentials {
         let stream = timeout(limits.connect, rota_host::tls::dial(route.to, route.from))
             .await
             .map_err(timed_out)??;
+        // The kernel ends the connection when data, such as a keepalive, stays unacknowledged.
+        let stall_ms = u32::try_from(limits.keepalive.as_millis()).unwrap_or(u32::MAX);
+        setsockopt(&stream, TcpUserTimeout, &stall_ms)?;
         let handshake = async {
             let stream = TlsConnector::from(Arc::clone(&self.0)).connect(name, stream);
             let mut stream = BufReader::new(stream.await.map_err(discard_unauthenticated_alert)?);

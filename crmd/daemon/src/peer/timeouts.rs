@@ -13,7 +13,7 @@ pub struct Timeouts {
     pub handshake: Duration,
     /// How often an idle stream is tested.
     pub keepalive_interval: Duration,
-    /// How long the peer may take to answer that test.
+    /// How long the peer's host may leave that test, or any other data, unacknowledged.
     pub keepalive: Duration,
 }
 
