@@ -10,4 +10,5 @@ mod probes;
 mod procedures;
 mod record;
 mod restore;
+mod stalls;
 mod validation;

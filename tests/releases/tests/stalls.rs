@@ -1,0 +1,63 @@
+//! Daemons whose syncs do not return.
+
+use std::fs;
+
+use crate::cluster::{Cluster, THREE, until};
+
+/// Makes every sync wait while the file `$STALL` exists.
+const PRELOAD: &str = r#"
+#include <stdlib.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+int fsync(int fd) {
+    while (getenv("STALL") && !access(getenv("STALL"), F_OK)) usleep(20000);
+    return syscall(SYS_fsync, fd);
+}
+int fdatasync(int fd) { return fsync(fd); }
+"#;
+
+/// Three nodes, each of which stalls while `NODE/stall` exists.
+fn stallable_cluster() -> Cluster {
+    let mut cluster = Cluster::empty();
+    let (programs, library) = (cluster.programs.display(), cluster.path("stall.so"));
+    let wrapper = format!(
+        "#!/bin/sh\nSTALL=$2/stall LD_PRELOAD='{}' exec '{programs}/rotad' \"$@\"\n",
+        library.display()
+    );
+    fs::write(cluster.path("stall.c"), PRELOAD).unwrap();
+    fs::write(cluster.path("wrapper"), wrapper).unwrap();
+    cluster.sh(&format!(
+        "cc -shared -fPIC -o stall.so stall.c; install -D wrapper bin/rotad; ln -s '{programs}/rota' bin"
+    ));
+    cluster.programs = cluster.path("bin");
+    cluster.with(&THREE)
+}
+
+#[test]
+fn slow_stalled_disks_keep_members_and_services() {
+    let cluster = stallable_cluster();
+    cluster.rota("n1", "cluster timing 3s");
+    let view = cluster.status("n1")["view"].clone();
+
+    cluster.sh("touch n1/stall");
+    cluster.settled("resource create app ocf:t:service");
+    cluster.settled("constraint location app prefers n1");
+    until("n2 reports it", || cluster.warns("n2", "the Raft log on n1 cannot be written"));
+    cluster.signal("n1", nix::sys::signal::SIGHUP);
+    until("the reload is refused", || cluster.log("n1").contains("cannot write to its disk"));
+
+    cluster.sh("touch n2/stall");
+    std::thread::scope(|scope| {
+        let early = scope.spawn(|| cluster.try_rota("n3", "node attribute n1 early=1"));
+        until("n3 reports it", || cluster.warns("n3", "cannot commit changes"));
+        let refused = cluster.try_rota("n3", "node attribute n1 late=1").unwrap_err();
+        assert!(refused.contains("n2: the disk does not respond"), "{refused}");
+        assert!(!early.is_finished(), "a change was answered before it was durable");
+        cluster.sh("rm n1/stall n2/stall");
+        early.join().unwrap().unwrap();
+    });
+    let attributes = cluster.rota("n3", "node attribute");
+    assert!(attributes.contains("early") && !attributes.contains("late"), "{attributes}");
+    assert!(cluster.path("services/n1.app").exists());
+    assert_eq!(cluster.status("n1")["view"], view);
+}
