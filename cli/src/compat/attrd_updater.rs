@@ -106,6 +106,7 @@ fn write(
     args: &Args,
     value: &NewValue,
 ) -> Outcome {
+    attribute::require_configuration(TOOL, source, cib)?;
     if args.has("private")
         && let Some(client) = source.client()
     {

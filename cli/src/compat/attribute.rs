@@ -97,6 +97,15 @@ pub fn known_node(tool: &str, cib: &Cib, name: &str) -> Result<Text, Failure> {
     })
 }
 
+/// Refuses a change on a daemon that has lost its Raft log, and so knows not even its own node.
+pub(super) fn require_configuration(tool: &str, source: &mut Source, cib: &Cib) -> Outcome {
+    if cib.config.nodes.is_empty() && source.client().is_some() {
+        let words = format!("{tool}: this node has neither quorum nor a configuration");
+        return Err(Failure::new(QUORUM, words));
+    }
+    Ok(())
+}
+
 /// Ignores a missing quorum when an agent is the caller. The agent is then stopping its service, and some retry a score
 /// update first, which would keep an isolated primary writable. A failed stop would also get the node fenced.
 pub fn but_agents_go_on(tool: &str, done: Outcome) -> Outcome {

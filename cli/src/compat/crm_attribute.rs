@@ -202,6 +202,11 @@ pub fn lifetime(word: &str) -> Result<Lifetime, Failure> {
 
 fn execute(source: &mut Source, asked: &Asked<'_>, args: &Args) -> Outcome {
     let cib = source.cib_without_history()?;
+    if let Some(("update" | "delete", _)) = args.last_of(&["query", "update", "delete"])
+        && let Err(refused) = attribute::require_configuration(TOOL, source, &cib)
+    {
+        return but_agents_go_on(TOOL, Err(refused));
+    }
     let version = format!("{}-{}", super::VERSION, super::BUILD);
     let mut asked = asked.clone();
     // Pacemaker's DC writes this property, and agents read it.

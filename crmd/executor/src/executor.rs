@@ -272,6 +272,8 @@ impl Executor {
         }
         let running = (slot.row.presumed > Role::Stopped).then_some(&*slot.row.definitions);
         self.is_unsaved |= self.memory.set_running(instance, running);
+        let may_be_promoted = slot.row.possible().highest() == Role::Promoted;
+        self.is_unsaved |= self.memory.set_promoted(instance, may_be_promoted);
         slot.schedule.follow(now.moment, &slot.row);
         let next = match slot.row.next_intent() {
             None => slot.schedule.take_due(now.moment).and_then(|id| slot.row.intent(id)),

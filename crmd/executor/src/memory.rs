@@ -1,6 +1,6 @@
 //! What the executor keeps across a restart of the daemon, until the host reboots.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use rota_ids::Text;
@@ -19,6 +19,9 @@ pub struct Memory {
     /// The instances that may be running, so that they can be stopped even without a Raft log.
     /// Fence devices run nothing, and are left out.
     pub running: BTreeMap<Text, Vec<Arc<Definition>>>,
+    /// Those of them that may be promoted, and need a demotion first.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    promoted: BTreeSet<Text>,
     /// The operations of each instance other than monitors. The first one is running.
     pub(crate) jobs: BTreeMap<Text, VecDeque<Job>>,
     /// Reports that are not known to be committed.
@@ -26,6 +29,20 @@ pub struct Memory {
 }
 
 impl Memory {
+    /// Whether an instance in [`Self::running`] may be promoted.
+    pub fn may_be_promoted(&self, instance: &str) -> bool {
+        self.promoted.contains(instance)
+    }
+
+    /// Records whether an instance may be promoted. Returns whether that is a change.
+    pub(crate) fn set_promoted(&mut self, instance: &Text, promoted: bool) -> bool {
+        if promoted {
+            self.promoted.insert(instance.clone())
+        } else {
+            self.promoted.remove(instance)
+        }
+    }
+
     /// Records the definitions that an instance may run with. Returns whether that is a change.
     pub(crate) fn set_running(
         &mut self,

@@ -4,7 +4,7 @@ use rota_cib::Cib;
 use rota_cib::status::ResourceHistory;
 use rota_cib::zone::Zone;
 use rota_ids::WallTime;
-use rota_instance::RoleSet;
+use rota_instance::{Role, RoleSet};
 use rota_transition::Graph;
 
 use super::Execution;
@@ -57,7 +57,12 @@ impl Execution {
                     agent,
                     ..Default::default()
                 };
-                let history = cib::found_as(cib::highest_role(&cib.config, name), identity);
+                let role = if executor.memory().may_be_promoted(name) {
+                    Role::Promoted
+                } else {
+                    cib::highest_role(&cib.config, name)
+                };
+                let history = cib::found_as(role, identity);
                 cib::replace_history(&mut cib, &self.name, history);
             }
         }
