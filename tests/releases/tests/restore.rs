@@ -60,3 +60,38 @@ fn slow_a_single_survivor_exports_its_damaged_log_and_recovers_from_its_copy() {
     assert_eq!(cluster.cib("n1").config.resources, config.resources);
     until("the resource starts", || cluster.path("services/n1.app").exists());
 }
+
+#[test]
+fn slow_a_copy_that_was_damaged_after_the_start_is_not_replaced_by_an_older_one() {
+    let (mut cluster, config) = with_damaged_logs(1_000);
+    // With equal copies, the first node is chosen.
+    cluster.sh("rm -r n2/saved n3/saved; cp -a n1/saved n2");
+    THREE.iter().for_each(|node| cluster.spawn(node));
+    until("status has all nodes", || cluster.warns("n1", "no reachable node (n1, n2, n3)"));
+    assert!(cluster.warns("n1", "run on n1"));
+    cluster.sh("for file in $(grep -l rsc_location n1/saved/*.xml); do echo >$file; done");
+    assert!(cluster.try_rota("n1", "cluster restore --config n1").is_err());
+    until("n2 restores", || cluster.try_rota("n2", "cluster restore --config n2").is_ok());
+    assert_eq!(cluster.cib("n2").config, config);
+}
+
+#[test]
+fn slow_a_primary_without_a_log_is_demoted_before_it_is_stopped() {
+    let mut cluster = Cluster::empty().with(&THREE);
+    // Like most real agents, this one updates its score, and cannot stop a primary.
+    let agent = r#"#!/bin/sh
+        case $1 in start | demote | stop) "$SERVICES/../crm_attribute" -N "$NODE" --promotion -v 5 || exit 1 ;; esac
+        [ "$1" = stop ] && grep -qsx 8 "$SERVICES/$NODE.db" && exit 8
+        exec "${0%/*}/service" "$@""#;
+    std::fs::write(cluster.path("agent"), agent).unwrap();
+    let rota = cluster.programs.join("rota");
+    cluster.sh(&format!("install agent ocf/resource.d/t/strict; ln -s {rota:?} crm_attribute"));
+    cluster.settled("resource create db ocf:t:strict promotable");
+    let files = THREE.map(|node| cluster.path(&format!("services/{node}.db")));
+    let roles = || files.iter().filter_map(|file| std::fs::read_to_string(file).ok());
+    until("one is promoted", || roles().any(|role| role == "8\n"));
+    cluster.kill(&THREE);
+    cluster.sh("for file in n?/state/log/log.redb; do head -c 1M /dev/urandom >$file; done");
+    THREE.iter().for_each(|node| cluster.spawn(node));
+    until("all instances have stopped", || roles().count() == 0);
+}

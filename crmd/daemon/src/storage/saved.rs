@@ -7,10 +7,12 @@
 use std::fs::{self, DirBuilder, File};
 use std::os::unix::fs::DirBuilderExt as _;
 use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, PoisonError};
 
 use anyhow::{Context, Result, ensure};
 use rota_host::files;
 use rota_ids::Term;
+use rota_node::disk::SavedConfiguration;
 use rota_node::state::ClusterState;
 use rota_replica::{LogIndex, Position};
 use rota_settings::Directory;
@@ -21,11 +23,12 @@ const COPIES_KEPT: u64 = 10;
 /// Begins the first line of a `.state` file. The cluster's ID, the term and the index follow.
 const FORMAT: &str = "rota-state-1";
 
-/// The directory of saved configurations.
+/// The directory of saved configurations. Clones share state.
 #[derive(Clone)]
 pub struct SavedConfigurations {
     dir: PathBuf,
     cluster: String,
+    last_found: Arc<Mutex<Option<SavedConfiguration>>>,
 }
 
 /// A copy whose checksums are right.
@@ -41,7 +44,11 @@ pub struct Saved {
 impl SavedConfigurations {
     /// The copies of the cluster that this host belongs to.
     pub fn of(directory: &Directory) -> Result<Self> {
-        Ok(Self { dir: directory.path().join("saved"), cluster: directory.cluster_id()? })
+        Ok(Self {
+            dir: directory.path().join("saved"),
+            cluster: directory.cluster_id()?,
+            last_found: Arc::default(),
+        })
     }
 
     /// Where the copies are.
@@ -54,12 +61,21 @@ impl SavedConfigurations {
         let mut numbers: Vec<u64> = self.files().map(|(number, _)| number).collect();
         numbers.sort_unstable();
         numbers.dedup();
-        numbers.into_iter().rev().find_map(|number| {
+        let newest = numbers.into_iter().rev().find_map(|number| {
             let skip = |error: &anyhow::Error| {
-                tracing::warn!("ignoring {}: {error:#}", self.path(number, "xml").display());
+                tracing::warn!("ignoring {}: {error:#}", self.path(number, "*").display());
             };
             self.read(number).inspect_err(skip).ok()
-        })
+        });
+        *self.last_found.lock().unwrap_or_else(PoisonError::into_inner) = newest
+            .as_ref()
+            .map(|it| SavedConfiguration::new(it.at.index.0, it.path.display().to_string().into()));
+        newest
+    }
+
+    /// The latest result of [`Self::newest`], without reading the disk.
+    pub fn last_found(&self) -> Option<SavedConfiguration> {
+        self.last_found.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
     /// Saves the configuration, unless the newest intact copy has it already.
@@ -134,7 +150,11 @@ mod tests {
     #[test]
     fn the_newest_intact_copy_of_this_cluster_is_found() {
         let top = tempfile::tempdir().unwrap();
-        let saved = SavedConfigurations { dir: top.path().join("saved"), cluster: "a".into() };
+        let saved = SavedConfigurations {
+            dir: top.path().join("saved"),
+            cluster: "a".into(),
+            last_found: Arc::default(),
+        };
         for index in 2..=25 {
             let mut state = ClusterState::default();
             state.name = format!("version {}", index / 2).into();

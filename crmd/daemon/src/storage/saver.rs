@@ -3,8 +3,9 @@
 use std::sync::mpsc::{Receiver, TryRecvError, channel};
 use std::time::{Duration, Instant};
 
+use rota_ids::Text;
 use rota_node::Node;
-use rota_node::disk::{LostLog, SavedConfiguration};
+use rota_node::disk::LostLog;
 use rota_node::keys::Step;
 use rota_replica::{LogIndex, Position};
 use rota_store::BackgroundLog;
@@ -26,8 +27,7 @@ type Edition = (u64, u64, Option<(u64, Step)>);
 pub struct Saver {
     copies: SavedConfigurations,
     files: FileQueue,
-    /// What this node reports until it has a Raft log.
-    lost_log: LostLog,
+    node: Text,
     /// Whether the node has caught up. Until then, it may be replaying old configurations.
     is_current: bool,
     submitted: Option<(Edition, LogIndex)>,
@@ -40,13 +40,11 @@ pub struct Saver {
 impl Saver {
     /// Reads the newest copy.
     pub fn new(node: &str, copies: SavedConfigurations, files: FileQueue) -> Self {
-        let newest = copies.newest();
-        let newest = newest
-            .map(|it| SavedConfiguration::new(it.at.index.0, it.path.display().to_string().into()));
+        copies.newest();
         Self {
             copies,
             files,
-            lost_log: LostLog::new(node.into(), newest),
+            node: node.into(),
             is_current: false,
             submitted: None,
             running: None,
@@ -57,7 +55,8 @@ impl Saver {
 
     /// The newest copy, if the node has no Raft log.
     pub fn lost_log(&self, node: &Node<BackgroundLog>) -> Option<LostLog> {
-        (node.replica().last_index().0 == 0).then(|| self.lost_log.clone())
+        (node.replica().last_index().0 == 0)
+            .then(|| LostLog::new(self.node.clone(), self.copies.last_found()))
     }
 
     /// Saves the configuration if that is due.

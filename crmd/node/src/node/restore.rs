@@ -15,9 +15,7 @@ use crate::state::ClusterState;
 #[non_exhaustive]
 pub enum RestoreError {
     /// A node still has the cluster state.
-    #[error(
-        "{0} has a Raft log, which is at least as new as any saved configuration; see 'rota status' there"
-    )]
+    #[error("{0} has a Raft log, which the other nodes can copy; see 'rota status' there")]
     HasLog(NodeName),
     /// A node may have the cluster state, or run resources.
     #[error(
@@ -28,6 +26,11 @@ pub enum RestoreError {
     /// Only one node may start the new log.
     #[error("{0} has the newest saved configuration; run the command there")]
     NotNewest(Text),
+    /// The copy is not the one that the nodes have compared.
+    #[error(
+        "this node's newest saved configuration was damaged or replaced; 'rota status' names the copy to use"
+    )]
+    CopyChanged,
     /// The saved state cannot be used.
     #[error("could not start a Raft log from the saved configuration: {0}")]
     Invalid(Text),
@@ -64,8 +67,12 @@ impl<S: LogStore> Node<S> {
             members
                 .insert(id, status.ok_or_else(|| RestoreError::Unreachable(name(id)))?.incarnation);
         }
-        if let Some((_, holder, _)) = newest_copy(&statuses).filter(|it| it.0 != self.config.me) {
-            return Err(RestoreError::NotNewest(holder.clone()));
+        match newest_copy(&statuses) {
+            Some((id, holder, _)) if id != self.config.me => {
+                return Err(RestoreError::NotNewest(holder.clone()));
+            }
+            Some((_, _, announced)) if announced.index == at.index.0 => {}
+            _ => return Err(RestoreError::CopyChanged),
         }
         let end = beyond_lost_log(at);
         let state = saved.resumed(members, end.index.0, now.wall).map_err(RestoreError::Invalid)?;
