@@ -3,6 +3,7 @@
 mod agreed;
 mod calls;
 mod connect;
+mod disks;
 mod document;
 mod history;
 mod idle;

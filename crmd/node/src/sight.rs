@@ -43,7 +43,7 @@ pub struct Sight {
     pub zone: Zone,
     /// The release and replica health of each reachable node that reports them.
     pub replicas: BTreeMap<NodeId, ReplicaStatus>,
-    /// This node's uncommitted results, while it has no quorum.
+    /// This node's uncommitted results, while it cannot commit.
     untold: Vec<OperationResult>,
     /// Whether a two-node fence race is undecided.
     pub(crate) is_racing: bool,
@@ -57,7 +57,8 @@ impl Sight {
     /// Takes the snapshot.
     pub fn of<S: LogStore>(node: &Node<S>) -> Self {
         let quorum = node.is_quorate();
-        let untold = node.execution.uncommitted().filter(|_| !quorum).cloned().collect();
+        let can_commit = quorum && node.commit_stall().is_none();
+        let untold = node.execution.uncommitted().filter(|_| !can_commit).cloned().collect();
         let members = &node.state().view.members;
         let departed = node.goodbyes().filter(|(peer, life)| members.get(peer) == Some(life));
         let replicas = node.replica_statuses();
@@ -89,7 +90,7 @@ impl Sight {
         self.replicas.get(&node).map(|status| status.level).or(is_current.then_some(announced))
     }
 
-    /// The committed CIB with pending operations and, without quorum, this node's uncommitted results.
+    /// The committed CIB with pending operations and the results that this node cannot commit.
     pub fn cib(&self) -> Arc<Cib> {
         let mut cib = Arc::clone(&self.state.cib);
         for result in &self.untold {

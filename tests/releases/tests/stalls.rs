@@ -43,6 +43,8 @@ fn slow_stalled_disks_keep_members_and_services() {
     cluster.settled("resource create app ocf:t:service");
     cluster.settled("constraint location app prefers n1");
     until("n2 reports it", || cluster.warns("n2", "the Raft log on n1 cannot be written"));
+    let refused = cluster.try_rota("n2", "cluster stop").unwrap_err();
+    assert!(refused.contains("cannot be written on n1"), "{refused}");
     cluster.signal("n1", nix::sys::signal::SIGHUP);
     until("the reload is refused", || cluster.log("n1").contains("cannot write to its disk"));
 
@@ -60,4 +62,13 @@ fn slow_stalled_disks_keep_members_and_services() {
     assert!(attributes.contains("early") && !attributes.contains("late"), "{attributes}");
     assert!(cluster.path("services/n1.app").exists());
     assert_eq!(cluster.status("n1")["view"], view);
+}
+
+#[test]
+fn slow_status_shows_a_failure_that_cannot_be_committed() {
+    let cluster = stallable_cluster();
+    cluster.settled("resource create app ocf:t:service op monitor interval=1s");
+    cluster.settled("constraint location app prefers n1");
+    cluster.sh("touch n2/stall n3/stall; echo 1 >services/n1.app");
+    until("n1 shows the failure", || cluster.rota("n1", "status").contains("FAILED"));
 }

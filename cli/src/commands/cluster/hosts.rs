@@ -4,6 +4,7 @@ use std::time::{Duration, Instant};
 
 use rota_cib::change::{AttributeChange, AttributeKind, Change, Lifetime, NewValue};
 use rota_cib::status::NodeState;
+use rota_ids::NodeId;
 use rota_node::report::{NodeCondition, NodeReport};
 use rota_settings::{Directory, Member, Seen};
 
@@ -152,11 +153,21 @@ pub fn stop(words: &Words<'_>) -> Result<(), Error> {
     let leaves = |name: &str| {
         (meant.here && name == report.via.as_str()) || meant.others.iter().any(|one| one == name)
     };
+    let stalled = client.stalled_nodes()?;
+    let stalled = report.nodes.iter().filter(|node| stalled.contains(&NodeId(node.id)));
+    let stalled: Vec<&str> = stalled.map(|node| node.name.as_str()).collect();
+    let (writable, voters) = votes_without(&report.nodes, |name| stalled.contains(&name));
+    let can_commit = report.quorum && (stalled.is_empty() || writable * 2 > voters);
     if report.quorum && !words.has("--force") {
+        keeps_committing(&report.nodes, leaves, &stalled)?;
         let up = report.nodes.iter().filter(|node| is_there(node.state));
         let names: Vec<&str> = up.map(|node| node.name.as_str()).filter(|n| leaves(n)).collect();
         let may = |nodes: &[NodeReport], leaving: &[String]| keeps_quorum(nodes, leaves, leaving);
-        claim::claim(&mut client, &report, &names, may)?;
+        if can_commit {
+            claim::claim(&mut client, &report, &names, may)?;
+        } else {
+            may(&report.nodes, &[])?;
+        }
     }
     unmanaged::say(&report, leaves);
     // Those that are down already need not be asked.
@@ -165,7 +176,7 @@ pub fn stop(words: &Words<'_>) -> Result<(), Error> {
         node.is_some_and(|node| node.state != NodeCondition::Offline)
     };
     let others: Vec<String> = meant.others.iter().filter(|name| is_up(name)).cloned().collect();
-    if !report.quorum && !others.is_empty() {
+    if !can_commit && !others.is_empty() {
         return stop_each(words, &others, meant.here, patience);
     }
     for node in report.nodes.iter().filter(|node| others.iter().any(|o| o == node.name.as_str())) {
@@ -201,7 +212,7 @@ pub fn stop(words: &Words<'_>) -> Result<(), Error> {
     Ok(())
 }
 
-/// Stops each host directly, because a shutdown request cannot be committed without quorum.
+/// Stops each host directly, because a shutdown request cannot be committed.
 fn stop_each(
     words: &Words<'_>,
     others: &[String],
@@ -210,7 +221,7 @@ fn stop_each(
 ) -> Result<(), Error> {
     let asks: Vec<&str> =
         ["cluster", "stop"].into_iter().chain(words.has("--force").then_some("--force")).collect();
-    out!("There is no quorum: each host stops its own resources, without moving them.");
+    out!("There is no quorum for changes: each host stops its own resources, without moving them.");
     let (here, others) = std::thread::scope(|scope| {
         let others = scope.spawn(|| remote::everywhere(others, &asks));
         let here = if here { super::stop(patience) } else { Ok(()) };
@@ -309,6 +320,24 @@ fn keeps_quorum(
          the remaining nodes would lose quorum and stop all resources. Nothing was done. To stop \
          the whole cluster use --all; to continue anyway, use --force{}",
         besides(leaving)
+    )))
+}
+
+/// Refuses a stop after which a majority would remain, but too few of its disks work.
+fn keeps_committing(
+    nodes: &[NodeReport],
+    leaves: impl Fn(&str) -> bool,
+    stalled: &[&str],
+) -> Result<(), Error> {
+    let (stay, voters) = votes_without(nodes, &leaves);
+    let (writable, _) = votes_without(nodes, |name| leaves(name) || stalled.contains(&name));
+    if !go_on(stay, voters) || go_on(writable, voters) {
+        return Ok(());
+    }
+    Err(Error::Refused(format!(
+        "after this stop the cluster could not move or recover resources, because the Raft log cannot be \
+         written on {}. Nothing was done. Repair the disks first; to continue anyway, use --force",
+        stalled.join(", ")
     )))
 }
 

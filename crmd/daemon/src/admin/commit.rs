@@ -39,7 +39,7 @@ pub async fn submit(inputs: &Inputs, ask: Ask, wait: Wait) -> Result<Told, Statu
         reply = inputs.ask(ask) => reply.ok_or_else(shutting_down),
         (limit, cause) = expiry(inputs, wait) => Err(Status::unavailable(format!(
             "the change was not committed within {} s: {cause}; see 'rota status'. The change may \
-             still be made when quorum returns",
+             still be made later",
             limit.as_secs()
         ))),
     }

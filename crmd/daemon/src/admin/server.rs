@@ -1,5 +1,6 @@
 //! The gRPC service for the command line, on a Unix socket.
 
+mod disks;
 mod instances;
 
 use std::sync::Arc;
@@ -16,6 +17,7 @@ use rota_node::sight::Sight;
 use rota_node::{Ask, Told};
 use rota_settings::{JoinLine, Settings, secret_digest};
 use rota_wire::admin::admin_server::{Admin, AdminServer};
+use rota_wire::admin::disks_server::DisksServer;
 use rota_wire::admin::instances_server::InstancesServer;
 use rota_wire::admin::{
     AgreedReply, AgreedRequest, AlterReply, AlterRequest, ChangeReply, ChangeRequest, CibReply,
@@ -83,13 +85,17 @@ pub fn serve(settings: &Settings, handlers: Handlers, saved: SavedConfigurations
         pending: tokio::sync::Semaphore::new(PENDING_MAX),
     };
     let service = Arc::new(service);
+    let disks = DisksServer::from_arc(Arc::clone(&service));
     let instances = InstancesServer::from_arc(Arc::clone(&service));
     let service = AdminServer::from_arc(service)
         .max_decoding_message_size(MESSAGE_MAX)
         .max_encoding_message_size(MESSAGE_MAX);
     tokio::spawn(async move {
-        let server =
-            Server::builder().add_service(service).add_service(storage).add_service(instances);
+        let server = Server::builder()
+            .add_service(service)
+            .add_service(storage)
+            .add_service(instances)
+            .add_service(disks);
         if let Err(error) = server.serve_with_incoming(UnixListenerStream::new(listener)).await {
             tracing::error!(?error, "the admin socket failed");
         }

@@ -72,7 +72,7 @@ impl<S: LogStore> Node<S> {
     }
 
     /// The reachable nodes, including this one, that count towards no commit.
-    pub(super) fn stalled_nodes(&self) -> Vec<NodeId> {
+    pub fn stalled_nodes(&self) -> Vec<NodeId> {
         let statuses = self.consistency.has_stalled_disk().then(|| self.replica_statuses());
         statuses.into_iter().flatten().filter(|(_, it)| it.disk_stalled).map(|(id, _)| id).collect()
     }

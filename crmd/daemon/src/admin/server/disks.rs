@@ -1,0 +1,22 @@
+//! Answers queries about the disks that hold the Raft logs.
+
+use rota_node::Node;
+use rota_wire::admin::disks_server::Disks;
+use rota_wire::admin::{StalledReply, StalledRequest};
+use tonic::{Request, Response, Status};
+
+use super::AdminService;
+use crate::access::Need;
+use crate::rpc::shutting_down;
+
+#[tonic::async_trait]
+impl Disks for AdminService {
+    async fn stalled(
+        &self,
+        request: Request<StalledRequest>,
+    ) -> Result<Response<StalledReply>, Status> {
+        self.authorize(&request, Need::Part).await?;
+        let nodes = self.inputs().query(Node::stalled_nodes).await.ok_or_else(shutting_down)?;
+        Ok(Response::new(StalledReply { node_ids: nodes.iter().map(|id| id.0).collect() }))
+    }
+}
