@@ -16,7 +16,7 @@ fn thread(task: &Path) -> Option<(String, i32)> {
 }
 
 #[test]
-fn only_the_event_loop_and_the_peer_thread_have_priority() {
+fn only_the_threads_that_commit_have_priority() {
     if Command::new("nice").args(["-n", "-10", "nice"]).output().unwrap().stdout != b"-10\n" {
         return skip::unsupported("this process is niced, or may not raise its priority");
     }
@@ -36,5 +36,5 @@ fn only_the_event_loop_and_the_peer_thread_have_priority() {
     assert!(threads.contains(&("planner".to_owned(), 0)), "{threads:?}");
     threads.retain(|(_, nice)| *nice != 0);
     threads.sort();
-    assert_eq!(threads, [("io".to_owned(), -10), ("rotad".to_owned(), -10)]);
+    assert_eq!(threads, ["io", "raft-log", "rotad"].map(|name| (name.to_owned(), -10)));
 }

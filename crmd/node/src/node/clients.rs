@@ -360,7 +360,8 @@ impl<S: LogStore> Node<S> {
 
     /// Answers the idle queries if the cluster is idle.
     pub(super) fn answer_who_waits(&mut self) {
-        let nothing_else = self.proposals.is_empty() && self.fencing.is_idle();
+        let nothing_else =
+            self.proposals.is_empty() && self.fencing.is_idle() && self.stall.is_none();
         let askers = self
             .controller
             .as_mut()

@@ -40,9 +40,9 @@ impl<S: LogStore> Node<S> {
         self.replica.is_quorate() && self.state.is_member(self.config.me, self.config.life)
     }
 
-    /// Whether this node is the DC and has no pending work.
+    /// Whether this node is the DC and has no pending work. Stalled disks may be holding back failures.
     pub fn is_idle(&self) -> bool {
-        self.controller.as_ref().is_some_and(Controller::is_idle)
+        self.stall.is_none() && self.controller.as_ref().is_some_and(Controller::is_idle)
     }
 
     /// Fencing jobs and how far each is; empty when this node is not the DC.
