@@ -40,6 +40,8 @@ pub(crate) struct Situation {
     pub quiet: u32,
     /// It is a candidate, has not been rejected, and votes may be in transit.
     pub waits_for_votes: bool,
+    /// Ticks by which slow disks may delay those votes.
+    pub vote_delay: u32,
     /// It has voted for another node in this term; pre-votes do not count.
     pub voted_for_other: bool,
     pub term: u64,
@@ -104,7 +106,7 @@ impl Elector {
         if now.waits_for_votes {
             let patience =
                 limits::CANDIDACY_TICKS << self.unanswered.min(limits::CANDIDACY_DOUBLINGS);
-            let is_over = now.quiet >= patience;
+            let is_over = now.quiet >= patience + now.vote_delay;
             self.unanswered += u32::from(is_over);
             return is_over;
         }

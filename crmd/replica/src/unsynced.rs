@@ -22,6 +22,7 @@ const STALL_TICKS: u64 = 60;
 pub(crate) struct Unsynced {
     progress: SyncProgress,
     ticks_waited: u64,
+    last_sync_ticks: u64,
     /// The replica's term and last index at each sync.
     writes: VecDeque<(u64, Position)>,
     messages: VecDeque<(u64, Message)>,
@@ -32,6 +33,7 @@ pub(crate) struct Unsynced {
 impl Unsynced {
     pub const fn observe(&mut self, progress: SyncProgress) {
         if progress.completed != self.progress.completed {
+            self.last_sync_ticks = self.ticks_waited;
             self.ticks_waited = 0;
         }
         self.progress = progress;
@@ -43,6 +45,18 @@ impl Unsynced {
 
     pub const fn is_stalled(&self) -> bool {
         self.ticks_waited >= STALL_TICKS
+    }
+
+    /// How long a peer may need to sync its vote, if its disk is as slow as this one.
+    pub fn vote_delay_ticks(&self) -> u32 {
+        u32::try_from(2 * self.last_sync_ticks.min(STALL_TICKS)).unwrap_or(u32::MAX)
+    }
+
+    /// Whether a vote or a vote request is held. The election timeout begins when it is sent.
+    pub fn holds_vote(&self) -> bool {
+        self.messages.iter().any(|(_, it)| {
+            matches!(it.msg_type(), MessageType::RequestVote | MessageType::RequestVoteResponse)
+        })
     }
 
     /// Records what the latest sync covers.

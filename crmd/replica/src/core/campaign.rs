@@ -24,7 +24,7 @@ impl<S: LogStore> Replica<S> {
         if self.follows_since.0 != self.raw.raft.term {
             self.follows_since = (self.raw.raft.term, self.ticks);
         }
-        if !self.is_election_tick() {
+        if !self.is_election_tick() || self.is_syncing_vote() {
             self.raw.raft.election_elapsed = self.raw.raft.election_elapsed.saturating_sub(1);
         }
         self.raw.tick();
@@ -50,7 +50,14 @@ impl<S: LogStore> Replica<S> {
         self.campaign_if_due(false)
     }
 
+    fn is_syncing_vote(&self) -> bool {
+        self.raw.raft.leader_id == raft::INVALID_ID && self.unsynced.holds_vote()
+    }
+
     fn campaign_if_due(&mut self, ticked: bool) -> Result<(), Error> {
+        if self.is_syncing_vote() {
+            return Ok(());
+        }
         let is_forbidden =
             self.quarantine_forbids_campaign(ticked) || self.is_alone() && !self.may_elect_itself;
         let raft = &self.raw.raft;
@@ -65,6 +72,7 @@ impl<S: LogStore> Replica<S> {
             may_campaign: raft.promotable() && !is_forbidden,
             waits_for_votes: raft.state == StateRole::Candidate && raft.prs().tally_votes().1 == 0,
             quiet: u32::try_from(raft.election_elapsed).unwrap_or(u32::MAX),
+            vote_delay: self.unsynced.vote_delay_ticks(),
             voted_for_other: raft.vote != raft::INVALID_ID && raft.vote != self.me,
             term: raft.term,
         };
