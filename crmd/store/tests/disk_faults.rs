@@ -96,9 +96,8 @@ impl ThinDisk {
 
     /// What a boot would find after a power cut now.
     fn on_device(&self) -> Result<LoadedLog, Error> {
-        // The first direct read after a failed write may only report that failure.
-        let read = "dd if=fs/log/log.redb of=copy/log.redb iflag=direct bs=1M status=none";
-        self.sh(&format!("mkdir -p copy; {read} || {read}"));
+        self.sh("mkdir -p copy booted; cp --sparse=always pool/device image
+                 mount -o loop image booted; cp booted/log/log.redb copy; umount booted; rm image");
         LoadedLog::open_existing(&self.0.path().join("copy"), Some(&key()))
     }
 
