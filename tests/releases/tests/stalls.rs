@@ -16,8 +16,8 @@ int fsync(int fd) {
 int fdatasync(int fd) { return fsync(fd); }
 "#;
 
-/// Three nodes, each of which stalls while `NODE/stall` exists.
-fn stallable_cluster() -> Cluster {
+/// Each node stalls while `NODE/stall` exists.
+fn stallable_cluster(nodes: &[&str]) -> Cluster {
     let mut cluster = Cluster::empty();
     let (programs, library) = (cluster.programs.display(), cluster.path("stall.so"));
     let wrapper = format!(
@@ -30,12 +30,12 @@ fn stallable_cluster() -> Cluster {
         "cc -shared -fPIC -o stall.so stall.c; install -D wrapper bin/rotad; ln -s '{programs}/rota' bin"
     ));
     cluster.programs = cluster.path("bin");
-    cluster.with(&THREE)
+    cluster.with(nodes)
 }
 
 #[test]
 fn slow_stalled_disks_keep_members_and_services() {
-    let cluster = stallable_cluster();
+    let cluster = stallable_cluster(&THREE);
     cluster.rota("n1", "cluster timing 3s");
     let view = cluster.status("n1")["view"].clone();
 
@@ -66,9 +66,27 @@ fn slow_stalled_disks_keep_members_and_services() {
 
 #[test]
 fn slow_status_shows_a_failure_that_cannot_be_committed() {
-    let cluster = stallable_cluster();
+    let cluster = stallable_cluster(&THREE);
     cluster.settled("resource create app ocf:t:service op monitor interval=1s");
     cluster.settled("constraint location app prefers n1");
     cluster.sh("touch n2/stall n3/stall; echo 1 >services/n1.app");
     until("n1 shows the failure", || cluster.rota("n1", "status").contains("FAILED"));
+}
+
+#[test]
+fn slow_of_two_nodes_only_the_stalled_one_may_be_stopped() {
+    let mut cluster = stallable_cluster(&["n1", "n2"]);
+    cluster.settled("resource create app ocf:t:service");
+    cluster.settled("constraint location app prefers n2");
+    cluster.sh("touch n2/stall");
+    std::thread::scope(|scope| {
+        scope.spawn(|| cluster.try_rota("n1", "node attribute n1 waiting=1"));
+        until("n1 reports it", || cluster.warns("n1", "cannot commit changes"));
+        let refused = cluster.try_rota("n1", "cluster stop").unwrap_err();
+        assert!(refused.contains("cannot be written on n2"), "{refused}");
+        scope.spawn(|| cluster.try_rota("n2", "cluster stop --request-timeout=45"));
+        until("the resource stops", || !cluster.path("services/n2.app").exists());
+        cluster.sh("rm n2/stall");
+    });
+    cluster.await_exit("n2");
 }
