@@ -19,7 +19,7 @@ fn cluster(piece: Piece) -> World {
     stands(Setup::of_pieces(vec![piece], Vec::new()))
 }
 
-/// How often this text was logged since then.
+/// Counts the log lines after `since` that contain this text.
 fn told(world: &World, since: Time, what: &str) -> usize {
     world.story.iter().filter(|(at, line)| *at > since && line.contains(what)).count()
 }

@@ -33,7 +33,7 @@ fn cluster(pieces: Vec<Piece>, ties: Vec<Tie>) -> World {
     world
 }
 
-/// How often this text was logged since then.
+/// Counts the log lines at or after `since` that contain this text.
 fn told(world: &World, since: Time, line: &str) -> usize {
     world.story.iter().filter(|(at, told)| *at >= since && told.contains(line)).count()
 }

@@ -221,7 +221,7 @@ fn stop_each(
 ) -> Result<(), Error> {
     let asks: Vec<&str> =
         ["cluster", "stop"].into_iter().chain(words.has("--force").then_some("--force")).collect();
-    out!("There is no quorum for changes: each host stops its own resources, without moving them.");
+    out!("No change can be committed: each host stops its own resources, without moving them.");
     let (here, others) = std::thread::scope(|scope| {
         let others = scope.spawn(|| remote::everywhere(others, &asks));
         let here = if here { super::stop(patience) } else { Ok(()) };

@@ -1,7 +1,7 @@
 //! `ocf:rota:cinder-volume`: runs cinder-volume on one node at a time.
 //!
 //! A start completes when every backend has sent a heartbeat to the database. A stop completes when no cinder-volume
-//! process is left, whoever started it.
+//! process is left, including any started outside the cluster.
 
 mod config;
 mod meta;
