@@ -17,6 +17,7 @@ mod changes;
 mod dampened;
 mod deduplication;
 mod digest;
+mod error;
 mod fencing;
 mod fencing_cost;
 mod incarnations;
@@ -44,6 +45,7 @@ pub(crate) use changes::news_of;
 pub use dampened::Dampened;
 use deduplication::Seen;
 pub use digest::DigestJob;
+pub(crate) use error::{ApplyError, LinkError, RemoteError};
 use fencing_cost::Cost;
 pub use private::PrivateAttributes;
 pub use recovery::Gone;
@@ -264,19 +266,28 @@ impl ClusterState {
 
     /// Applies one committed entry.
     pub fn apply(&mut self, proposal: &Proposal) -> Applied {
+        self.apply_with_error(proposal).0
+    }
+
+    /// [`Self::apply`], with the error behind an [`Answer::Refused`].
+    pub(crate) fn apply_with_error(
+        &mut self,
+        proposal: &Proposal,
+    ) -> (Applied, Option<ApplyError>) {
         let id = proposal.id;
         if !self.is_new(proposal) {
-            return Applied { id, answer: None, news: Vec::new() };
+            return (Applied { id, answer: None, news: Vec::new() }, None);
         }
         let mut news = Vec::new();
-        let answer = match self.carry_out_as_written(&proposal.entry, proposal.at, &mut news) {
-            Ok(Some(member)) => Answer::Admitted(member),
-            Ok(None) => Answer::Done(self.cib.header.version),
-            Err(why) => Answer::Refused(why),
-        };
+        let (answer, error) =
+            match self.carry_out_as_written(&proposal.entry, proposal.at, &mut news) {
+                Ok(Some(member)) => (Answer::Admitted(member), None),
+                Ok(None) => (Answer::Done(self.cib.header.version), None),
+                Err(error) => (Answer::Refused(error.to_string().into()), Some(error)),
+            };
         self.note_level();
         self.project(proposal.at, &mut news);
-        Applied { id, answer: Some(answer), news }
+        (Applied { id, answer: Some(answer), news }, error)
     }
 
     /// The state as bytes, for a snapshot.
@@ -300,7 +311,7 @@ impl ClusterState {
         entry: &Entry,
         at: WallTime,
         news: &mut Vec<News>,
-    ) -> Result<Option<Member>, Text> {
+    ) -> Result<Option<Member>, ApplyError> {
         match self.as_private(entry) {
             Some((node, asked)) => self.write_private(node, &asked, at).map(|_| None),
             None => self.apply_public(entry, at, news),
@@ -312,7 +323,7 @@ impl ClusterState {
         entry: &Entry,
         at: WallTime,
         news: &mut Vec<News>,
-    ) -> Result<Option<Member>, Text> {
+    ) -> Result<Option<Member>, ApplyError> {
         match entry {
             Entry::Found { cluster, member, life } => self.found(cluster, member, *life, at, news),
             Entry::Change(change) if self.hold(change, at)? => Ok(None),
@@ -367,7 +378,7 @@ impl ClusterState {
             Entry::Removed { node, keys } => self.remove(*node, keys.as_deref(), at, news),
             Entry::Agreed(common) => self.agree(common, at, news).map(|()| None),
             Entry::Remote(events) => self.remote_events(events, at, news).map(|()| None),
-            Entry::Rejected { why } => Err(why.clone()),
+            Entry::Rejected { why } => Err(ApplyError::Rejected(why.clone())),
             Entry::Finalize { .. }
             | Entry::TokenMade { .. }
             | Entry::KeysMade(_)

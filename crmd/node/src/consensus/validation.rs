@@ -11,7 +11,7 @@ use rota_replica::{LogIndex, LogStore, Replica};
 
 use crate::protocol::entry::{Entry, Proposal, ProposalId};
 use crate::protocol::level::VALIDATED;
-use crate::state::ClusterState;
+use crate::state::{ApplyError, ClusterState};
 
 /// Proposals beyond this are dropped; their proposers resend them.
 const QUEUE_MAX: usize = 1_024;
@@ -70,7 +70,7 @@ impl Validation {
             && state.reached >= VALIDATED
             && let Err(why) = validate(state, change, proposal.at)
         {
-            proposal.entry = Entry::Rejected { why: shortened(&why) };
+            proposal.entry = Entry::Rejected { why: shortened(&why.to_string()) };
         }
         let position = proposal.encode().ok().and_then(|bytes| replica.propose(bytes).ok());
         self.appended = position.map(|_| proposal.id);
@@ -78,12 +78,12 @@ impl Validation {
     }
 }
 
-fn validate(state: &ClusterState, change: &change::Change, at: WallTime) -> Result<(), String> {
+fn validate(state: &ClusterState, change: &change::Change, at: WallTime) -> Result<(), ApplyError> {
     let mut cib = Cib::clone(&state.cib);
-    change::apply_live(&mut cib, change, at).map_err(|why| why.to_string())?;
+    change::apply_live(&mut cib, change, at)?;
     let (before, after) = (&state.cib.config, &cib.config);
     if let Some(why) = state.why_not_these_remotes(after, at) {
-        return Err(why);
+        return Err(why.into());
     }
     // A stopped node cannot be probed, so nothing would find its service under a new name.
     for (node, services) in state.left_running() {
@@ -94,11 +94,11 @@ fn validate(state: &ClusterState, change: &change::Change, at: WallTime) -> Resu
         for old in removed {
             let mut similar = after.all_primitives().filter(|new| new.agent == old.agent);
             if let Some(new) = similar.find(|new| before.resource_holding(&new.id).is_none()) {
-                return Err(format!(
-                    "cannot delete resource {} and create {} with the same agent: the old resource was left \
-                     running on {node}, so the same service could run twice. Start or fence {node} first",
-                    old.id, new.id
-                ));
+                return Err(ApplyError::RenameWhileLeftRunning {
+                    old: old.id.clone(),
+                    new: new.id.clone(),
+                    node,
+                });
             }
         }
     }

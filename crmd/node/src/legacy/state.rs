@@ -18,7 +18,7 @@ use rota_ids::{NodeName, Text, WallTime};
 use rota_transition::ResourceOp;
 use serde::{Deserialize, Serialize};
 
-use crate::state::{ClusterState, News};
+use crate::state::{ApplyError, ClusterState, News};
 pub(crate) use level_zero::Unversioned;
 pub use migrations::Migration;
 use rota_executor::order::OrderId;
@@ -104,7 +104,7 @@ impl ClusterState {
         change: &Change,
         at: WallTime,
         news: &mut Vec<News>,
-    ) -> Result<bool, Text> {
+    ) -> Result<bool, ApplyError> {
         self.note_what_is_forgotten(change);
         let clears_node = matches!(change, Change::ClearTransient { .. } | Change::NodeGone { .. });
         let known = if clears_node { self.known_before(change) } else { Vec::new() };
@@ -124,7 +124,11 @@ impl ClusterState {
     }
 
     /// Deletes operation records, and keeps in the side tables what they showed.
-    pub(crate) fn legacy_forget(&mut self, change: &Change, at: WallTime) -> Result<bool, Text> {
+    pub(crate) fn legacy_forget(
+        &mut self,
+        change: &Change,
+        at: WallTime,
+    ) -> Result<bool, ApplyError> {
         self.outdate_looks(change);
         let known = self.known_before(change);
         let changed = self.change_cib(change, at)?;

@@ -61,13 +61,16 @@ impl<S: LogStore> Node<S> {
                 return self.refuse(request, NO_SUCH_TOKEN.into());
             }
             Ask::Admit { digest, name, links, witness } => {
-                match self.why_nobody_is_let_in().or_else(|| self.state.why_not_at(&name, &links)) {
+                match self
+                    .why_nobody_is_let_in()
+                    .or_else(|| self.state.why_not_at(&name, &links).map(Text::from))
+                {
                     Some(why) => return self.refuse(request, why),
                     None => Entry::Admitted { digest, name, links, witness },
                 }
             }
             Ask::Rekey(keys) => Entry::KeysMade(keys),
-            Ask::Links(wish) => match self.state.why_no_update(&wish) {
+            Ask::Links(wish) => match self.state.why_no_update(&wish).map(Text::from) {
                 Some(why) => return self.refuse(request, why),
                 None => Entry::LinksWanted(wish),
             },
@@ -128,7 +131,7 @@ impl<S: LogStore> Node<S> {
 
     /// Submits an entry that offline nodes must support as well.
     fn submit_for_all(&mut self, now: Now, request: RequestId, entry: Entry) {
-        match self.state.why_not_yet(entry.level()) {
+        match self.state.why_not_yet(entry.level()).map(Text::from) {
             Some(why) => self.refuse(request, why),
             None => self.submit_of_client(now, request, entry),
         }
@@ -196,9 +199,10 @@ impl<S: LogStore> Node<S> {
             Entry::Change(change) => {
                 let mut cib = Cib::clone(&self.state.cib);
                 match apply_live(&mut cib, change, now.wall) {
-                    Ok(_) => {
-                        self.state.why_not_these_remotes(&cib.config, now.wall).map(Text::from)
-                    }
+                    Ok(_) => self
+                        .state
+                        .why_not_these_remotes(&cib.config, now.wall)
+                        .map(|why| why.to_string().into()),
                     Err(why @ (Refused::NotBuilt(_) | Refused::Unwritable(_))) => {
                         Some(why.to_string().into())
                     }

@@ -340,7 +340,11 @@ fn refusal(remote: &Remote, hello: &Hello, context: &Context<'_>) -> Option<Down
         _ if remote.kind == Kind::Host && state.is_copy(id, daemon) && (context.fences)() => {
             "the remote node runs on different hardware than the lost host, which is not fenced yet"
         }
-        _ => state.why_no_session(remote, daemon)?,
+        _ => {
+            return Some(Downstream::Refused(
+                state.why_no_session(remote, daemon)?.to_string().into(),
+            ));
+        }
     };
     Some(Downstream::Refused(why.into()))
 }

@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use rota_cib::Cib;
 use rota_cib::change::{self, AttributeChange, AttributeKind, Change, Lifetime, NewValue, Rules};
-use rota_ids::{Text, WallTime};
+use rota_ids::WallTime;
 
-use super::{ClusterState, News, strangers};
+use super::{ApplyError, ClusterState, News, strangers};
 use crate::cib;
 use crate::protocol::entry::{Entry, Member};
 use crate::protocol::level::VALIDATED;
@@ -18,7 +18,7 @@ impl ClusterState {
         change: &Change,
         at: WallTime,
         news: &mut Vec<News>,
-    ) -> Result<Option<Member>, Text> {
+    ) -> Result<Option<Member>, ApplyError> {
         self.forgive(change);
         let changed = if self.instances.is_some() {
             self.client_change(change, at, news)?
@@ -55,7 +55,7 @@ impl ClusterState {
     }
 
     /// Applies a change, and returns whether it had an effect.
-    pub(crate) fn change(&mut self, change: &Change, at: WallTime) -> Result<bool, Text> {
+    pub(crate) fn change(&mut self, change: &Change, at: WallTime) -> Result<bool, ApplyError> {
         self.forget_private(change);
         self.forget_dampened(change);
         if self.instances.is_none() && matches!(change, Change::ForgetOperations { .. }) {
@@ -64,11 +64,10 @@ impl ClusterState {
         self.change_cib(change, at)
     }
 
-    pub(crate) fn change_cib(&mut self, change: &Change, at: WallTime) -> Result<bool, Text> {
+    pub(crate) fn change_cib(&mut self, change: &Change, at: WallTime) -> Result<bool, ApplyError> {
         let before = self.cib.header.version;
         let rules = if self.reached >= VALIDATED { Rules::Validated } else { Rules::Level29 };
-        let after = change::apply_with(Arc::make_mut(&mut self.cib), change, at, rules)
-            .map_err(|refused| Text::from(refused.to_string()))?;
+        let after = change::apply_with(Arc::make_mut(&mut self.cib), change, at, rules)?;
 
         Ok(after != before)
     }
@@ -79,7 +78,7 @@ impl ClusterState {
         change: &Change,
         at: WallTime,
         news: &mut Vec<News>,
-    ) -> Result<bool, Text> {
+    ) -> Result<bool, ApplyError> {
         let before = self.may_wake_a_witness(change).then(|| Arc::clone(&self.cib));
         let changed = self.change_by_people(change, at, news)?;
         before.map_or(Ok(()), |before| self.keep_witnesses_idle(change, before))?;
@@ -92,7 +91,7 @@ impl ClusterState {
         change: &Change,
         at: WallTime,
         news: &mut Vec<News>,
-    ) -> Result<bool, Text> {
+    ) -> Result<bool, ApplyError> {
         if !matches!(change, Change::Configure(_) | Change::ReplaceConfig(_)) {
             return self.change(change, at);
         }
@@ -108,7 +107,11 @@ impl ClusterState {
         Ok(changed)
     }
 
-    pub(crate) fn change_all(&mut self, changes: Vec<Change>, at: WallTime) -> Result<(), Text> {
+    pub(crate) fn change_all(
+        &mut self,
+        changes: Vec<Change>,
+        at: WallTime,
+    ) -> Result<(), ApplyError> {
         changes.iter().try_for_each(|change| self.change(change, at).map(|_changed| ()))
     }
 }

@@ -12,7 +12,7 @@ use rota_ids::{NodeId, Text, WallTime};
 use serde::{Deserialize, Serialize};
 
 use super::private::{Write, change_of, value_after};
-use super::{ClusterState, News};
+use super::{ApplyError, ClusterState, News};
 use crate::cib;
 use crate::protocol::entry::{Dampening, Entry};
 
@@ -35,7 +35,7 @@ impl ClusterState {
         asked: &Dampening,
         at: WallTime,
         news: &mut Vec<News>,
-    ) -> Result<(), Text> {
+    ) -> Result<(), ApplyError> {
         let is_known = self.dampened.contains_key(&asked.name) || self.is_public(&asked.name);
         let mut is_other_delay = false;
         if asked.sets_delay || !is_known {
@@ -55,7 +55,7 @@ impl ClusterState {
     ///
     /// # Errors
     /// When the CIB cannot hold the value.
-    pub(super) fn hold(&mut self, change: &Change, at: WallTime) -> Result<bool, Text> {
+    pub(super) fn hold(&mut self, change: &Change, at: WallTime) -> Result<bool, ApplyError> {
         let Some(write) = self.write_of(&Entry::Change(change.clone())) else { return Ok(false) };
         let (node, name) = (write.node, write.name.clone());
         let Some(known) = self.dampened.get(&name).filter(|known| !known.delay.is_zero()) else {
@@ -79,7 +79,7 @@ impl ClusterState {
         change: &Change,
         at: WallTime,
         news: &mut Vec<News>,
-    ) -> Result<(), Text> {
+    ) -> Result<(), ApplyError> {
         // A private attribute never enters the CIB, so it is not delayed.
         if let Some((node, asked)) = self.as_private(&Entry::Change(change.clone())) {
             return self.write_private(node, &asked, at);
@@ -113,7 +113,7 @@ impl ClusterState {
         name: &Text,
         at: WallTime,
         news: &mut Vec<News>,
-    ) -> Result<(), Text> {
+    ) -> Result<(), ApplyError> {
         let Some(known) = self.dampened.get_mut(name) else { return Ok(()) };
         for (node, value) in std::mem::take(&mut known.waiting) {
             let value = value.map_or(NewValue::Unset, NewValue::Set);

@@ -4,7 +4,7 @@ use rota_fencing::lifecycle::{FenceAsked, NodeEvent};
 use rota_fencing::{HistoryEntry, Outcome};
 use rota_ids::{Incarnation, NodeName, Text, WallTime};
 
-use super::{ClusterState, News};
+use super::{ApplyError, ClusterState, News};
 use crate::protocol::level;
 
 impl ClusterState {
@@ -28,12 +28,9 @@ impl ClusterState {
         mut request: FenceAsked,
         at: WallTime,
         news: &mut Vec<News>,
-    ) -> Result<(), Text> {
+    ) -> Result<(), ApplyError> {
         if self.node_named(target).is_none() {
-            return Err(format!(
-                "{target} is not a node of this cluster; 'rota status' lists them"
-            )
-            .into());
+            return Err(ApplyError::UnknownNode { node: target.clone() });
         }
         // A node that has just started does not know the target's incarnation yet.
         request.life = request.life.or_else(|| self.member_incarnation(target));
@@ -49,18 +46,12 @@ impl ClusterState {
         by: &Text,
         at: WallTime,
         news: &mut Vec<News>,
-    ) -> Result<(), Text> {
+    ) -> Result<(), ApplyError> {
         if self.watchdog_of(target).is_some_and(|armed| armed.is_doomed) {
-            return Err(format!(
-                "it is too late to cancel the fencing: the watchdog of {target} will reset that node shortly"
-            )
-            .into());
+            return Err(ApplyError::WatchdogResetPending { target: target.clone() });
         }
         let Some(request) = self.fence_request(target).cloned() else {
-            return Err(format!(
-                "no manual fencing request is pending for {target}. For an unclean node, see 'rota stonith confirm'"
-            )
-            .into());
+            return Err(ApplyError::NoFenceRequest { target: target.clone() });
         };
         self.named_event(target, NodeEvent::Cancelled, at);
         let note = HistoryEntry::taken_back(target.clone(), request.life, request.wish, by.clone());

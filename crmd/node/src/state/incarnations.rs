@@ -5,10 +5,10 @@ use crate::protocol::entry::Member;
 use crate::protocol::level::{DISPLACED, LEFT_RUNNING, ROLES, VERDICTS};
 use rota_fencing::lifecycle::{NodeEvent, NodeState};
 use rota_fencing::{HistoryEntry, Proof, Verdict};
-use rota_ids::{Incarnation, NodeId, Text, WallTime};
+use rota_ids::{Incarnation, NodeId, WallTime};
 use rota_membership::View;
 
-use super::{ClusterState, FenceAsked, News};
+use super::{ApplyError, ClusterState, FenceAsked, News};
 
 impl ClusterState {
     /// Drops from a proposed membership the nodes that were removed meanwhile, which later memberships would wait for,
@@ -30,21 +30,15 @@ impl ClusterState {
         view: &View,
         at: WallTime,
         news: &mut Vec<News>,
-    ) -> Result<Option<Member>, Text> {
+    ) -> Result<Option<Member>, ApplyError> {
         if view.id <= self.view.id {
-            return Err(
-                "ignored an outdated membership change: a newer membership has been committed \
-                 meanwhile"
-                    .into(),
-            );
+            return Err(ApplyError::OutdatedMembership);
         }
         let change = self.view.change_to(view);
         if let Some((node, _)) =
             change.joined.iter().find(|(node, life)| self.is_copy(*node, *life))
         {
-            return Err(Text::from(format!(
-                "node {node} is running on different hardware than the lost host, which is not fenced yet"
-            )));
+            return Err(ApplyError::DifferentHardware { node: *node });
         }
         self.view = view.clone();
         for (node, life) in &change.lost {
@@ -96,7 +90,7 @@ impl ClusterState {
         life: Incarnation,
         at: WallTime,
         news: &mut Vec<News>,
-    ) -> Result<(), Text> {
+    ) -> Result<(), ApplyError> {
         let Some(name) = self.name_of(node).cloned() else { return Ok(()) };
         if !self.has_ended(node, life.boot) {
             self.legacy.powered_off(&name);
@@ -141,10 +135,10 @@ impl ClusterState {
         verdict: &Verdict,
         at: WallTime,
         news: &mut Vec<News>,
-    ) -> Result<Option<Member>, Text> {
+    ) -> Result<Option<Member>, ApplyError> {
         let target = &verdict.target;
         let Some(node) = self.node_named(target).map(|member| member.id) else {
-            return Err(Text::from(format!("{target} is not a node of this cluster")));
+            return Err(ApplyError::UnknownFenceTarget { target: target.clone() });
         };
         self.check_wait(node, verdict)?;
         let present = self.incarnation_of(node);
@@ -161,10 +155,7 @@ impl ClusterState {
             |life: &Incarnation| stands_in.is_some_and(|new| new.boot.is_elsewhere(life.boot));
         let meant = meant.or(present.filter(is_displaced));
         if is_word && meant.is_none_or(|meant| meant.boot != life.boot) {
-            return Err(Text::from(format!(
-                "{target} is not unclean any more: there is nothing to confirm ('rota status' \
-                 shows it)"
-            )));
+            return Err(ApplyError::NotUnclean { target: target.clone() });
         }
         if self.is_about_an_old_life(node, life) {
             let is_it = |asked: &FenceAsked| asked.life.map(|old| old.boot) == Some(life.boot);
@@ -220,7 +211,7 @@ impl ClusterState {
         verdict: &Verdict,
         at: WallTime,
         news: &mut Vec<News>,
-    ) -> Result<Option<Member>, Text> {
+    ) -> Result<Option<Member>, ApplyError> {
         let target = &verdict.target;
         if self.fence_request(target).is_some_and(|asked| asked.life.is_none()) {
             self.node_event(node, NodeEvent::Answered(verdict), at);

@@ -14,12 +14,10 @@ use rota_executor::{Definition, Instance, OperationResult, Report};
 use rota_ids::{Incarnation, NodeId, NodeName, Text, WallTime, leaf};
 use rota_instance::{Op, ProbeCause, Refusal};
 
-use super::{ClusterState, Ended, News};
+use super::{ApplyError, ClusterState, Ended, News};
 use crate::cib;
 use crate::protocol::entry::{ExecutorEvent, Member, Request};
 use crate::table::{Event, Key, Role, Table};
-
-const INACTIVE: &str = "the instance table is not active";
 
 impl ClusterState {
     /// Changes the table, if it is active.
@@ -27,18 +25,18 @@ impl ClusterState {
         self.instances.as_mut().map(Arc::make_mut).map(change)
     }
 
-    fn table_mut(&mut self) -> Result<&mut Table, Text> {
-        self.instances.as_mut().map(Arc::make_mut).ok_or_else(|| INACTIVE.into())
+    fn table_mut(&mut self) -> Result<&mut Table, ApplyError> {
+        self.instances.as_mut().map(Arc::make_mut).ok_or(ApplyError::TableInactive)
     }
 
-    pub(super) fn dispatch(&mut self, request: &Request) -> Result<(), Text> {
+    pub(super) fn dispatch(&mut self, request: &Request) -> Result<(), ApplyError> {
         let Request { key, intent, limits } = request;
         // A daemon that has not registered may be about to ask for probes.
         let unregistered = self.unregistered().find(|node| limits.probed_on.contains(node));
         let verdict = match (unregistered.filter(|_| intent.op.activates()), intent.op) {
             (Some(node), _) => Err(Refusal::NotProbed(node)),
             (_, Op::MigrateTo(target)) if self.is_lost(target) => Err(Refusal::WrongState(target)),
-            _ => self.table().ok_or(INACTIVE)?.admit(key, intent.op, limits),
+            _ => self.table().ok_or(ApplyError::TableInactive)?.admit(key, intent.op, limits),
         };
         verdict.map_err(|refusal| self.describe(refusal))?;
         self.table_mut()?.enqueue(key, intent.clone());
@@ -48,19 +46,14 @@ impl ClusterState {
         Ok(())
     }
 
-    fn describe(&self, refusal: Refusal) -> Text {
-        let name = |node| self.name_of(node).map_or("a removed node", NodeName::as_str);
-        let state = |role| if role == Role::Promoted { "promoted" } else { "active" };
-        Text::from(match refusal {
-            Refusal::NotProbed(node) => format!("it has not been probed on {}", name(node)),
-            Refusal::Held(role, node) => {
-                format!("it may still be {} on {}", state(role), name(node))
-            }
-            Refusal::NotConfigured(role) => {
-                format!("it is not configured to be {} there", state(role))
-            }
-            Refusal::WrongState(node) => format!("its state on {} has changed", name(node)),
-        })
+    fn describe(&self, refusal: Refusal) -> ApplyError {
+        let name = |node| self.name_of(node).cloned();
+        match refusal {
+            Refusal::NotProbed(node) => ApplyError::NotProbed { node: name(node) },
+            Refusal::Held(role, node) => ApplyError::RoleHeld { role, node: name(node) },
+            Refusal::NotConfigured(role) => ApplyError::RoleNotConfigured { role },
+            Refusal::WrongState(node) => ApplyError::InstanceChanged { node: name(node) },
+        }
     }
 
     pub(super) fn report(
@@ -68,16 +61,12 @@ impl ClusterState {
         report: &Report,
         at: WallTime,
         news: &mut Vec<News>,
-    ) -> Result<(), Text> {
-        let node = self.node_named(&report.node).ok_or("the report is from an unknown node")?.id;
+    ) -> Result<(), ApplyError> {
+        let node = self.node_named(&report.node).ok_or(ApplyError::UnknownReporter)?.id;
         let (key, id) = (Key { node, name: report.instance.clone() }, report.order.into());
         let table = self.table_mut()?;
         if !table.accepts(node, report.incarnation) {
-            return Err(
-                "ignored an operation result: the node that reported it has since been fenced, \
-                 restarted its daemon, or left the cluster"
-                    .into(),
-            );
+            return Err(ApplyError::OutdatedReport);
         }
         let Some(result) = &report.result else {
             table.step(&key, Event::Abandoned(id));
@@ -86,10 +75,7 @@ impl ClusterState {
         let row = table.get(&key);
         let is_pending = row.is_some_and(|row| row.pending.iter().any(|intent| intent.id == id));
         if !is_pending && report.sequence <= table.records(&key).sequence {
-            return Err(
-                "ignored an operation result that was already recorded: the report is a duplicate"
-                    .into(),
-            );
+            return Err(ApplyError::DuplicateReport);
         }
         let monitors = |row: Option<&Instance>| row.map_or(0, |row| row.monitors.len());
         let monitors_before = monitors(row);
@@ -133,7 +119,7 @@ impl ClusterState {
         result: &OperationResult,
         at: WallTime,
         news: &mut Vec<News>,
-    ) -> Result<(), Text> {
+    ) -> Result<(), ApplyError> {
         self.record_stop_result(result, at);
         self.track_notifications(result);
         self.listed.extend(result.listed.clone().map(|plugs| (key.name.clone(), plugs)));
@@ -164,7 +150,7 @@ impl ClusterState {
         monitor @ (resource, operation, interval): (&Text, &Text, u32),
         at: WallTime,
         news: &mut Vec<News>,
-    ) -> Result<Option<Member>, Text> {
+    ) -> Result<Option<Member>, ApplyError> {
         if let Some(node) = self.node_named(node).map(|member| member.id) {
             let key = Key { node, name: resource.clone() };
             if self.update_table(|table| table.cancel_monitor(&key, operation, interval)).is_none()
@@ -184,15 +170,11 @@ impl ClusterState {
         event: &ExecutorEvent,
         at: WallTime,
         news: &mut Vec<News>,
-    ) -> Result<(), Text> {
+    ) -> Result<(), ApplyError> {
         match event {
             ExecutorEvent::Registered { incarnation, reprobe, running } => {
                 if !self.is_member(node, *incarnation) || self.unregistered().all(|it| it != node) {
-                    return Err(
-                        "ignored a node's request to begin running resources: the node is not a cluster member, \
-                         or has already made that request"
-                            .into(),
-                    );
+                    return Err(ApplyError::OutdatedRegistration);
                 }
                 self.register((node, *incarnation), *reprobe, running, at)?;
                 if reprobe.is_none() {
@@ -225,7 +207,7 @@ impl ClusterState {
         reprobe: Option<ProbeCause>,
         running: &BTreeMap<Text, Vec<Arc<Definition>>>,
         at: WallTime,
-    ) -> Result<(), Text> {
+    ) -> Result<(), ApplyError> {
         let table = self.table_mut()?;
         table.register(node, daemon);
         for (name, definitions) in running {

@@ -2,18 +2,18 @@
 
 use std::collections::BTreeSet;
 
-use rota_ids::{NodeId, NodeName, Text};
+use rota_ids::{NodeId, NodeName};
 
 use crate::limits::KEYS_IN_USE_MAX;
 use crate::protocol::keys::{KeyChange, KeySet, Step};
 use crate::protocol::level::DISPLACED;
 
-use super::ClusterState;
+use super::{ApplyError, ClusterState};
 
 impl ClusterState {
     /// Starts a requested rotation. It may replace one that waits for an offline node, so that a removed node's keys
     /// are not valid for that long.
-    pub(super) fn keys_wanted(&mut self, keys: &KeySet) -> Result<(), Text> {
+    pub(super) fn keys_wanted(&mut self, keys: &KeySet) -> Result<(), ApplyError> {
         if self.level() >= DISPLACED {
             self.may_begin_keys()?;
             self.begin_keys(keys);
@@ -21,24 +21,18 @@ impl ClusterState {
         }
         let waits_for = self.keys_wait_for();
         if self.keys.as_ref().is_some_and(KeyChange::is_open) {
-            return Err(Text::from(format!(
-                "a key rotation is already in progress, and is waiting for {}",
-                waits_for.iter().map(|name| name.as_str()).collect::<Vec<_>>().join(", ")
-            )));
+            return Err(ApplyError::RotationInProgress { waiting_for: waits_for });
         }
         self.begin_keys(keys);
         Ok(())
     }
 
     /// Checks that a rotation can begin, even if another is in progress.
-    pub(super) fn may_begin_keys(&self) -> Result<(), Text> {
+    pub(super) fn may_begin_keys(&self) -> Result<(), ApplyError> {
         if self.keys.as_ref().is_some_and(|change| change.in_use.len() >= KEYS_IN_USE_MAX) {
             let waits_for = self.keys_wait_for();
-            let names: Vec<&str> = waits_for.iter().map(|name| name.as_str()).collect();
-            return Err(Text::from(format!(
-                "{} has missed several key rotations: start it first",
-                names.join(", ")
-            )));
+
+            return Err(ApplyError::RotationsMissed { nodes: waits_for });
         }
         Ok(())
     }

@@ -1,8 +1,8 @@
 //! The cluster's feature level.
 
-use rota_ids::{NodeName, Text};
+use rota_ids::NodeName;
 
-use super::ClusterState;
+use super::{ApplyError, ClusterState};
 use crate::protocol::level::{ATTRIBUTE, STAYS, VALIDATED};
 
 impl ClusterState {
@@ -40,15 +40,10 @@ impl ClusterState {
     }
 
     /// Why an entry of this level is refused: an offline node may be unable to read it.
-    pub(crate) fn why_not_yet(&self, level: u32) -> Option<Text> {
+    pub(crate) fn why_not_yet(&self, level: u32) -> Option<ApplyError> {
         let mut nodes = self.roster.values();
         let away = &nodes.find(|node| !self.view.members.contains_key(&node.id))?.name;
-        (self.reached < level).then(|| {
-            Text::from(format!(
-                "{away} is offline, and may run an older release that does not support this: upgrade and start it \
-                 first, or remove it with 'rota cluster node remove {away}'"
-            ))
-        })
+        (self.reached < level).then(|| ApplyError::OfflineNodeMayBeOlder { node: away.clone() })
     }
 
     /// The members with a lower level.

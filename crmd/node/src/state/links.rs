@@ -9,13 +9,13 @@ use rota_membership::LINKS_MAX;
 use crate::protocol::entry::Member;
 use crate::protocol::links::{LinkOutcome, LinkTrial, LinkWish, NO_LINK, on};
 
-use super::{ClusterState, News};
+use super::{ApplyError, ClusterState, LinkError, News};
 
 impl ClusterState {
     /// Starts the test of a requested link change.
-    pub(super) fn links_wanted(&mut self, wish: &LinkWish) -> Result<(), Text> {
+    pub(super) fn links_wanted(&mut self, wish: &LinkWish) -> Result<(), LinkError> {
         if self.links.as_ref().is_some_and(|trial| trial.outcome.is_none()) {
-            return Err("another link change is in progress; try again in a moment".into());
+            return Err(LinkError::ChangeInProgress);
         }
         let (link, addresses) = match wish {
             LinkWish::Add(addresses) => (self.free_link()?, self.addresses(addresses)?),
@@ -29,9 +29,7 @@ impl ClusterState {
             .map(|m| &m.name);
         match (wish, missing) {
             (LinkWish::Add(_), Some(name)) => {
-                return Err(Text::from(format!(
-                    "{name} has no address on the new link: give NODE=ADDRESS for every node"
-                )));
+                return Err(LinkError::AddressMissing { name: name.clone() });
             }
             (LinkWish::Remove(_) | LinkWish::Update(..), _) => self.may_do_without(link)?,
             (LinkWish::Add(_), None) => {}
@@ -44,38 +42,29 @@ impl ClusterState {
 
     /// Why addresses cannot change now. An offline node knows only the old ones, and could never reach its peers once
     /// all of them had changed.
-    pub(crate) fn why_no_update(&self, wish: &LinkWish) -> Option<Text> {
+    pub(crate) fn why_no_update(&self, wish: &LinkWish) -> Option<ApplyError> {
         let LinkWish::Update(_, addresses) = wish else { return None };
         let is_away = |member: &&Member| !self.view.members.contains_key(&member.id);
         let away = &self.roster.values().find(is_away)?.name;
-        let moved: Vec<&str> = addresses.keys().map(|name| name.as_str()).collect();
-        Some(Text::from(format!(
-            "{away} is offline, and would use the old address of {} when it returns: start it first, or remove it \
-             with 'rota cluster node remove {away}'",
-            moved.join(", ")
-        )))
+        let moved = addresses.keys().cloned().collect();
+        Some(LinkError::PeerOffline { peer: away.clone(), moved }.into())
     }
 
     /// Why a new node cannot use these addresses. It would be the same host as another node, and be fenced in its
     /// place.
-    pub(crate) fn why_not_at(&self, name: &NodeName, links: &[SocketAddr]) -> Option<Text> {
+    pub(crate) fn why_not_at(&self, name: &NodeName, links: &[SocketAddr]) -> Option<ApplyError> {
         // A duplicate name is rejected when the entry is applied.
         let others = self.roster.values().filter(|member| member.name != *name);
         let mut known = others.flat_map(|member| member.links.iter().map(|at| (&member.name, at)));
         let (user, address) = known.find(|(_, at)| **at != NO_LINK && links.contains(at))?;
-        Some(Text::from(format!(
-            "{address} is an address of {user}, which is still a node: 'rota cluster node remove {user}' on a member \
-             first"
-        )))
+        Some(LinkError::JoinAddressInUse { address: *address, owner: user.clone() }.into())
     }
 
-    fn free_link(&self) -> Result<u8, Text> {
+    fn free_link(&self) -> Result<u8, LinkError> {
         let is_free = |link: &u8| {
             self.roster.values().all(|member| on(&member.links, usize::from(*link)).is_none())
         };
-        (0..).take(LINKS_MAX).find(is_free).ok_or_else(|| {
-            format!("there are {LINKS_MAX} links already, and no more are possible").into()
-        })
+        (0..).take(LINKS_MAX).find(is_free).ok_or(LinkError::TooManyLinks)
     }
 
     /// The numbers of the existing links.
@@ -87,14 +76,10 @@ impl ClusterState {
     }
 
     /// Assigns a new node's addresses to the existing link numbers.
-    pub(super) fn placed(&self, given: &[SocketAddr]) -> Result<Vec<SocketAddr>, Text> {
+    pub(super) fn placed(&self, given: &[SocketAddr]) -> Result<Vec<SocketAddr>, LinkError> {
         let known = self.link_numbers();
         if given.len() != known.len() {
-            return Err(Text::from(format!(
-                "this cluster has {} links, but the new node has {}; give --link once for each",
-                known.len(),
-                given.len()
-            )));
+            return Err(LinkError::LinkCountMismatch { expected: known.len(), given: given.len() });
         }
         let mut links = vec![NO_LINK; known.last().map_or(0, |last| usize::from(*last) + 1)];
         for (link, address) in known.into_iter().zip(given) {
@@ -103,21 +88,19 @@ impl ClusterState {
         Ok(links)
     }
 
-    pub(crate) fn has_link(&self, link: u8) -> Result<(), Text> {
+    pub(crate) fn has_link(&self, link: u8) -> Result<(), LinkError> {
         let known = self.link_numbers();
         if known.contains(&link) {
             return Ok(());
         }
-        let known: Vec<String> = known.iter().map(u8::to_string).collect();
-        Err(format!("there is no link {link}; the links are numbered {}", known.join(", ")).into())
+
+        Err(LinkError::UnknownLink { link, existing: known })
     }
 
-    fn may_do_without(&self, link: u8) -> Result<(), Text> {
+    fn may_do_without(&self, link: u8) -> Result<(), LinkError> {
         self.has_link(link)?;
         if self.link_numbers().len() == 1 {
-            return Err(Text::from(format!(
-                "link {link} is the only link. Add another one first: 'rota cluster link add NODE=ADDRESS…'"
-            )));
+            return Err(LinkError::OnlyLink { link });
         }
         Ok(())
     }
@@ -127,34 +110,27 @@ impl ClusterState {
     fn addresses(
         &self,
         wanted: &BTreeMap<NodeName, SocketAddr>,
-    ) -> Result<BTreeMap<NodeId, SocketAddr>, Text> {
+    ) -> Result<BTreeMap<NodeId, SocketAddr>, LinkError> {
         let mut addresses = BTreeMap::new();
         for (name, address) in wanted {
             let Some(member) = self.node_named(name) else {
-                return Err(format!("{name} is not a node; 'rota status' lists them").into());
+                return Err(LinkError::UnknownNode { name: name.clone() });
             };
             if !self.view.members.contains_key(&member.id) {
-                return Err(Text::from(format!(
-                    "{name} is offline, so its address {} cannot be verified: start it first, or remove it with \
-                     'rota cluster node remove {name}'",
-                    address.ip()
-                )));
+                return Err(LinkError::NodeOffline { name: name.clone(), address: *address });
             }
             let user = self.roster.values().find(|one| one.links.contains(address));
             if let Some(user) = user {
                 let name = &user.name;
-                return Err(format!("{address} is already an address of {name}").into());
+                return Err(LinkError::AddressInUse { address: *address, name: name.clone() });
             }
             if addresses.values().any(|known| known == address) {
-                return Err(format!("{address} was given twice").into());
+                return Err(LinkError::DuplicateAddress { address: *address });
             }
             addresses.insert(member.id, *address);
         }
         if addresses.is_empty() {
-            return Err(
-                "no address was given for the link: give the nodes' addresses as NODE=ADDRESS"
-                    .into(),
-            );
+            return Err(LinkError::NoAddress);
         }
         Ok(addresses)
     }

@@ -9,7 +9,7 @@ use rota_cib::nvset::{NvPair, NvSet};
 use rota_cib::status::{NodeState, Status};
 use rota_ids::{NodeId, NodeName, Text, WallTime};
 
-use super::ClusterState;
+use super::{ApplyError, ClusterState};
 use crate::cib;
 use crate::protocol::entry::Entry;
 
@@ -47,7 +47,7 @@ impl ClusterState {
         node: &NodeName,
         name: &Text,
         value: &NewValue,
-    ) -> Result<Change, Text> {
+    ) -> Result<Change, ApplyError> {
         self.public_write(node, name, value).map(Change::SetAttribute)
     }
 
@@ -60,11 +60,9 @@ impl ClusterState {
         node: &NodeName,
         name: &Text,
         value: &NewValue,
-    ) -> Result<AttributeChange, Text> {
+    ) -> Result<AttributeChange, ApplyError> {
         let Some(member) = self.node_named(node) else {
-            return Err(Text::from(format!(
-                "{node} is not a node of this cluster; 'rota status' lists them"
-            )));
+            return Err(ApplyError::UnknownNode { node: node.clone() });
         };
         let (name, value) = (name.clone(), value.clone());
         Ok(change_of(Write { node: member.id, name, value, wants_private: false }))
@@ -77,7 +75,7 @@ impl ClusterState {
         node: NodeId,
         asked: &AttributeChange,
         at: WallTime,
-    ) -> Result<(), Text> {
+    ) -> Result<(), ApplyError> {
         let Some(name) = self.name_of(node).cloned() else { return Ok(()) };
         let known = self.private.get(&name).and_then(|known| known.get(&asked.name)).cloned();
         let value = value_after(asked, known, at)?;
@@ -156,15 +154,14 @@ pub(super) fn value_after(
     asked: &AttributeChange,
     value: Option<Text>,
     at: WallTime,
-) -> Result<Option<Text>, Text> {
+) -> Result<Option<Text>, ApplyError> {
     let mut only = only(asked, value);
     change::apply_with(
         &mut only,
         &Change::SetAttribute(asked.clone()),
         at,
         change::Rules::Validated,
-    )
-    .map_err(|refused| Text::from(refused.to_string()))?;
+    )?;
     let pairs = only.status.nodes.iter().flat_map(|state| &state.attributes);
     Ok(pairs.flat_map(|set| &set.pairs).find_map(|pair| pair.value.clone()))
 }

@@ -14,7 +14,7 @@ use rota_fencing::lifecycle::NodeState;
 use rota_ids::{Incarnation, NodeId, NodeName, Text, WallTime};
 use serde::{Deserialize, Serialize};
 
-use super::ClusterState;
+use super::{ClusterState, RemoteError};
 use crate::protocol::entry::Member;
 use crate::protocol::level::REMOTES;
 use crate::protocol::remote::{Digest, Loss, Response};
@@ -168,22 +168,21 @@ impl ClusterState {
 
 impl ClusterState {
     /// Why the remote nodes of an edited configuration cannot be used in this cluster.
-    pub(crate) fn why_not_these_remotes(&self, after: &Config, at: WallTime) -> Option<String> {
+    pub(crate) fn why_not_these_remotes(
+        &self,
+        after: &Config,
+        at: WallTime,
+    ) -> Option<RemoteError> {
         let after = remote::definitions(after, at, &zone::UTC);
         if self.reached < REMOTES {
             let before = remote::definitions(&self.cib.config, at, &zone::UTC);
             let new = after.iter().find(|new| before.iter().all(|old| old.name != new.name))?;
-            return Some(format!(
-                "the remote or guest node {} needs a newer feature level: upgrade all nodes, then run \
-                 'rota upgrade finalize'",
-                new.name
-            ));
+            return Some(RemoteError::DefinitionNeedsUpgrade { name: new.name.clone() });
         }
         after.iter().find_map(|Definition { name, kind, .. }| {
             let is_taken = self.node_named(name).is_some();
-            (is_taken && self.remote_named(name).is_none_or(|known| known.kind != *kind)).then(|| {
-                format!("{name} is already a node of another kind, or runs in another resource: remove it first")
-            })
+            (is_taken && self.remote_named(name).is_none_or(|known| known.kind != *kind))
+                .then(|| RemoteError::NameInUse { name: name.clone() })
         })
     }
 }

@@ -9,7 +9,7 @@ use rota_transition::AbortReason;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::{ClusterState, News};
+use super::{ApplyError, ClusterState, News};
 
 /// The refusal of an invalid join token.
 pub const NO_SUCH_TOKEN: &str = "the join token has expired or was already used; create a new one with 'rota cluster \
@@ -62,9 +62,9 @@ impl ClusterState {
         life: Incarnation,
         at: WallTime,
         news: &mut Vec<News>,
-    ) -> Result<Option<Member>, Text> {
+    ) -> Result<Option<Member>, ApplyError> {
         if !self.roster.is_empty() {
-            return Err("the cluster already exists".into());
+            return Err(ApplyError::ClusterExists);
         }
         self.name = cluster.clone();
         self.cib = Arc::new(cib::first_cib(cluster));
@@ -80,21 +80,17 @@ impl ClusterState {
         (name, is_witness): (&NodeName, bool),
         links: &[std::net::SocketAddr],
         at: WallTime,
-    ) -> Result<Member, Text> {
+    ) -> Result<Member, ApplyError> {
         self.tokens.retain(|(_, expires)| *expires > at);
         let Some(place) = self.tokens.iter().position(|(known, _)| known == digest) else {
-            return Err(NO_SUCH_TOKEN.into());
+            return Err(ApplyError::InvalidToken);
         };
         let links = self.placed(links)?;
         if let Err(why) = name.check() {
-            return Err(Text::from(format!("{why}; choose another with --node")));
+            return Err(ApplyError::InvalidNodeName { cause: why });
         }
         if let Some(known) = self.node_named(name) {
-            return Err(Text::from(format!(
-                "{name} is a node of this cluster already (number {}); choose another name, or \
-                 remove it first with 'rota cluster node remove {name}'",
-                known.id
-            )));
+            return Err(ApplyError::NodeExists { name: name.clone(), id: known.id });
         }
         self.tokens.remove(place);
         let id = NodeId(self.highest_id + 1);
@@ -105,7 +101,7 @@ impl ClusterState {
         Ok(member)
     }
 
-    pub(super) fn enroll(&mut self, member: Member, at: WallTime) -> Result<(), Text> {
+    pub(super) fn enroll(&mut self, member: Member, at: WallTime) -> Result<(), ApplyError> {
         self.highest_id = self.highest_id.max(member.id.0);
         let is_witness = self.is_witness(member.id);
         self.change_all(cib::node_enrolled(member.id, &member.name, is_witness), at)?;
@@ -119,30 +115,22 @@ impl ClusterState {
         keys: Option<&KeySet>,
         at: WallTime,
         news: &mut Vec<News>,
-    ) -> Result<Option<Member>, Text> {
+    ) -> Result<Option<Member>, ApplyError> {
         if keys.is_some() {
             self.may_begin_keys()?;
         }
         let may_run = self.is_lost(node) && !self.runs_nothing(node);
         if self.view.members.contains_key(&node) || may_run {
-            return Err(
-                "cannot remove a node that is online or unclean; first run 'rota cluster stop' \
-                 on that node, or fence it"
-                    .into(),
-            );
+            return Err(ApplyError::NodeNotDown);
         }
         if let Some(left) = self.name_of(node).and_then(|name| self.left_running().remove(name)) {
             // The cluster would forget these resources and start them a second time.
-            let services: Vec<&str> = left.iter().map(|one| one.id.as_str()).collect();
-            return Err(Text::from(format!(
-                "the node left with resources that may still be running ({}). Start it and manage them again, fence \
-                 it with 'rota stonith fence', or confirm that it is off with 'rota stonith confirm'",
-                services.join(", ")
-            )));
+            let resources = left.into_iter().map(|history| history.id).collect();
+            return Err(ApplyError::ResourcesLeftRunning { resources });
         }
         self.forget_node(node);
         let Some(member) = self.roster.remove(&node) else {
-            return Err("there is no such node".into());
+            return Err(ApplyError::UnknownNodeId);
         };
         self.witnesses.remove(&node);
         self.watchdogs.armed.remove(&node);

@@ -6,7 +6,7 @@ use rota_cib::change::{Change, Configure, Edit};
 use rota_ids::{LinkId, NodeName, Text, WallTime};
 use rota_membership::Timing;
 
-use super::{ClusterState, News};
+use super::{ApplyError, ClusterState, News};
 use crate::protocol::common::Common;
 use crate::protocol::timing::{LOST_AFTER_MAX, LOST_AFTER_MIN};
 
@@ -20,7 +20,7 @@ impl ClusterState {
         common: &Common,
         at: WallTime,
         news: &mut Vec<News>,
-    ) -> Result<(), Text> {
+    ) -> Result<(), ApplyError> {
         match common {
             Common::Name(name) => self.rename(name, at, news),
             Common::LinkPriority { link, priority } => {
@@ -36,10 +36,15 @@ impl ClusterState {
         }
     }
 
-    fn rename(&mut self, name: &Text, at: WallTime, news: &mut Vec<News>) -> Result<(), Text> {
-        NodeName(name.clone()).check().map_err(|_| {
-            format!("{name:?} is not a valid cluster name: use letters, digits, '.', '-' and '_'")
-        })?;
+    fn rename(
+        &mut self,
+        name: &Text,
+        at: WallTime,
+        news: &mut Vec<News>,
+    ) -> Result<(), ApplyError> {
+        NodeName(name.clone())
+            .check()
+            .map_err(|_| ApplyError::InvalidClusterName { name: name.clone() })?;
         let naming =
             self.cib.config.properties.iter().filter(|set| set.get(NAME_PROPERTY).is_some());
         let values = vec![(NAME_PROPERTY.into(), name.clone())];
@@ -51,13 +56,9 @@ impl ClusterState {
     }
 
     /// Sets the failure detection time; none selects each host's setting.
-    pub(crate) fn retime(&mut self, lost_after: Option<Duration>) -> Result<(), Text> {
+    pub(crate) fn retime(&mut self, lost_after: Option<Duration>) -> Result<(), ApplyError> {
         if lost_after.is_some_and(|time| !(LOST_AFTER_MIN..=LOST_AFTER_MAX).contains(&time)) {
-            return Err(Text::from(format!(
-                "the failure detection time must be between {} ms and {} s",
-                LOST_AFTER_MIN.as_millis(),
-                LOST_AFTER_MAX.as_secs()
-            )));
+            return Err(ApplyError::DetectionTimeOutOfRange);
         }
         self.lost_after = lost_after;
         Ok(())

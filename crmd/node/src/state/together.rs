@@ -1,16 +1,20 @@
 //! Applies cluster-wide changes: keys, links and timing.
 
-use rota_ids::{NodeId, Text, WallTime};
+use rota_ids::{NodeId, WallTime};
 use rota_membership::View;
 
 use crate::protocol::entry::{Entry, Member};
 use crate::protocol::level::ATTRIBUTE;
 
-use super::{ClusterState, News};
+use super::{ApplyError, ClusterState, News};
 
 impl ClusterState {
     /// Applies the request for a cluster-wide change, or a node's progress with one.
-    pub(super) fn together(&mut self, entry: &Entry, news: &mut Vec<News>) -> Result<(), Text> {
+    pub(super) fn together(
+        &mut self,
+        entry: &Entry,
+        news: &mut Vec<News>,
+    ) -> Result<(), ApplyError> {
         match entry {
             Entry::TokenMade { digest, expires } => self.keep_token(*digest, *expires),
             Entry::KeysMade(keys) => self.keys_wanted(keys)?,
@@ -37,7 +41,7 @@ impl ClusterState {
         view: &View,
         at: WallTime,
         news: &mut Vec<News>,
-    ) -> Result<Option<Member>, Text> {
+    ) -> Result<Option<Member>, ApplyError> {
         let answer = self.install(view, at, news)?;
         let begun: Vec<NodeId> = news
             .iter()

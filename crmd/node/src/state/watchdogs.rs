@@ -6,7 +6,7 @@ use rota_fencing::{Proof, Verdict};
 use rota_ids::{BootId, NodeId, NodeName, Text};
 use serde::{Deserialize, Serialize};
 
-use super::ClusterState;
+use super::{ApplyError, ClusterState};
 use crate::protocol::watchdog::{Armed, Word};
 
 /// The reported state of all watchdogs.
@@ -86,14 +86,13 @@ impl ClusterState {
     }
 
     /// Checks a watchdog verdict: the node must be lost, and must have had no lease during the whole wait.
-    pub(super) fn check_wait(&self, node: NodeId, verdict: &Verdict) -> Result<(), Text> {
+    pub(super) fn check_wait(&self, node: NodeId, verdict: &Verdict) -> Result<(), ApplyError> {
         let Proof::Watchdog { since, .. } = verdict.proof else { return Ok(()) };
         let lost = self.node_state(node).lost().filter(|life| Some(*life) == verdict.incarnation);
         let armed = lost.and_then(|life| self.watchdogs.of(node, life.boot));
         match armed.and_then(|armed| armed.starves_since) == Some(since) {
             true => Ok(()),
-            false => Err("watchdog fencing is not confirmed: the node rejoined before stonith-watchdog-timeout had passed, so \
-             it may not have been reset".into()),
+            false => Err(ApplyError::WatchdogWaitInterrupted),
         }
     }
 }

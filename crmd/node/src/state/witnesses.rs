@@ -7,9 +7,9 @@ use std::sync::Arc;
 
 use rota_cib::Cib;
 use rota_cib::change::Change;
-use rota_ids::{NodeId, Text};
+use rota_ids::NodeId;
 
-use super::ClusterState;
+use super::{ApplyError, ClusterState};
 use crate::cib;
 
 impl ClusterState {
@@ -41,7 +41,7 @@ impl ClusterState {
         &mut self,
         change: &Change,
         before: Arc<Cib>,
-    ) -> Result<(), Text> {
+    ) -> Result<(), ApplyError> {
         let cib = Arc::make_mut(&mut self.cib);
         let mut woken = self.witnesses.clone();
         woken.retain(|node| cib::keep_in_standby(cib, *node));
@@ -51,9 +51,6 @@ impl ClusterState {
         }
         self.cib = before;
         let name = self.name_of(*first).map_or_else(|| first.to_string(), ToString::to_string);
-        Err(Text::from(format!(
-            "{name} is a witness, and runs no resources. To change that, remove it ('rota cluster node remove \
-             {name}') and join it again without --witness"
-        )))
+        Err(ApplyError::WitnessStandby { name })
     }
 }

@@ -7,14 +7,14 @@ use std::sync::Arc;
 
 use rota_cib::status::{Mark, OperationRecord, ResourceHistory};
 use rota_executor::OperationResult;
-use rota_ids::{Text, WallTime};
+use rota_ids::WallTime;
 use rota_instance::{OcfCode, Op, ProbeCause};
 
 use super::SideTables;
 use crate::legacy::book;
 use crate::protocol::entry::Member;
 use crate::protocol::level::INSTANCES;
-use crate::state::{ClusterState, News};
+use crate::state::{ApplyError, ClusterState, News};
 use crate::table::{Event, Key, Records, Role, Table};
 
 impl ClusterState {
@@ -70,8 +70,11 @@ impl ClusterState {
         result: &OperationResult,
         at: WallTime,
         news: &mut Vec<News>,
-    ) -> Result<(), Text> {
-        let node = self.node_named(&result.node).ok_or("the result is from an unknown node")?.id;
+    ) -> Result<(), ApplyError> {
+        let node = self
+            .node_named(&result.node)
+            .ok_or_else(|| ApplyError::FrozenRule("the result is from an unknown node".into()))?
+            .id;
         let is_current = self.table().is_some_and(|table| table.is_present(node))
             && self
                 .view
@@ -80,7 +83,7 @@ impl ClusterState {
                 .or(self.unclean.get(&node))
                 .is_some_and(|it| it.boot == result.life.boot);
         if !is_current || result.record.interval_ms > 0 {
-            return Err("ignored an operation result, because a later probe of the resource has superseded it".into());
+            return Err(ApplyError::FrozenRule("ignored an operation result, because a later probe of the resource has superseded it".into()));
         }
         let key = Key { node, name: result.resource.clone() };
         let (op, role) = match result.record.operation.as_str() {

@@ -4,12 +4,12 @@
 
 use rota_cib::change::{Change, Recorded};
 use rota_cib::status::ResourceHistory;
-use rota_ids::{NodeId, NodeName, Text, WallTime, leaf};
+use rota_ids::{NodeId, NodeName, WallTime, leaf};
 
 use crate::legacy::book;
 use crate::protocol::level::{IGNORED, PARTING, RELOADS, SIGHTINGS, UNSEEN};
 
-use crate::state::ClusterState;
+use crate::state::{ApplyError, ClusterState};
 
 impl ClusterState {
     /// A node says goodbye. Call it before its history is forgotten.
@@ -72,7 +72,7 @@ impl ClusterState {
         &mut self,
         node: NodeId,
         at: WallTime,
-    ) -> Result<(), Text> {
+    ) -> Result<(), ApplyError> {
         let Some(name) = self.name_of(node).cloned() else { return Ok(()) };
         let left = self.legacy.left_behind.remove(&name).unwrap_or_default();
         let is_deleted =
@@ -90,7 +90,7 @@ impl ClusterState {
         node: NodeId,
         history: &ResourceHistory,
         at: WallTime,
-    ) -> Result<(), Text> {
+    ) -> Result<(), ApplyError> {
         for record in &history.operations {
             let (resource, record) = (history.clone(), record.clone());
             let recorded = Recorded { node: book::uuid(node), resource, record };

@@ -7,12 +7,12 @@ mod unversioned;
 
 use rota_cib::change::{Change, OperationFilter};
 use rota_fencing::Proof;
-use rota_ids::{Text, WallTime};
+use rota_ids::WallTime;
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
 
 use crate::protocol::entry::{CodecError, Dampening, Entry, Member};
-use crate::state::{ClusterState, News};
+use crate::state::{ApplyError, ClusterState, News};
 
 /// Present in the state of a cluster that follows the rules of bbe5289.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -66,7 +66,7 @@ impl ClusterState {
         entry: &Entry,
         at: WallTime,
         news: &mut Vec<News>,
-    ) -> Result<Option<Member>, Text> {
+    ) -> Result<Option<Member>, ApplyError> {
         match &mut self.unversioned {
             Some(Unversioned { as_level_29 }) if entry.is_unversioned() => {
                 let _refused = as_level_29.carry_out(entry, at, &mut Vec::new());

@@ -14,7 +14,7 @@ use crate::legacy::local::NOT_RUNNING;
 use crate::protocol::entry::OperationResult;
 use crate::protocol::level::{VALIDATED, WATCHED};
 
-use crate::state::ClusterState;
+use crate::state::{ApplyError, ClusterState};
 
 /// The OCF exit codes of a promoted instance: running, failed and degraded.
 const PROMOTED: [i32; 3] = [8, 9, 191];
@@ -73,7 +73,7 @@ impl ClusterState {
         node: NodeId,
         result: &OperationResult,
         at: WallTime,
-    ) -> Result<(), Text> {
+    ) -> Result<(), ApplyError> {
         let Some(order) = result.order.filter(|order| !order.is_own() && result.recorded) else {
             return Ok(());
         };
@@ -96,6 +96,6 @@ impl ClusterState {
             }
         }
         self.legacy.early_looks.insert(place, Some(order));
-        Err("ignored a probe result, because the probe may have run before the resource was refreshed".into())
+        Err(ApplyError::FrozenRule("ignored a probe result, because the probe may have run before the resource was refreshed".into()))
     }
 }

@@ -15,7 +15,7 @@ use crate::protocol::entry::OperationResult;
 use crate::protocol::level::{ARRIVALS, OWED, RECOVERIES, SIGHTINGS, WATCHED};
 use rota_executor::order::OrderId;
 
-use crate::state::{ClusterState, News};
+use crate::state::{ApplyError, ClusterState, News};
 
 /// A resource that may be on its way.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -115,7 +115,7 @@ impl ClusterState {
         result: &OperationResult,
         at: WallTime,
         news: &mut Vec<News>,
-    ) -> Result<(), Text> {
+    ) -> Result<(), ApplyError> {
         let operation = result.record.operation.as_str();
         let is_to_here =
             |open: &Migration| open.resource == result.resource && open.target == result.node;
@@ -161,7 +161,7 @@ impl ClusterState {
         &mut self,
         at: WallTime,
         news: &mut Vec<News>,
-    ) -> Result<(), Text> {
+    ) -> Result<(), ApplyError> {
         if self.level() < OWED {
             return Ok(());
         }
@@ -184,7 +184,7 @@ impl ClusterState {
         result: &OperationResult,
         at: WallTime,
         news: &mut Vec<News>,
-    ) -> Result<(), Text> {
+    ) -> Result<(), ApplyError> {
         let is_sent = result.record.operation == "migrate_to" && self.level() >= SIGHTINGS;
         let Some(target) = result.record.migrate_target.clone().filter(|_| is_sent) else {
             return Ok(());
@@ -203,7 +203,7 @@ impl ClusterState {
         node: &NodeName,
         at: WallTime,
         news: &mut Vec<News>,
-    ) -> Result<(), Text> {
+    ) -> Result<(), ApplyError> {
         self.nothing_migrates_on(node);
         self.look_at_targets(|open| open.source == *node, at, news)
     }
@@ -214,7 +214,7 @@ impl ClusterState {
         &mut self,
         at: WallTime,
         news: &mut Vec<News>,
-    ) -> Result<(), Text> {
+    ) -> Result<(), ApplyError> {
         // Every node must come to the same result, wherever its clocks are: hence UTC.
         if self.level() < RECOVERIES
             || self.legacy.migrations.is_empty()
@@ -235,7 +235,7 @@ impl ClusterState {
         is_meant: impl Fn(&Migration) -> bool,
         at: WallTime,
         news: &mut Vec<News>,
-    ) -> Result<(), Text> {
+    ) -> Result<(), ApplyError> {
         let (meant, kept) =
             std::mem::take(&mut self.legacy.migrations).into_iter().partition(is_meant);
         self.legacy.migrations = kept;
@@ -258,7 +258,7 @@ impl ClusterState {
         node: &NodeName,
         at: WallTime,
         news: &mut Vec<News>,
-    ) -> Result<(), Text> {
+    ) -> Result<(), ApplyError> {
         let Some(id) = self.node_named(node).map(|member| member.id) else { return Ok(()) };
         // What is deleted cannot be looked for, and what is off has nothing.
         let is_there = self.is_deleted(resource) && self.view.members.contains_key(&id);
@@ -269,7 +269,7 @@ impl ClusterState {
     }
 
     /// Nobody looks for what is not configured: it counts as found where it may have arrived, and is stopped there.
-    pub(crate) fn find_deleted_arrivals(&mut self, at: WallTime) -> Result<(), Text> {
+    pub(crate) fn find_deleted_arrivals(&mut self, at: WallTime) -> Result<(), ApplyError> {
         for (resource, target) in self.legacy.may_have_arrived.clone() {
             let is_unknown =
                 self.is_deleted(&resource) && !book::has_history(&self.cib, &target, &resource);

@@ -10,7 +10,7 @@ use crate::protocol::level::{
     CARRIED, DOUBTS, ENDS, LOCKS, RECOVERIES, RELOADS, ROLES, STAYS, SUCCESSORS,
 };
 
-use crate::state::{ClusterState, Ended, News};
+use crate::state::{ApplyError, ClusterState, Ended, News};
 
 impl ClusterState {
     /// An operation of a resource, with its name and interval, is repeated no more on a node.
@@ -19,7 +19,7 @@ impl ClusterState {
         node: NodeId,
         key: (&Text, &Text, u32),
         at: WallTime,
-    ) -> Result<(), Text> {
+    ) -> Result<(), ApplyError> {
         let failure = book::ended_failure(&self.cib, node, key).filter(|_| self.level() >= ENDS);
         let cancelled = book::cancelled(node, key.0, key.1, key.2);
         let seen = book::keep_settled(&self.cib, node, key.0).filter(|_| self.level() >= DOUBTS);
@@ -31,13 +31,12 @@ impl ClusterState {
         result: &OperationResult,
         at: WallTime,
         news: &mut Vec<News>,
-    ) -> Result<Option<Member>, Text> {
-        let node = self
-            .node_named(&result.node)
-            .map(|member| member.id)
-            .ok_or_else(|| Text::from("the result names a node that is not in the cluster"))?;
+    ) -> Result<Option<Member>, ApplyError> {
+        let node = self.node_named(&result.node).map(|member| member.id).ok_or_else(|| {
+            ApplyError::FrozenRule("the result names a node that is not in the cluster".into())
+        })?;
         if self.ended.get(&node).is_some_and(|life| life.boot == result.life.boot) {
-            return Err("ignored an operation result, because the node that reported it has since been fenced".into());
+            return Err(ApplyError::FrozenRule("ignored an operation result, because the node that reported it has since been fenced".into()));
         }
         self.refuse_overtaken_probe(node, result, at)?;
         let result = &*self.as_it_was_sent(result);

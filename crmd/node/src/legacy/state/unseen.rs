@@ -11,7 +11,7 @@ use crate::legacy::book;
 use crate::protocol::entry::OperationResult;
 use crate::protocol::level::{UNSEEN, WATCHED};
 
-use crate::state::ClusterState;
+use crate::state::{ApplyError, ClusterState};
 
 /// Histories of what may run, with their nodes.
 pub(crate) type Known = Vec<(NodeName, ResourceHistory)>;
@@ -53,7 +53,7 @@ impl ClusterState {
         &mut self,
         known: &Known,
         at: WallTime,
-    ) -> Result<(), Text> {
+    ) -> Result<(), ApplyError> {
         for (name, one) in known {
             if let Some(node) = self.node_named(name).map(|member| member.id)
                 && self.level() >= WATCHED
@@ -66,7 +66,7 @@ impl ClusterState {
     }
 
     /// Keeps of that what has no history now. What was deleted its node looks for by itself (`node/strays.rs`).
-    pub(crate) fn keep_the_unseen(&mut self, known: Known, at: WallTime) -> Result<(), Text> {
+    pub(crate) fn keep_the_unseen(&mut self, known: Known, at: WallTime) -> Result<(), ApplyError> {
         for (node, one) in known {
             let config = &self.cib.config;
             if book::has_history(&self.cib, &node, &one.id)
@@ -86,7 +86,7 @@ impl ClusterState {
     }
 
     /// The configuration has changed: some are no longer looked for. Who is about to leave keeps all.
-    pub(crate) fn legacy_configuration_changed(&mut self, at: WallTime) -> Result<(), Text> {
+    pub(crate) fn legacy_configuration_changed(&mut self, at: WallTime) -> Result<(), ApplyError> {
         if self.level() < UNSEEN {
             return Ok(());
         }
@@ -112,7 +112,7 @@ impl ClusterState {
         node: &NodeName,
         one: ResourceHistory,
         at: WallTime,
-    ) -> Result<(), Text> {
+    ) -> Result<(), ApplyError> {
         let Some(id) = self.node_named(node).map(|member| member.id) else { return Ok(()) };
         self.write_history(id, &book::found_in_its_role(&self.cib.config, one), at)
     }

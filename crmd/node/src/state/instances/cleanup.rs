@@ -4,11 +4,11 @@ use rota_cib::change::{Change, OperationFilter};
 use rota_cib::status::OperationRecord;
 use rota_cib::value::parse_bool;
 use rota_cib::zone::UTC;
-use rota_ids::{Text, WallTime, leaf};
+use rota_ids::{WallTime, leaf};
 use rota_instance::ProbeCause::{Refresh, Unknown};
 
 use crate::cib;
-use crate::state::{ClusterState, News};
+use crate::state::{ApplyError, ClusterState, News};
 use crate::table::{Key, Table};
 
 impl ClusterState {
@@ -18,7 +18,7 @@ impl ClusterState {
         change: &Change,
         at: WallTime,
         news: &mut Vec<News>,
-    ) -> Result<bool, Text> {
+    ) -> Result<bool, ApplyError> {
         let affected = self.affected_by(change);
         let changed = self.edit(change, at, news)?;
         for key in &affected {

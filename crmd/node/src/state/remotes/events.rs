@@ -14,12 +14,10 @@ use crate::cib;
 use crate::protocol::entry::Member;
 use crate::protocol::level::REMOTES;
 use crate::protocol::remote::{Loss, RemoteEvent, Response};
-use crate::state::{ClusterState, NO_SUCH_TOKEN, News};
+use crate::state::{ApplyError, ClusterState, News, RemoteError};
 use crate::table::Key;
 
 type Changes = Vec<(NodeId, RemoteChange)>;
-
-const OUTDATED: &str = "the state of the remote node has changed meanwhile";
 
 impl ClusterState {
     /// Applies each event whose precondition holds. Returns the first refusal.
@@ -28,13 +26,9 @@ impl ClusterState {
         events: &[RemoteEvent],
         at: WallTime,
         news: &mut Vec<News>,
-    ) -> Result<(), Text> {
+    ) -> Result<(), ApplyError> {
         if self.reached < REMOTES {
-            return Err(
-                "remote nodes need a newer feature level than the cluster has: upgrade Rota on \
-                 all nodes, then run 'rota upgrade finalize'"
-                    .into(),
-            );
+            return Err(RemoteError::NeedsUpgrade.into());
         }
         let (mut changes, mut result) = (Changes::new(), Ok(()));
         for event in events {
@@ -49,7 +43,7 @@ impl ClusterState {
         event: &RemoteEvent,
         at: WallTime,
         (changes, news): (&mut Changes, &mut Vec<News>),
-    ) -> Result<(), Text> {
+    ) -> Result<(), ApplyError> {
         let (node, change) = match event {
             RemoteEvent::Added(nodes) => return self.add_remotes(nodes, at, changes),
             RemoteEvent::Removed(nodes) => return self.remove_remotes(nodes, at, changes),
@@ -62,7 +56,7 @@ impl ClusterState {
                 let remote = self.remote_mut(*node)?;
                 let token =
                     remote.token.take_if(|(known, expires)| known == digest && *expires > at);
-                remote.key = token.map(|_| Some(*key)).ok_or(NO_SUCH_TOKEN)?;
+                remote.key = token.map(|_| Some(*key)).ok_or(ApplyError::InvalidToken)?;
                 (node, RemoteChange::Admitted)
             }
             RemoteEvent::Connected { node, gateway, address, hello } => {
@@ -77,7 +71,7 @@ impl ClusterState {
                 (node, RemoteChange::Left)
             }
             RemoteEvent::Network { node, name, is_up } => {
-                self.node_state(*node).live().ok_or(OUTDATED)?;
+                self.node_state(*node).live().ok_or(RemoteError::Outdated)?;
                 self.set_network(*node, name, *is_up, at)?;
                 (node, RemoteChange::Network)
             }
@@ -86,9 +80,9 @@ impl ClusterState {
         Ok(())
     }
 
-    fn remote_mut(&mut self, node: NodeId) -> Result<&mut Remote, Text> {
+    fn remote_mut(&mut self, node: NodeId) -> Result<&mut Remote, ApplyError> {
         let remote = Arc::make_mut(&mut self.remotes).by_id.get_mut(&node);
-        remote.ok_or_else(|| "there is no such remote node".into())
+        remote.ok_or_else(|| RemoteError::UnknownNode.into())
     }
 
     fn add_remotes(
@@ -96,7 +90,7 @@ impl ClusterState {
         nodes: &[(NodeName, Kind)],
         at: WallTime,
         changes: &mut Changes,
-    ) -> Result<(), Text> {
+    ) -> Result<(), ApplyError> {
         let mut added = Vec::new();
         for (name, kind) in nodes {
             if self.node_named(name).is_some() || name.check().is_err() {
@@ -132,7 +126,7 @@ impl ClusterState {
         nodes: &[NodeId],
         at: WallTime,
         changes: &mut Changes,
-    ) -> Result<(), Text> {
+    ) -> Result<(), ApplyError> {
         let mut removed = Vec::new();
         for &id in nodes {
             let Some(name) = self.remote(id).map(|it| it.node.name.clone()) else { continue };
@@ -159,24 +153,20 @@ impl ClusterState {
         &self,
         remote: &Remote,
         daemon: Incarnation,
-    ) -> Option<&'static str> {
+    ) -> Option<RemoteError> {
         let id = remote.node.id;
         match self.node_state(id) {
-            _ if self.is_fenced(id, daemon.boot) => {
-                Some("the remote node was fenced and has not rebooted since")
-            }
+            _ if self.is_fenced(id, daemon.boot) => Some(RemoteError::Fenced),
             // Only after its session has failed is a new boot taken as proof that the old one is over.
             NodeState::Member(old) if old.boot != daemon.boot => {
-                Some("the remote node still has a session from before its reboot")
+                Some(RemoteError::SessionOfEarlierBoot)
             }
             NodeState::Member(old) | NodeState::Lost(old) | NodeState::Left(old)
                 if old.boot == daemon.boot && old.start > daemon.start =>
             {
-                Some("a newer rota-remoted process on this node has already connected")
+                Some(RemoteError::NewerDaemonConnected)
             }
-            _ if !self.may_have_power(remote) => {
-                Some("the cluster has not started the resource that this guest runs in")
-            }
+            _ if !self.may_have_power(remote) => Some(RemoteError::GuestNotStarted),
             _ => None,
         }
     }
@@ -187,8 +177,9 @@ impl ClusterState {
         address: Option<IpAddr>,
         hello: &Hello,
         (at, news): (WallTime, &mut Vec<News>),
-    ) -> Result<RemoteChange, Text> {
-        let remote = self.remote(node).filter(|it| it.epoch == hello.epoch).ok_or(OUTDATED)?;
+    ) -> Result<RemoteChange, ApplyError> {
+        let remote =
+            self.remote(node).filter(|it| it.epoch == hello.epoch).ok_or(RemoteError::Outdated)?;
         if let Some(why) = self.why_no_session(remote, hello.incarnation) {
             return Err(why.into());
         }
@@ -231,11 +222,11 @@ impl ClusterState {
         self.cib.config.resources.iter().flat_map(history_ids).any(|known| known == id)
     }
 
-    fn lose(&mut self, node: NodeId, epoch: u64, loss: Loss) -> Result<(), Text> {
-        let (daemon, at) = (self.node_state(node).live().ok_or(OUTDATED)?, loss.since);
+    fn lose(&mut self, node: NodeId, epoch: u64, loss: Loss) -> Result<(), ApplyError> {
+        let (daemon, at) = (self.node_state(node).live().ok_or(RemoteError::Outdated)?, loss.since);
         let remote = self.remote_mut(node)?;
         if remote.epoch != epoch || remote.is_given_up() {
-            return Err(OUTDATED.into());
+            return Err(RemoteError::Outdated.into());
         }
         remote.loss = Some(loss);
         let name = remote.node.name.clone();
@@ -248,9 +239,9 @@ impl ClusterState {
         self.change_all(changes, at)
     }
 
-    fn leave(&mut self, node: NodeId, daemon: Incarnation, at: WallTime) -> Result<(), Text> {
+    fn leave(&mut self, node: NodeId, daemon: Incarnation, at: WallTime) -> Result<(), ApplyError> {
         let remote = self.remote(node).filter(|_| self.incarnation_of(node) == Some(daemon));
-        let name = remote.ok_or(OUTDATED)?.node.name.clone();
+        let name = remote.ok_or(RemoteError::Outdated)?.node.name.clone();
         self.node_event(node, NodeEvent::Left(daemon), at);
         self.drop_notifications_for(&name);
         self.update_table(|table| table.departed(node));
@@ -263,7 +254,7 @@ impl ClusterState {
         name: &Text,
         is_up: bool,
         at: WallTime,
-    ) -> Result<(), Text> {
+    ) -> Result<(), ApplyError> {
         self.remote_mut(node)?.networks.insert(name.clone(), is_up);
         self.change(&cib::remote_network(node, name, is_up), at).map(drop)
     }
@@ -274,7 +265,7 @@ impl ClusterState {
         node: NodeId,
         name: &NodeName,
         at: WallTime,
-    ) -> Result<(), Text> {
+    ) -> Result<(), ApplyError> {
         let mut changes = cib::node_ended(node, name);
         if self.remote(node).is_some() {
             self.remote_mut(node)?.networks.clear();

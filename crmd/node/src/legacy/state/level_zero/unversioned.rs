@@ -17,7 +17,7 @@ use rota_membership::View;
 
 use crate::legacy::book;
 use crate::protocol::entry::{Entry, Member, OperationResult};
-use crate::state::{ClusterState, Ended, FenceAsked, Migration, NO_SUCH_TOKEN, News};
+use crate::state::{ApplyError, ClusterState, Ended, FenceAsked, Migration, News};
 
 /// Applies one entry; returns the new member if it admits one.
 pub(super) fn apply(
@@ -25,7 +25,7 @@ pub(super) fn apply(
     entry: &Entry,
     at: WallTime,
     news: &mut Vec<News>,
-) -> Result<Option<Member>, Text> {
+) -> Result<Option<Member>, ApplyError> {
     let mut step = Step { state, at, news };
     match entry {
         Entry::Change(change) => step.requested_change(change)?,
@@ -56,7 +56,7 @@ pub(super) fn apply(
             return step.add_node(digest, name, links).map(Some);
         }
         Entry::Removed { node, .. } => step.remove_node(*node)?,
-        _ => return Err("ignored a Raft log entry that is not valid for a cluster which still runs the first release of Rota".into()),
+        _ => return Err(ApplyError::FrozenRule("ignored a Raft log entry that is not valid for a cluster which still runs the first release of Rota".into())),
     }
     Ok(None)
 }
@@ -69,22 +69,22 @@ struct Step<'a> {
 }
 
 impl Step<'_> {
-    fn id_of(&self, name: &NodeName) -> Result<NodeId, Text> {
+    fn id_of(&self, name: &NodeName) -> Result<NodeId, ApplyError> {
         let member = self.state.roster.values().find(|member| member.name.0 == name.0);
-        let unknown = || format!("{name} is not a node of this cluster").into();
+        let unknown =
+            || ApplyError::FrozenRule(format!("{name} is not a node of this cluster").into());
         member.map(|member| member.id).ok_or_else(unknown)
     }
 
-    fn change(&mut self, changes: &[Change]) -> Result<(), Text> {
+    fn change(&mut self, changes: &[Change]) -> Result<(), ApplyError> {
         for change in changes {
             let cib = Arc::make_mut(&mut self.state.cib);
-            change::apply_with(cib, change, self.at, Rules::Unversioned)
-                .map_err(|refused| Text::from(refused.to_string()))?;
+            change::apply_with(cib, change, self.at, Rules::Unversioned)?;
         }
         Ok(())
     }
 
-    fn requested_change(&mut self, change: &Change) -> Result<(), Text> {
+    fn requested_change(&mut self, change: &Change) -> Result<(), ApplyError> {
         self.change(std::slice::from_ref(change))?;
         if let Change::ForgetOperations { resource, filter: OperationFilter::All, .. } = change {
             self.probe_migration_targets(|open| open.resource == *resource)?;
@@ -93,10 +93,10 @@ impl Step<'_> {
         Ok(())
     }
 
-    fn result(&mut self, result: &OperationResult) -> Result<(), Text> {
+    fn result(&mut self, result: &OperationResult) -> Result<(), ApplyError> {
         let (node, record) = (self.id_of(&result.node)?, &result.record);
         if same_boot(self.state.ended.get(&node), result.life) {
-            return Err("ignored an operation result, because the node that reported it has since been fenced".into());
+            return Err(ApplyError::FrozenRule("ignored an operation result, because the node that reported it has since been fenced".into()));
         }
         if result.recorded {
             self.record(node, result)?;
@@ -119,7 +119,7 @@ impl Step<'_> {
         Ok(())
     }
 
-    fn record(&mut self, node: NodeId, result: &OperationResult) -> Result<(), Text> {
+    fn record(&mut self, node: NodeId, result: &OperationResult) -> Result<(), ApplyError> {
         let record = &result.record;
         let resource = ResourceHistory {
             id: result.resource.clone(),
@@ -152,7 +152,10 @@ impl Step<'_> {
         self.change(&[set(failures::count_name, count), set(failures::time_name, time)])
     }
 
-    fn probe_migration_targets(&mut self, select: impl Fn(&Migration) -> bool) -> Result<(), Text> {
+    fn probe_migration_targets(
+        &mut self,
+        select: impl Fn(&Migration) -> bool,
+    ) -> Result<(), ApplyError> {
         let (ended, open) =
             std::mem::take(&mut self.state.migrations).into_iter().partition(select);
         self.state.migrations = open;
@@ -164,17 +167,17 @@ impl Step<'_> {
         Ok(())
     }
 
-    fn node_down(&mut self, node: NodeId, name: &NodeName) -> Result<(), Text> {
+    fn node_down(&mut self, node: NodeId, name: &NodeName) -> Result<(), ApplyError> {
         self.change(&book::node_ended(node, name))?;
         self.probe_migration_targets(|open| open.source == *name)
     }
 
-    fn membership(&mut self, view: &View) -> Result<(), Text> {
+    fn membership(&mut self, view: &View) -> Result<(), ApplyError> {
         if view.id <= self.state.view.id {
-            return Err(
+            return Err(ApplyError::FrozenRule(
                 "ignored an outdated membership change: a newer membership is already committed"
                     .into(),
-            );
+            ));
         }
         let change = self.state.view.change_to(view);
         self.state.view = view.clone();
@@ -204,7 +207,7 @@ impl Step<'_> {
         Ok(())
     }
 
-    fn joined(&mut self, node: NodeId, incarnation: Incarnation) -> Result<(), Text> {
+    fn joined(&mut self, node: NodeId, incarnation: Incarnation) -> Result<(), ApplyError> {
         let Some(name) = self.state.name_of(node).cloned() else { return Ok(()) };
         let request = self.state.fence_asked.get(&name);
         if !same_boot(request.and_then(|request| request.life.as_ref()), incarnation) {
@@ -224,7 +227,7 @@ impl Step<'_> {
         self.probe_migration_targets(|open| !returned && open.source == name)
     }
 
-    fn fenced(&mut self, verdict: &Verdict) -> Result<(), Text> {
+    fn fenced(&mut self, verdict: &Verdict) -> Result<(), ApplyError> {
         let Verdict { target, proof, .. } = verdict;
         let node = self.id_of(target)?;
         let member = self.state.view.members.get(&node).copied();
@@ -239,7 +242,9 @@ impl Step<'_> {
         };
         if let Proof::Administrator { who } = proof {
             if !same_boot(self.state.unclean.get(&node), incarnation) {
-                return Err(format!("cannot confirm fencing of {target}: it is not unclean").into());
+                return Err(ApplyError::FrozenRule(
+                    format!("cannot confirm fencing of {target}: it is not unclean").into(),
+                ));
             }
             self.fencing_note(&HistoryEntry {
                 target: target.clone(),
@@ -278,16 +283,20 @@ impl Step<'_> {
         token: &[u8; 32],
         name: &NodeName,
         links: &[SocketAddr],
-    ) -> Result<Member, Text> {
+    ) -> Result<Member, ApplyError> {
         self.state.tokens.retain(|(_, expires)| *expires > self.at);
         let position = self.state.tokens.iter().position(|(known, _)| known == token);
-        let position = position.ok_or(NO_SUCH_TOKEN)?;
+        let position = position.ok_or(ApplyError::InvalidToken)?;
         let expected = self.state.roster.values().next().map_or(0, |member| member.links.len());
         if links.len() != expected {
-            return Err(format!("this cluster has {expected} links; give --link for each").into());
+            return Err(ApplyError::FrozenRule(
+                format!("this cluster has {expected} links; give --link for each").into(),
+            ));
         }
         if self.id_of(name).is_ok() {
-            return Err(format!("{name} is already a node of this cluster").into());
+            return Err(ApplyError::FrozenRule(
+                format!("{name} is already a node of this cluster").into(),
+            ));
         }
         self.state.tokens.remove(position);
         self.state.highest_id += 1;
@@ -299,14 +308,14 @@ impl Step<'_> {
         Ok(member)
     }
 
-    fn remove_node(&mut self, node: NodeId) -> Result<(), Text> {
+    fn remove_node(&mut self, node: NodeId) -> Result<(), ApplyError> {
         let state = &mut *self.state;
         if state.view.members.contains_key(&node) || state.unclean.contains_key(&node) {
-            return Err(
-                "cannot remove a node that is online or unclean; stop or fence it first".into()
-            );
+            return Err(ApplyError::FrozenRule(
+                "cannot remove a node that is online or unclean; stop or fence it first".into(),
+            ));
         }
-        let member = state.roster.remove(&node).ok_or("there is no such node")?;
+        let member = state.roster.remove(&node).ok_or(ApplyError::UnknownNodeId)?;
         state.ended.remove(&node);
         state.fence_asked.remove(&member.name);
         state.migrations.retain(|open| open.source != member.name && open.target != member.name);
