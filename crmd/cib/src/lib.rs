@@ -29,6 +29,7 @@ pub mod node;
 pub mod nvset;
 pub mod options;
 pub mod pattern;
+pub mod query;
 pub mod remote;
 pub mod resource;
 pub mod rule;

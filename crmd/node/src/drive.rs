@@ -1,8 +1,9 @@
 //! The event loop. The daemon and the simulator run the same loop with different [`Edges`].
 
+use rota_protocol::refusal::Refusal;
 use rota_replica::LogStore;
 
-use crate::event::{Effect, Event, Now};
+use crate::event::{Effect, Event, Now, RequestId, Told};
 use crate::node::{Error, Node};
 
 /// The maximum number of events in one round.
@@ -24,6 +25,11 @@ pub trait Edges {
 
     /// Executes an effect.
     fn carry_out(&mut self, effect: Effect);
+
+    /// Refuses a client's request. The default delivers the message without its kind.
+    fn refuse(&mut self, request: RequestId, refusal: Refusal) {
+        self.carry_out(Effect::Tell { request, told: Told::Refused(refusal.message) });
+    }
 }
 
 /// Runs one round: takes the pending events, sends the leader's new entries, then flushes the node and executes its

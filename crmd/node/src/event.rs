@@ -18,8 +18,9 @@ use crate::protocol::stream::{CheckTarget, StreamEvent, StreamId};
 use crate::state::DigestJob;
 use crate::story::Story;
 
-pub use client::{Ask, NOT_WRITTEN_ALONE, Told};
+pub use client::{Ask, Told};
 pub use rota_executor::{AgentOutcome, ExecStatus, Now, RunId};
+pub use rota_protocol::refusal::NOT_WRITTEN_ALONE;
 
 /// Identifies a request of a local client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]

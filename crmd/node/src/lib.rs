@@ -19,7 +19,6 @@ pub mod limits;
 mod membership;
 mod node;
 pub mod planner;
-mod protocol;
 mod remote;
 pub mod report;
 mod retries;
@@ -27,6 +26,8 @@ pub mod sight;
 pub mod state;
 mod story;
 pub mod table;
+
+use rota_protocol as protocol;
 
 pub use consensus::consistency;
 pub use consensus::stall::CommitStall;

@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+pub use rota_protocol::limits::*;
+
 pub use crate::compat::RECHECK;
 
 /// An uncommitted proposal is resent after this long. Duplicates are harmless (see [`crate::state::ClusterState`]).
@@ -12,12 +14,6 @@ pub const UNCHANGED_MAX: usize = 256;
 
 /// How many clients of one node may wait for a change, and how many for the cluster to be idle.
 pub const CLIENTS_MAX: usize = 1_024;
-
-/// An upper bound on a proposal's size without its entry, including field names.
-pub const PROPOSAL_HEAD_BYTES: usize = 256;
-
-/// Clocks that differ by at most this many seconds count as equal, which allows for rounding and message delay.
-pub const SAME_CLOCK_S: u64 = 2;
 
 /// An unacknowledged action request is resent after this long.
 pub const RESEND_ORDER: Duration = Duration::from_millis(400);
@@ -226,18 +222,6 @@ pub const OWED_NO_MORE: Duration = Duration::from_millis(1_500);
 /// The most that one round of the loop counts towards peers' deadlines: a little over a tick. After a longer local
 /// stall their answers may be queued.
 pub const STEP_MAX: Duration = Duration::from_millis(150);
-
-/// The minimum interval between the DC's activity reports to the members.
-pub const DOINGS_TOLD: Duration = Duration::from_millis(250);
-
-/// An unchanged activity report is repeated after this long, in case it was lost.
-pub const DOINGS_REPEAT: Duration = Duration::from_secs(1);
-
-/// How long the last activity report of a silent DC is shown.
-pub const DOINGS_HOLD: Duration = Duration::from_secs(3);
-
-/// The maximum number of waiting actions in an activity report.
-pub const DOINGS_SHOWN: usize = 200;
 
 /// The maximum number of a transition's actions that are sent for the history.
 pub const PLAN_ACTIONS_TOLD: usize = 200;

@@ -18,14 +18,3 @@ pub struct FencingReport {
     /// Whether it confirmed that the target is fenced.
     pub proven: bool,
 }
-
-/// Fencing in progress.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct FencingNow {
-    /// The target node.
-    pub target: NodeName,
-    /// The progress, as text.
-    pub phase: Text,
-    /// Whether devices have failed, so that an operator may have to act.
-    pub stuck: bool,
-}

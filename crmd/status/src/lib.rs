@@ -9,9 +9,10 @@ mod node;
 mod remote;
 mod resource;
 
-pub use fencing::{FencingNow, FencingReport};
+pub use fencing::FencingReport;
 pub use health::{Health, Severity};
 pub use network::{DatagramReport, KeysReport, LinkReport};
 pub use node::{NodeCondition, NodeReport};
 pub use remote::{RemoteKind, RemoteReport};
 pub use resource::{FailureReport, ResourceReport};
+pub use rota_protocol::doings::FencingNow;

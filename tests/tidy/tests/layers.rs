@@ -6,7 +6,7 @@ use std::fs;
 use crate::source::{rust_files, source, sources, top};
 
 /// For each top-level module of a crate, the others that it names. `legacy` and `compat` extend the
-/// types of all layers, and are left out.
+/// types of all layers, and are left out, as is `protocol`, the alias of a lower crate.
 fn dependencies(crate_dir: &str) -> BTreeMap<String, BTreeSet<String>> {
     let mut all: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
     for source in sources(&top().join(crate_dir).join("src")) {
@@ -16,7 +16,8 @@ fn dependencies(crate_dir: &str) -> BTreeMap<String, BTreeSet<String>> {
         let named = source.paths.iter().filter_map(|path| {
             path.strip_prefix("crate::").or(path.strip_prefix(&to_root))?.split("::").next()
         });
-        let others = named.filter(|module| ![place[0], "legacy", "compat"].contains(module));
+        let others =
+            named.filter(|module| ![place[0], "legacy", "compat", "protocol"].contains(module));
         all.entry(place[0].to_owned()).or_default().extend(others.map(str::to_owned));
     }
     all
@@ -76,7 +77,7 @@ fn history_markers_and_side_tables_are_used_only_by_legacy_code() {
 /// A crate that calls `rmp_serde` on another crate's type compiles that type's codec again.
 #[test]
 fn message_pack_is_used_only_where_a_format_is_defined() {
-    const OWNERS: [&str; 9] = [
+    const OWNERS: [&str; 10] = [
         "cli/src/commands/cluster/orphans.rs",
         "crmd/cib/src/codec.rs",
         "crmd/daemon/src/fencing/reachability.rs",
@@ -85,6 +86,7 @@ fn message_pack_is_used_only_where_a_format_is_defined() {
         "crmd/executor/src/remote/codec.rs",
         "crmd/eyes/src/history/record.rs",
         "crmd/node/src/",
+        "crmd/protocol/src/",
         "crmd/settings/src/join_line.rs",
     ];
     let found: Vec<String> = rust_files(&top())

@@ -15,7 +15,7 @@ use crate::source::{Source, rust_files, source, sources, top};
 
 /// Crates without a clock, I/O or randomness of their own (docs/architecture.md), and what each may
 /// depend on beside them.
-const PURE: [(&str, &[&str]); 17] = [
+const PURE: [(&str, &[&str]); 18] = [
     ("membership/ids", &["serde", "smol_str"]),
     ("membership/core", &["serde", "thiserror"]),
     (
@@ -37,6 +37,7 @@ const PURE: [(&str, &[&str]); 17] = [
     ("crmd/instance", &["serde"]),
     ("crmd/executor", &["rmp-serde", "serde"]),
     ("crmd/check", &[]),
+    ("crmd/protocol", &["rmp-serde", "serde", "serde_bytes", "thiserror"]),
     ("crmd/status", &["serde"]),
     ("crmd/policy", &["md-5", "regex", "rustc-hash", "serde", "smol_str", "thiserror"]),
     (
@@ -45,7 +46,7 @@ const PURE: [(&str, &[&str]); 17] = [
         &["crc32fast", "prost", "protobuf", "raft", "slog", "thiserror", "tracing"],
     ),
     ("fencing/core", &["serde", "thiserror"]),
-    ("crmd/node", &["md-5", "rmp-serde", "serde", "serde_bytes", "thiserror"]),
+    ("crmd/node", &["md-5", "rmp-serde", "serde", "thiserror"]),
     ("crmd/eyes", &["rmp-serde", "serde"]),
     ("resource-agents/oslo-config", &[]),
     ("cli/topology", &["serde", "thiserror", "toml"]),
@@ -130,8 +131,12 @@ fn pure_crates_compile_where_there_is_no_system() {
         return;
     }
     // raft draws random numbers, for which that target has no source.
-    let cores =
-        PURE.iter().filter(|(dir, _)| !matches!(*dir, "crmd/replica" | "crmd/node" | "crmd/eyes"));
+    let cores = PURE.iter().filter(|(dir, _)| {
+        !matches!(
+            *dir,
+            "crmd/replica" | "crmd/protocol" | "crmd/status" | "crmd/node" | "crmd/eyes"
+        )
+    });
     for (crate_dir, _) in cores {
         let mut check = Command::new("cargo");
         check.args(["check", "--target", TARGET]).current_dir(top().join(crate_dir));
@@ -206,6 +211,7 @@ fn what_hosts_send_and_keep_is_as_it_is_written_down() {
         "crmd/transition",
         "crmd/instance",
         "crmd/executor",
+        "crmd/protocol",
         "crmd/node",
         "crmd/status",
         "crmd/eyes",

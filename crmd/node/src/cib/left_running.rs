@@ -12,7 +12,7 @@ use rota_cib::zone::Zone;
 use rota_ids::{NodeName, Text, WallTime, leaf};
 use rota_transition::{Graph, ResourceOp, Task};
 
-use super::{LOST, is_unique, set_words};
+use super::{LOST, is_in_maintenance, is_unique, set_words};
 use crate::legacy::may_be_promoted;
 
 /// Enables probes. The cluster deletes an uncertain history to have the resource probed, so
@@ -109,23 +109,6 @@ pub fn unmanage(cib: &mut Cib, is_meant: impl Fn(&Text) -> bool) {
             one.meta.insert(0, NvSet { id, score, pairs: vec![pair], ..NvSet::default() });
         }
     }
-}
-
-/// Whether a node's attributes put it into maintenance.
-pub fn is_in_maintenance(cib: &Cib, node: &NodeName) -> bool {
-    let value = super::node_attribute(cib, node, "maintenance");
-    value.is_some_and(|value| rota_cib::value::parse_bool(&value) == Some(true))
-}
-
-/// A node attribute. A transient value overrides a permanent one.
-pub fn node_attribute(cib: &Cib, node: &NodeName, name: &str) -> Option<Text> {
-    let transient = cib.status.nodes.iter().filter(|state| state.uname == node.0);
-    let permanent = cib.config.nodes.iter().filter(|entry| entry.uname == node.0);
-    transient
-        .flat_map(|state| &state.attributes)
-        .chain(permanent.flat_map(|entry| &entry.attributes))
-        .find_map(|set| set.get(name))
-        .cloned()
 }
 
 /// Whether a service is cloned without a limit, so that each node may have its instance.

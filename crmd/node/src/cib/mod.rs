@@ -12,10 +12,7 @@ mod scores;
 mod standby;
 
 use rota_cib::change::{AttributeChange, AttributeKind, Change, Lifetime, NewValue};
-use rota_cib::evaluate::{RuleContext, resolve};
-use rota_cib::index::Index;
 use rota_cib::nvset::{NvPair, NvSet};
-use rota_cib::resource::Resource;
 use rota_cib::zone::Zone;
 use rota_cib::{Cib, Config, Header};
 use rota_ids::{NodeId, Text, WallTime};
@@ -32,6 +29,7 @@ pub use scenario::*;
 pub use scores::*;
 pub use standby::*;
 
+pub use rota_cib::query::*;
 pub use rota_executor::record::FEATURE_SET;
 
 const INFINITY: &str = "INFINITY";
@@ -70,11 +68,6 @@ pub fn first_cib(cluster: &Text) -> Cib {
     Cib { header, config, ..Cib::default() }
 }
 
-/// A node's identity in the Cib.
-pub fn uuid(node: NodeId) -> Text {
-    node.to_string().into()
-}
-
 /// The transient node attribute that holds the time of unfencing ("Pacemaker Explained", unfencing).
 pub const LET_IN: &str = "#node-unfenced";
 
@@ -94,53 +87,8 @@ fn set_attribute(node: Text, name: Text, value: NewValue) -> Change {
     })
 }
 
-/// The value of a cluster property at a given time, evaluated as the scheduler does. `zone` applies to dates without a
-/// time zone.
-pub fn property(cib: &Cib, name: &str, at: WallTime, zone: &Zone) -> Option<Text> {
-    let index = Index::for_properties(&cib.config);
-    let context = RuleContext { zone, ..RuleContext::new(at, &index) };
-    resolve(&cib.config.properties, Some("cib-bootstrap-options"), &context).get(name).cloned()
-}
-
-/// Like [`property`], for a rarely set property with several names. It is cheap if the property is not set.
-pub fn rare_property(cib: &Cib, names: &[&str], at: WallTime, zone: &Zone) -> Option<Text> {
-    let sets = &cib.config.properties;
-    let may_stand = |name: &&&str| {
-        sets.iter().any(|set| {
-            let is_it = |pair: &NvPair| pair.name.as_deref().is_none_or(|known| known == **name);
-            set.id_ref.is_some() || set.pairs.iter().any(is_it)
-        })
-    };
-    names.iter().filter(may_stand).find_map(|name| property(cib, name, at, zone))
-}
-
-/// Whether the whole cluster is in maintenance mode.
-pub fn is_maintenance_mode(cib: &Cib, at: WallTime, zone: &Zone) -> bool {
-    let mode = rare_property(cib, &["maintenance-mode"], at, zone);
-    mode.is_some_and(|mode| rota_cib::value::parse_bool(&mode) == Some(true))
-}
-
-/// Whether the scheduler fences lost nodes: fencing is enabled and maintenance mode is off.
-pub fn plans_fence(cib: &Cib, at: WallTime, zone: &Zone) -> bool {
-    rota_policy::fences(cib, at, zone) && !is_maintenance_mode(cib, at, zone)
-}
-
 /// Limits of the executor, as far as the properties set them.
 pub fn limits(cib: &Cib, now: WallTime, zone: &Zone) -> Option<Limits> {
     let limit = property(cib, "node-action-limit", now, zone)?;
     Some(Limits { per_node: limit.parse().ok().filter(|n| *n > 0)? })
-}
-
-/// Whether at most one instance of the resource may be active anywhere: it is part of no clone.
-pub fn is_unique(cib: &Cib, resource: &Text) -> bool {
-    cib.config.resources.iter().any(|top| match top {
-        Resource::Primitive(primitive) => primitive.id == *resource,
-        Resource::Group(group) => group.members.iter().any(|member| member.id == *resource),
-        Resource::Clone(_) | Resource::Bundle(_) => false,
-    })
-}
-
-/// The inverse of [`uuid`].
-pub fn node_id(uuid: &str) -> Option<NodeId> {
-    uuid.parse().ok().map(NodeId)
 }

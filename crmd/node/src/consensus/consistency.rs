@@ -9,7 +9,7 @@ mod verdict;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use rota_ids::{Incarnation, Moment, NodeId, Text};
+use rota_ids::{Incarnation, Moment, NodeId};
 use rota_replica::Members;
 
 use crate::event::Effect;
@@ -67,18 +67,7 @@ pub(crate) struct Consistency {
 impl Consistency {
     /// A replica that has just started.
     pub fn new(me: NodeId, incarnation: Incarnation) -> Self {
-        let own = ReplicaStatus {
-            incarnation,
-            serial: 0,
-            level: crate::protocol::level::LEVEL,
-            version: Text::default(),
-            digest: None,
-            diverged: false,
-            forked_stores: Vec::new(),
-            disk_stalled: false,
-            recovery_overdue: false,
-            disk: Default::default(),
-        };
+        let own = ReplicaStatus::new(incarnation);
         let (peers, sent) = Default::default();
         Self { me, own, peers, sent, round: None, was_compared: false, attempts: 0, settled: None }
     }

@@ -108,6 +108,3 @@ pub enum Told {
     /// The cluster is idle.
     Idle,
 }
-
-/// The refusal of a transient attribute on a node without quorum. The tools match this text.
-pub const NOT_WRITTEN_ALONE: &str = "cannot write transient attributes: this node has no quorum";

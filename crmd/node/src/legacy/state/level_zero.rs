@@ -6,7 +6,6 @@
 mod unversioned;
 
 use rota_cib::change::{Change, OperationFilter};
-use rota_fencing::Proof;
 use rota_ids::WallTime;
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
@@ -27,20 +26,6 @@ pub(crate) struct Unversioned {
 #[derive(Deserialize)]
 struct SnapshotProbe {
     private: Option<IgnoredAny>,
-}
-
-impl Entry {
-    /// Whether release bbe5289 can decode and apply it.
-    pub(crate) fn is_unversioned(&self) -> bool {
-        match self {
-            Self::Private { .. } | Self::Dampened(_) | Self::Released { .. } => false,
-            Self::Change(Change::ForgetOperations { filter, .. }) => {
-                *filter != OperationFilter::Failed
-            }
-            Self::Verdict(verdict) => !matches!(verdict.proof, Proof::Watchdog { .. }),
-            other => other.level() == 0,
-        }
-    }
 }
 
 impl ClusterState {

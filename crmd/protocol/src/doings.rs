@@ -4,16 +4,14 @@
 //! entry would cost a sync during recovery and is useless afterwards. A reported action is shown until its result is
 //! committed or the DC falls silent.
 
-use rota_cib::Cib;
 use rota_cib::status::{self, OperationRecord, ResourceHistory};
+use rota_cib::{Cib, query};
 use rota_executor::record;
 use rota_ids::{Moment, NodeId, NodeName, Text};
 use serde::{Deserialize, Serialize};
 
-use crate::cib;
 use crate::limits::{DOINGS_HOLD, DOINGS_REPEAT, DOINGS_SHOWN, DOINGS_TOLD};
 use rota_executor::order::{Order, OrderId, OrderTask};
-use rota_status::FencingNow;
 
 /// The DC's current activity.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -27,6 +25,17 @@ pub struct Doings {
     /// The warning about a transition that the checker rejected. It does not count as pending work.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub refused: Option<Text>,
+}
+
+/// Fencing in progress.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct FencingNow {
+    /// The target node.
+    pub target: NodeName,
+    /// The progress, as text.
+    pub phase: Text,
+    /// Whether devices have failed, so that an operator may have to act.
+    pub stuck: bool,
 }
 
 /// An action request in flight.
@@ -65,7 +74,7 @@ impl Doings {
     /// Adds the pending records to a CIB that is for display, not for the scheduler.
     pub fn write_into(&self, cib: &mut Cib) {
         for begun in self.orders.iter().filter_map(|going| going.begun.as_ref()) {
-            let uuid = cib::uuid(begun.node);
+            let uuid = query::uuid(begun.node);
             let Some(state) = cib.status.nodes.iter_mut().find(|state| state.id == uuid) else {
                 continue;
             };
@@ -92,7 +101,7 @@ impl Doings {
 
 /// The DC's last activity report.
 #[derive(Default)]
-pub(crate) struct Teller {
+pub struct Teller {
     last: Doings,
     at: Option<Moment>,
 }
@@ -100,7 +109,7 @@ pub(crate) struct Teller {
 impl Teller {
     /// The report to send now, if any. Changes are sent at most every [`DOINGS_TOLD`], but becoming idle is sent at
     /// once, because a client may be waiting for it.
-    pub(crate) fn due(
+    pub fn due(
         &mut self,
         now: Moment,
         is_idle: bool,
@@ -123,27 +132,29 @@ impl Teller {
 
 /// The last activity report received.
 #[derive(Default)]
-pub(crate) struct Heard {
+pub struct Heard {
     doings: Doings,
     at: Moment,
 }
 
 impl Heard {
-    pub(crate) fn new(doings: Doings, at: Moment) -> Self {
+    /// A report received at this time.
+    pub fn new(doings: Doings, at: Moment) -> Self {
         Self { doings, at }
     }
 
-    pub(crate) fn doings(&self) -> &Doings {
+    /// The report, without the requests that have completed since.
+    pub fn doings(&self) -> &Doings {
         &self.doings
     }
 
     /// Removes a request whose result is committed.
-    pub(crate) fn ended(&mut self, order: OrderId) {
+    pub fn ended(&mut self, order: OrderId) {
         self.doings.orders.retain(|going| going.order != order);
     }
 
     /// Expires the report. A busy DC repeats it, so a silent one has been deposed.
-    pub(crate) fn forget_what_is_old(&mut self, now: Moment) {
+    pub fn forget_what_is_old(&mut self, now: Moment) {
         if self.doings != Doings::default() && now.since(self.at) >= DOINGS_HOLD {
             self.doings = Doings::default();
         }
@@ -153,7 +164,7 @@ impl Heard {
 /// The pending record of a request; none for notifications and recurring operations.
 ///
 /// It has no timestamp, because a record older than `failure-timeout` is ignored even while it is pending.
-pub(crate) fn begun(order: &Order, node: NodeId, name: &NodeName) -> Option<Box<Begun>> {
+pub fn begun(order: &Order, node: NodeId, name: &NodeName) -> Option<Box<Begun>> {
     /// The exit code that stands for "not known yet".
     const UNKNOWN: i32 = 193;
     let OrderTask::Run(op) = &order.task else { return None };

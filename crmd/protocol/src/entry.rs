@@ -15,10 +15,10 @@ use rota_replica::limits::PROPOSAL_BYTES_MAX;
 use serde::{Deserialize, Serialize};
 
 pub use super::intent::{ExecutorEvent, Request};
+use crate::keys::{KeySet, Step};
 use crate::limits::{PROPOSAL_HEAD_BYTES, SAME_CLOCK_S};
-use crate::protocol::keys::{KeySet, Step};
-use crate::protocol::links::LinkWish;
-use crate::protocol::watchdog::Word;
+use crate::links::LinkWish;
+use crate::watchdog::Word;
 use rota_executor::order::OrderId;
 pub use rota_executor::{OperationResult, Report};
 
@@ -189,7 +189,7 @@ pub enum Entry {
     /// Sets the failure detection time of all nodes; none selects each host's setting.
     LostAfter(Option<Duration>),
     /// Changes a cluster-wide setting.
-    Agreed(crate::protocol::common::Common),
+    Agreed(crate::common::Common),
     /// The operator raised the cluster's feature level (`rota upgrade finalize`).
     Finalize {
         /// The new level.
@@ -213,7 +213,7 @@ pub enum Entry {
         event: ExecutorEvent,
     },
     /// Something changes about remote and guest nodes.
-    Remote(Vec<crate::protocol::remote::RemoteEvent>),
+    Remote(Vec<crate::remote::RemoteEvent>),
 }
 
 /// A write with a delay (`attrd_updater --delay`).
@@ -236,7 +236,7 @@ pub struct Member {
     pub id: NodeId,
     /// Its name.
     pub name: NodeName,
-    /// Its address on each link; [`crate::protocol::links::NO_LINK`] where there is none any more.
+    /// Its address on each link; [`crate::links::NO_LINK`] where there is none any more.
     pub links: Vec<SocketAddr>,
 }
 
@@ -265,7 +265,7 @@ impl Entry {
     }
 
     /// The request whose result it reports.
-    pub(crate) fn order(&self) -> Option<OrderId> {
+    pub fn order(&self) -> Option<OrderId> {
         match self {
             Self::Result(result) => result.order,
             Self::Report(report) => Some(report.order),
@@ -275,7 +275,7 @@ impl Entry {
     }
 
     /// Whether it writes a transient attribute.
-    pub(crate) fn is_of_this_boot(&self) -> bool {
+    pub fn is_of_this_boot(&self) -> bool {
         match self {
             Self::Change(Change::SetAttribute(asked)) => asked.lifetime == Lifetime::UntilReboot,
             Self::Private { .. } | Self::Dampened(_) => true,
@@ -292,7 +292,7 @@ impl Entry {
 
 impl Proposal {
     /// The node and resource, if it reports a result or a cancellation.
-    pub(crate) fn result_of(&self) -> Option<(&NodeName, &Text)> {
+    pub fn result_of(&self) -> Option<(&NodeName, &Text)> {
         match &self.entry {
             Entry::Result(result) if result.recorded => Some((&result.node, &result.resource)),
             Entry::Cancelled { node, resource, .. } => Some((node, resource)),

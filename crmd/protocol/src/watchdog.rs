@@ -11,14 +11,12 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use rota_cib::Cib;
 use rota_cib::status::ResourceHistory;
 use rota_cib::value::parse_bool;
 use rota_cib::zone::Zone;
+use rota_cib::{Cib, query};
 use rota_ids::{BootId, NodeName, Text, ViewId, WallTime, leaf};
 use serde::{Deserialize, Serialize};
-
-use crate::cib;
 
 /// The option that says how long a lost node is waited for.
 pub const OPTION: [&str; 2] = ["fencing-watchdog-timeout", "stonith-watchdog-timeout"];
@@ -77,7 +75,7 @@ pub fn needs(timeout_s: u32) -> Duration {
 }
 
 /// How long after its request a lease permits feeding a watchdog with this timeout.
-pub(crate) fn lease_holds(timeout_s: u32) -> Duration {
+pub fn lease_holds(timeout_s: u32) -> Duration {
     Duration::from_secs(timeout_s.into()) / 4
 }
 
@@ -99,13 +97,13 @@ pub fn wait_of(value: &str) -> Option<Duration> {
 /// The cluster's watchdog fencing timeout; none if watchdogs are not used. They are not in maintenance mode, so that no
 /// host is reset while administrators work on it.
 pub fn wait(cib: &Cib, now: WallTime, zone: &Zone) -> Option<Duration> {
-    let wait = wait_of(&cib::rare_property(cib, &OPTION, now, zone)?)?;
-    cib::plans_fence(cib, now, zone).then_some(wait)
+    let wait = wait_of(&query::rare_property(cib, &OPTION, now, zone)?)?;
+    query::plans_fence(cib, now, zone).then_some(wait)
 }
 
 /// Whether a resource may be active on this node without its knowledge: an unmanaged one may have been started by hand,
 /// a migrating one may have arrived, and a failed or pending probe proves nothing.
-pub(crate) fn may_run_unseen(cib: &Cib, node: &NodeName) -> bool {
+pub fn may_run_unseen(cib: &Cib, node: &NodeName) -> bool {
     let mut is_beyond_us = false;
     cib.config.all_sets(|_, _, set| {
         let says = |name, what| set.get(name).is_some_and(|value| parse_bool(value) == Some(what));
@@ -124,7 +122,7 @@ pub(crate) fn may_run_unseen(cib: &Cib, node: &NodeName) -> bool {
     let known: BTreeSet<&str> = known.map(|history| leaf(&history.id)).collect();
     let mut all = cib.config.resources.iter().flat_map(|resource| resource.primitives());
     is_beyond_us
-        || cib::is_in_maintenance(cib, node)
+        || query::is_in_maintenance(cib, node)
         || !all.all(|one| known.contains(one.id.as_str()))
 }
 

@@ -1,14 +1,19 @@
-//! What nodes write to the Raft log and send to each other.
+//! What nodes write to the Raft log and send to each other (pure).
+//!
+//! The codecs are not generic, so they are compiled once, in this crate.
 
 pub mod common;
+mod compat;
 pub mod disk;
 pub mod doings;
 pub mod entry;
 mod intent;
 pub mod keys;
 pub mod level;
+pub mod limits;
 pub mod links;
 pub mod message;
+pub mod refusal;
 pub mod remote;
 pub mod stream;
 pub mod timing;

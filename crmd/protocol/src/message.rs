@@ -5,16 +5,16 @@ use rota_fencing::{Action, AttemptId, Reply};
 use rota_ids::{Incarnation, NodeName, Term, Text};
 use serde::{Deserialize, Serialize};
 
-use crate::protocol::disk::DiskReport;
-use crate::protocol::doings::Doings;
-use crate::protocol::entry::{CodecError, ProposalId};
-use crate::protocol::watchdog::Lease;
+use crate::disk::DiskReport;
+use crate::doings::Doings;
+use crate::entry::{CodecError, ProposalId};
+use crate::watchdog::Lease;
 use rota_executor::order::{Order, OrderId, Token};
 
 /// A message from node to node. The sender is known from its certificate.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Message {
-    /// To the leader: an encoded [`crate::protocol::entry::Proposal`].
+    /// To the leader: an encoded [`crate::entry::Proposal`].
     Propose(#[serde(with = "serde_bytes")] Vec<u8>),
     /// To the leader: a client's change, to be logged unless it is a no-op. It is resent as [`Message::Propose`].
     Ask(#[serde(with = "serde_bytes")] Vec<u8>),
@@ -107,7 +107,7 @@ pub enum Message {
     /// The answer.
     LogState(LogState),
     /// To the DC, each second: the remote nodes that the sender cannot reach.
-    Remotes(Box<crate::protocol::remote::Observation>),
+    Remotes(Box<crate::remote::Observation>),
 }
 
 /// A run of a fence device.
@@ -181,7 +181,7 @@ pub struct ReplicaStatus {
     /// The daemon's incarnation.
     pub incarnation: Incarnation,
     /// Orders the statuses of one incarnation.
-    pub(crate) serial: u64,
+    pub serial: u64,
     /// The highest feature level that the daemon supports.
     pub level: u32,
     /// Its release and commit.
@@ -197,10 +197,28 @@ pub struct ReplicaStatus {
     pub disk_stalled: bool,
     /// Whether stalled disks have held up one of its recovery steps for too long.
     #[serde(default, skip_serializing_if = "is_default")]
-    pub(crate) recovery_overdue: bool,
+    pub recovery_overdue: bool,
     /// The health of its disk.
     #[serde(default, skip_serializing_if = "is_default")]
     pub disk: DiskReport,
+}
+
+impl ReplicaStatus {
+    /// The status of a daemon of this release that has just started.
+    pub fn new(incarnation: Incarnation) -> Self {
+        Self {
+            incarnation,
+            serial: 0,
+            level: crate::level::LEVEL,
+            version: Text::default(),
+            digest: None,
+            diverged: false,
+            forked_stores: Vec::new(),
+            disk_stalled: false,
+            recovery_overdue: false,
+            disk: DiskReport::default(),
+        }
+    }
 }
 
 fn is_default<T: Default + PartialEq>(value: &T) -> bool {

@@ -3,8 +3,11 @@
 //! A released level never changes. Up to [`AUTOMATIC_MAX`] the cluster's level follows what its
 //! members announce; beyond that only `rota upgrade finalize` raises it.
 
-use crate::protocol::common::Common;
-use crate::protocol::entry::Entry;
+use rota_cib::change::{Change, OperationFilter};
+use rota_fencing::Proof;
+
+use crate::common::Common;
+use crate::entry::Entry;
 
 /// The highest level of this release. It rises with each new kind of entry (see [`Entry::level`]), and whenever an
 /// existing kind is applied differently.
@@ -123,6 +126,18 @@ pub const AUTOMATIC_MAX: u32 = OWED;
 pub const ATTRIBUTE: &str = "#rota-level";
 
 impl Entry {
+    /// Whether release bbe5289 can decode and apply it.
+    pub fn is_unversioned(&self) -> bool {
+        match self {
+            Self::Private { .. } | Self::Dampened(_) | Self::Released { .. } => false,
+            Self::Change(Change::ForgetOperations { filter, .. }) => {
+                *filter != OperationFilter::Failed
+            }
+            Self::Verdict(verdict) => !matches!(verdict.proof, Proof::Watchdog { .. }),
+            other => other.level() == 0,
+        }
+    }
+
     /// The lowest feature level that can read this entry.
     pub fn level(&self) -> u32 {
         match self {

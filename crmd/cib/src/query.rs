@@ -1,0 +1,91 @@
+//! Looks up single cluster properties, node attributes and IDs.
+
+use rota_ids::{NodeId, NodeName, Text, WallTime};
+
+use crate::Cib;
+use crate::evaluate::{Resolved, RuleContext, resolve};
+use crate::index::Index;
+use crate::nvset::NvPair;
+use crate::options::FENCING_ENABLED;
+use crate::resource::Resource;
+use crate::value::parse_bool;
+use crate::zone::Zone;
+
+/// A node's identity in the Cib.
+pub fn uuid(node: NodeId) -> Text {
+    node.to_string().into()
+}
+
+/// The inverse of [`uuid`].
+pub fn node_id(uuid: &str) -> Option<NodeId> {
+    uuid.parse().ok().map(NodeId)
+}
+
+/// The value of a cluster property at a given time, evaluated as the scheduler does. `zone` applies to dates without a
+/// time zone.
+pub fn property(cib: &Cib, name: &str, at: WallTime, zone: &Zone) -> Option<Text> {
+    with_properties(cib, at, zone, |all| all.get(name).cloned())
+}
+
+fn with_properties<T>(
+    cib: &Cib,
+    at: WallTime,
+    zone: &Zone,
+    read: impl FnOnce(&Resolved<'_>) -> T,
+) -> T {
+    let index = Index::for_properties(&cib.config);
+    let context = RuleContext { zone, ..RuleContext::new(at, &index) };
+    read(&resolve(&cib.config.properties, Some("cib-bootstrap-options"), &context))
+}
+
+/// Like [`property`], for a rarely set property with several names. It is cheap if the property is not set.
+pub fn rare_property(cib: &Cib, names: &[&str], at: WallTime, zone: &Zone) -> Option<Text> {
+    let sets = &cib.config.properties;
+    let may_stand = |name: &&&str| {
+        sets.iter().any(|set| {
+            let is_it = |pair: &NvPair| pair.name.as_deref().is_none_or(|known| known == **name);
+            set.id_ref.is_some() || set.pairs.iter().any(is_it)
+        })
+    };
+    names.iter().filter(may_stand).find_map(|name| property(cib, name, at, zone))
+}
+
+/// Whether the whole cluster is in maintenance mode.
+pub fn is_maintenance_mode(cib: &Cib, at: WallTime, zone: &Zone) -> bool {
+    let mode = rare_property(cib, &["maintenance-mode"], at, zone);
+    mode.is_some_and(|mode| parse_bool(&mode) == Some(true))
+}
+
+/// Whether the scheduler fences lost nodes: fencing is enabled and maintenance mode is off.
+pub fn plans_fence(cib: &Cib, at: WallTime, zone: &Zone) -> bool {
+    let pairs = with_properties(cib, at, zone, |all| {
+        Vec::from_iter(all.pairs.iter().map(|&(name, value)| (name.clone(), value.clone())))
+    });
+    FENCING_ENABLED.of(&pairs) && !is_maintenance_mode(cib, at, zone)
+}
+
+/// Whether at most one instance of the resource may be active anywhere: it is part of no clone.
+pub fn is_unique(cib: &Cib, resource: &Text) -> bool {
+    cib.config.resources.iter().any(|top| match top {
+        Resource::Primitive(primitive) => primitive.id == *resource,
+        Resource::Group(group) => group.members.iter().any(|member| member.id == *resource),
+        Resource::Clone(_) | Resource::Bundle(_) => false,
+    })
+}
+
+/// Whether a node's attributes put it into maintenance.
+pub fn is_in_maintenance(cib: &Cib, node: &NodeName) -> bool {
+    let value = node_attribute(cib, node, "maintenance");
+    value.is_some_and(|value| parse_bool(&value) == Some(true))
+}
+
+/// A node attribute. A transient value overrides a permanent one.
+pub fn node_attribute(cib: &Cib, node: &NodeName, name: &str) -> Option<Text> {
+    let transient = cib.status.nodes.iter().filter(|state| state.uname == node.0);
+    let permanent = cib.config.nodes.iter().filter(|entry| entry.uname == node.0);
+    transient
+        .flat_map(|state| &state.attributes)
+        .chain(permanent.flat_map(|entry| &entry.attributes))
+        .find_map(|set| set.get(name))
+        .cloned()
+}

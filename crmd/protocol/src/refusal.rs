@@ -1,0 +1,61 @@
+//! Why a client's request was refused.
+
+use rota_ids::Text;
+
+/// The message of [`RefusalKind::NoQuorum`]. Released clients match it, so it must not change.
+pub const NOT_WRITTEN_ALONE: &str = "cannot write transient attributes: this node has no quorum";
+
+/// The refusals that clients tell apart.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum RefusalKind {
+    /// The configuration has changed since the client read it. The client may retry its edit.
+    Stale,
+    /// A transient attribute was not written, because the node has no quorum. Other requests that
+    /// need quorum are refused as [`Self::Other`], which has a different exit code.
+    NoQuorum,
+    /// The join token is unknown, has expired or was already used.
+    InvalidToken,
+    /// Any other reason.
+    Other,
+}
+
+impl RefusalKind {
+    /// The gRPC metadata key under which a reply carries [`Self::name`]. A client that reads it
+    /// sets the same key in its request.
+    pub const METADATA_KEY: &str = "rota-refusal";
+
+    /// The name in gRPC metadata.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Stale => "stale",
+            Self::NoQuorum => "no-quorum",
+            Self::InvalidToken => "invalid-token",
+            Self::Other => "other",
+        }
+    }
+
+    /// Parses a [`Self::name`]. The kinds of later releases become [`Self::Other`].
+    pub fn from_name(name: &str) -> Self {
+        let mut known = [Self::Stale, Self::NoQuorum, Self::InvalidToken].into_iter();
+        known.find(|kind| kind.name() == name).unwrap_or(Self::Other)
+    }
+}
+
+/// A refused request. Nothing was changed.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{message}")]
+#[non_exhaustive]
+pub struct Refusal {
+    /// The reason, for programs.
+    pub kind: RefusalKind,
+    /// The reason and the remedy, for the operator.
+    pub message: Text,
+}
+
+impl Refusal {
+    /// Creates a refusal.
+    pub fn new(kind: RefusalKind, message: impl Into<Text>) -> Self {
+        Self { kind, message: message.into() }
+    }
+}
