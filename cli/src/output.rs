@@ -7,6 +7,8 @@ use std::io::{IsTerminal as _, Write as _};
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+pub use rota_ids::shell::quote;
+
 /// Prints a line.
 macro_rules! out {
     () => { $crate::output::line(format_args!("")) };
@@ -131,23 +133,6 @@ pub fn say(text: &str) {
 pub fn value(text: &str) {
     let text = if std::io::stdout().is_terminal() { shown(text) } else { text.into() };
     print(&format!("{text}\n"));
-}
-
-/// Quotes a word for a POSIX shell. Unlike `shlex`, it leaves `name=value` readable and emits no control character.
-pub fn quote(word: &str) -> String {
-    let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_./:=,%@+#".contains(c);
-    if word.chars().all(is_plain) && !word.is_empty() && !word.starts_with('#') {
-        return word.to_owned();
-    }
-    let escaped = word.chars().map(|c| match c {
-        '\'' => r"'\''".to_owned(),
-        c if c.is_control() && !matches!(c, '\n' | '\t') => {
-            let octal: String = c.to_string().bytes().map(|byte| format!("\\{byte:03o}")).collect();
-            format!("'\"$(printf '{octal}')\"'")
-        }
-        c => c.to_string(),
-    });
-    format!("'{}'", escaped.collect::<String>())
 }
 
 #[cfg(test)]

@@ -4,6 +4,7 @@ use std::path::Path;
 use std::process::Command;
 
 use rota_cib::{Cib, xml};
+use rota_ids::xml::Escaping;
 use rota_settings::Directory;
 use rota_tree::Element;
 
@@ -185,10 +186,7 @@ fn secrets_of(cib: &Cib) -> Vec<String> {
             pairs.filter(|(name, value)| is_secret(name) && value.len() >= SECRET_BYTES_MIN)
         {
             let in_json = value.replace('\\', "\\\\").replace('"', "\\\"");
-            let marks = [('&', "&amp;"), ('<', "&lt;"), ('>', "&gt;"), ('"', "&quot;")];
-            let in_xml = marks
-                .iter()
-                .fold(value.to_string(), |text, (mark, name)| text.replace(*mark, name));
+            let in_xml = Escaping::DoubleQuoted.escape(value);
             all.extend([value.to_string(), in_json, in_xml]);
         }
     });

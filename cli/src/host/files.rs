@@ -1,41 +1,36 @@
 //! Writing files.
 
-use std::io::Write as _;
-use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt as _, PermissionsExt as _, fchown};
+use std::io::{ErrorKind, Write as _};
+use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt as _, PermissionsExt as _};
 use std::path::Path;
+
+use nix::unistd::{AccessFlags, access};
+use rota_atomic_file::AtomicFile;
 
 /// Replaces a file atomically, so that a full disk cannot destroy it. Its owner and mode are kept.
 ///
+/// A device, a pipe or a file in a read-only directory cannot be replaced. It is written in place, which is not atomic.
+///
 /// # Errors
-/// When it cannot be written; the file is as before.
+/// When it cannot be written.
 pub fn write_whole(path: &Path, text: &str) -> std::io::Result<()> {
     // Keep a symlink by replacing its target.
     let path = std::fs::canonicalize(path)?;
     let old = std::fs::metadata(&path)?;
-    let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
-    let new = path.with_file_name(format!(".{name}.{}", std::process::id()));
     if !old.is_file() {
         return std::fs::write(&path, text);
     }
-    let mut options = std::fs::OpenOptions::new();
-    let mut file = match options.write(true).create_new(true).mode(0o600).open(&new) {
-        // The directory is not writable, so write in place.
-        Err(error) if error.kind() == std::io::ErrorKind::PermissionDenied => {
-            return std::fs::write(&path, text);
+    let is_read_only = |directory: &Path| access(directory, AccessFlags::W_OK).is_err();
+    let file = AtomicFile::new(&path).mode(old.mode()).owner_if_permitted(old.uid(), old.gid());
+    match file.in_shared_directory().replace_durably(text.as_bytes()) {
+        Err(error)
+            if error.kind() == ErrorKind::PermissionDenied
+                && path.parent().is_some_and(is_read_only) =>
+        {
+            std::fs::write(&path, text)
         }
-        opened => opened?,
-    };
-    let written = file.write_all(text.as_bytes()).and_then(|()| {
-        // Only root can change the owner; otherwise the writer becomes the owner.
-        drop(fchown(&file, Some(old.uid()), Some(old.gid())));
-        file.set_permissions(old.permissions())?;
-        file.sync_all()?;
-        std::fs::rename(&new, &path)
-    });
-    if written.is_err() {
-        std::fs::remove_file(&new)?;
+        result => result,
     }
-    written
 }
 
 /// Writes a file that only its owner can read, restricting an existing one if needed.

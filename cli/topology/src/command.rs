@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use rota_ids::shell::quote;
+
 /// A command for `rota`, without the program's name.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Command(Vec<Word>);
@@ -56,18 +58,10 @@ impl fmt::Display for Command {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(out, "rota")?;
         self.0.iter().try_for_each(|word| match word {
-            Word::Plain(word) => write!(out, " {}", quoted(word)),
+            Word::Plain(word) => write!(out, " {}", quote(word)),
             Word::Secret { name, variable, .. } => write!(out, " {name}=\"${{{variable}:?}}\""),
         })
     }
-}
-
-fn quoted(word: &str) -> String {
-    let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_=:/.,@%+".contains(c);
-    if !word.is_empty() && word.chars().all(is_plain) {
-        return word.to_owned();
-    }
-    format!("'{}'", word.replace('\'', r"'\''"))
 }
 
 #[cfg(test)]

@@ -43,7 +43,7 @@ fn rights(user: &str) -> Rights {
 }
 
 fn tree(text: &str) -> Element {
-    Element::parse(text).unwrap()
+    Element::from_xml(text).unwrap()
 }
 
 const USERS: [&str; 7] = ["bob", "carol", "dave", "erin", "frank", "wilma", "nobody"];

@@ -2,12 +2,14 @@
 //!
 //! All times are Unix times. A date without a zone is interpreted in the caller's [`Zone`].
 
-use time::{Date, Month, Weekday};
+use jiff::SignedDuration;
+use jiff::civil::{Date, ISOWeekDate, Weekday};
 
 use crate::Text;
 use crate::zone::Zone;
 
 const DAY_S: i64 = 86_400;
+const EPOCH: Date = Date::constant(1970, 1, 1);
 
 /// Parses an ISO 8601 calendar date (`2024-05-01`, `20240501`), ordinal date (`2024-122`) or week date (`2024-W18-3`)
 /// into Unix time. A time (after `T` or a space) and a zone (`Z`, `+02:00`, `-0500`) are optional.
@@ -42,24 +44,22 @@ fn parse_date(text: &str) -> Option<Date> {
         return None;
     }
     let (year, rest) = text.split_at(4);
-    let year: i32 = number(year)?;
+    let year: i16 = number(year)?;
     let rest = rest.strip_prefix('-').unwrap_or(rest);
     if let Some(week) = rest.strip_prefix('W') {
         let (week, day) = week.split_at_checked(2)?;
-        let day: u8 = match day.strip_prefix('-').unwrap_or(day) {
+        let day: i8 = match day.strip_prefix('-').unwrap_or(day) {
             "" => 1,
             day => number(day)?,
         };
-        let weekday = Weekday::Monday.nth_next(day.checked_sub(1).filter(|d| *d < 7)?);
-        return Date::from_iso_week_date(year, number(week)?, weekday).ok();
+        let weekday = Weekday::from_monday_one_offset(day).ok()?;
+        return ISOWeekDate::new(year, number(week)?, weekday).ok().map(ISOWeekDate::date);
     }
-    let from_month = |month: &str, day: u8| {
-        Date::from_calendar_date(year, Month::try_from(number::<u8>(month)?).ok()?, day).ok()
-    };
+    let from_month = |month: &str, day: i8| Date::new(year, number(month)?, day).ok();
     match rest.len() {
         0 => from_month("1", 1),
         2 => from_month(rest, 1),
-        3 => Date::from_ordinal_date(year, number(rest)?).ok(),
+        3 => from_month("1", 1)?.with().day_of_year(number(rest)?).build().ok(),
         4 => from_month(&rest[..2], number(&rest[2..])?),
         5 if rest.as_bytes()[2] == b'-' => from_month(&rest[..2], number(&rest[3..])?),
         _ => None,
@@ -102,16 +102,13 @@ fn parse_zone(text: &str) -> Option<i64> {
 
 /// The Unix time of midnight UTC on a date.
 fn day_start(date: Date) -> i64 {
-    i64::from(
-        date.to_julian_day() - Date::from_ordinal_date(1970, 1).map_or(0, Date::to_julian_day),
-    ) * DAY_S
+    date.duration_since(EPOCH).as_secs()
 }
 
 /// Splits a Unix time into its UTC date and the seconds since midnight.
 fn split(moment: i64) -> Option<(Date, i64)> {
     let days = i32::try_from(moment.div_euclid(DAY_S)).ok()?;
-    let epoch = Date::from_ordinal_date(1970, 1).ok()?.to_julian_day();
-    let date = Date::from_julian_day(days.checked_add(epoch)?).ok()?;
+    let date = EPOCH.checked_add(SignedDuration::from_hours(i64::from(days) * 24)).ok()?;
     Some((date, moment.rem_euclid(DAY_S)))
 }
 
@@ -125,12 +122,11 @@ pub fn add(moment: i64, duration: &[(Text, Text)]) -> Option<i64> {
     };
     let months = part("years")?.checked_mul(12)?.checked_add(part("months")?)?;
     let (date, clock) = split(moment)?;
-    let month = i64::from(date.year()) * 12 + i64::from(u8::from(date.month())) - 1 + months;
+    let month = i64::from(date.year()) * 12 + i64::from(date.month()) - 1 + months;
     let (year, month) = (month.div_euclid(12), month.rem_euclid(12));
-    let (year, month) =
-        (i32::try_from(year).ok()?, Month::January.nth_next(u8::try_from(month).ok()?));
-    let day = date.day().min(month.length(year));
-    let shifted = day_start(Date::from_calendar_date(year, month, day).ok()?) + clock;
+    let first = Date::new(year.try_into().ok()?, (month + 1).try_into().ok()?, 1).ok()?;
+    let day = date.day().min(first.days_in_month());
+    let shifted = day_start(first) + i64::from(day - 1) * DAY_S + clock;
     let units =
         [("weeks", 7 * DAY_S), ("days", DAY_S), ("hours", 3600), ("minutes", 60), ("seconds", 1)];
     units
@@ -141,11 +137,9 @@ pub fn add(moment: i64, duration: &[(Text, Text)]) -> Option<i64> {
 /// Formats a Unix time as `Fri Jul 13 13:51:17 2012` in UTC; `None` if it is out of range.
 pub fn ctime(moment: i64) -> Option<String> {
     let (date, clock) = split(moment)?;
-    let (weekday, month) = (date.weekday().to_string(), date.month().to_string());
     Some(format!(
-        "{} {} {:2} {:02}:{:02}:{:02} {}",
-        weekday.get(..3)?,
-        month.get(..3)?,
+        "{} {:2} {:02}:{:02}:{:02} {}",
+        date.strftime("%a %b"),
         date.day(),
         clock / 3600,
         clock / 60 % 60,
@@ -158,7 +152,9 @@ pub fn ctime(moment: i64) -> Option<String> {
 pub fn iso(moment: i64) -> Option<String> {
     let (date, clock) = split(moment)?;
     let (hours, minutes, seconds) = (clock / 3600, clock / 60 % 60, clock % 60);
-    Some(format!("{date} {hours:02}:{minutes:02}:{seconds:02}Z"))
+    let sign = if date.year() < 0 { "-" } else { "" };
+    let (year, month, day) = (date.year().abs(), date.month(), date.day());
+    Some(format!("{sign}{year:04}-{month:02}-{day:02} {hours:02}:{minutes:02}:{seconds:02}Z"))
 }
 
 /// A parsed `date_spec`, which matches the times that are within all of its ranges.
@@ -216,17 +212,17 @@ impl Calendar {
 
     /// The coarsest field that does not match.
     fn misfit(&self, date: Date, clock: i64) -> Option<Field> {
-        let (iso_year, week, weekday) = date.to_iso_week_date();
+        let week_date = date.iso_week_date();
         let value = |field| match field {
             Field::Second => clock % 60,
             Field::Minute => clock / 60 % 60,
             Field::Hour => clock / 3600,
-            Field::Weekday => i64::from(weekday.number_from_monday()),
+            Field::Weekday => i64::from(date.weekday().to_monday_one_offset()),
             Field::Monthday => i64::from(date.day()),
-            Field::Yearday => i64::from(date.ordinal()),
-            Field::Week => i64::from(week),
-            Field::Month => i64::from(u8::from(date.month())),
-            Field::Weekyear => i64::from(iso_year),
+            Field::Yearday => i64::from(date.day_of_year()),
+            Field::Week => i64::from(week_date.week()),
+            Field::Month => i64::from(date.month()),
+            Field::Weekyear => i64::from(week_date.year()),
             Field::Year => i64::from(date.year()),
         };
         let misfits = self.ranges.iter().filter(|(field, low, high)| {

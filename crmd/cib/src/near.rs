@@ -6,34 +6,13 @@ pub fn nearest<'n>(word: &str, names: impl IntoIterator<Item = &'n str>) -> Opti
     let length = word.chars().count();
     // A one-letter word gets no correction.
     let limit = (length / 3).clamp(1, 4).min(length.saturating_sub(1));
+    let word = word.to_ascii_lowercase();
     let best = names
         .into_iter()
-        .map(|name| (distance(word, name, limit), name))
+        .filter(|name| name.chars().count().abs_diff(length) <= limit)
+        .map(|name| (strsim::osa_distance(&word, &name.to_ascii_lowercase()), name))
         .min_by_key(|(distance, _)| *distance)?;
     (best.0 <= limit).then_some(best.1)
-}
-
-/// The edit distance, with transpositions. Returns `limit + 1` if the lengths alone exceed the limit.
-fn distance(a: &str, b: &str, limit: usize) -> usize {
-    let lower = |text: &str| text.chars().map(|c| c.to_ascii_lowercase()).collect::<Vec<_>>();
-    let (a, b) = (lower(a), lower(b));
-    if a.len().abs_diff(b.len()) > limit {
-        return limit + 1;
-    }
-    let mut before_last = vec![0; b.len() + 1];
-    let mut last: Vec<usize> = (0..=b.len()).collect();
-    for (i, x) in a.iter().enumerate() {
-        let mut row = vec![i + 1];
-        for (j, y) in b.iter().enumerate() {
-            let mut cost = (last[j] + usize::from(x != y)).min(last[j + 1] + 1).min(row[j] + 1);
-            if i > 0 && j > 0 && *x == b[j - 1] && a[i - 1] == *y {
-                cost = cost.min(before_last[j - 1] + 1);
-            }
-            row.push(cost);
-        }
-        before_last = std::mem::replace(&mut last, row);
-    }
-    last[b.len()]
 }
 
 #[cfg(test)]

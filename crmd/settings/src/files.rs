@@ -1,10 +1,11 @@
 //! Reading and writing the files of one host.
 
-use std::fs::{self, OpenOptions};
-use std::io::{self, Write};
-use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
+use std::fs;
+use std::io;
+use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
+use rota_atomic_file::AtomicFile;
 use sha2::{Digest as _, Sha256};
 
 use crate::drop_in::DropIn;
@@ -312,10 +313,7 @@ impl Directory {
         const NAME: &str = "tried";
         self.create()?;
         let tried = self.write(NAME, 0o600, &[0; ROOM]);
-        // A full disk may have left the temporary file.
-        for left in [NAME, ".tried.new"] {
-            let _ = fs::remove_file(self.0.join(left));
-        }
+        let _ = fs::remove_file(self.0.join(NAME));
         tried
     }
 
@@ -372,19 +370,9 @@ impl Directory {
     /// Writes a file atomically and durably.
     fn write(&self, name: &str, mode: u32, content: &[u8]) -> Result<(), Error> {
         let path = self.0.join(name);
-        let new = self.0.join(format!(".{name}.new"));
         // Keep any stricter permissions of the existing file.
         let mode = fs::metadata(&path).map_or(mode, |old| mode & old.permissions().mode());
-        let attempt = || -> io::Result<()> {
-            let mut file =
-                OpenOptions::new().write(true).create(true).truncate(true).mode(mode).open(&new)?;
-            // A temporary file left by a crash may have another mode.
-            file.set_permissions(fs::Permissions::from_mode(mode))?;
-            file.write_all(content)?;
-            file.sync_all()?;
-            fs::rename(&new, &path)?;
-            fs::File::open(&self.0)?.sync_all()
-        };
-        attempt().map_err(|source| Error::File { doing: "writing", path: path.clone(), source })
+        let written = AtomicFile::new(&path).mode(mode).replace_durably(content);
+        written.map_err(|source| Error::File { doing: "writing", path, source })
     }
 }

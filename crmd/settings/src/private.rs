@@ -12,21 +12,39 @@ use crate::drop_in::DropIn;
 use crate::files::{Directory, Error, LAST_SETTINGS};
 use crate::settings::Settings;
 
-/// Each secret file, its forbidden permission bits, and the advice if they were set. Some files allow group access,
+/// Each secret file, its forbidden permission bits, and its content. Some files allow group access,
 /// which may be deliberate for a web server or `haclient`.
-const SECRETS: [(&str, u32, &str); 8] = [
-    ("ca.key", 0o077, ROTATE),
-    ("node.key", 0o077, ROTATE),
-    ("link.key", 0o077, ROTATE),
-    ("keys.ring", 0o077, ROTATE),
-    ("store.key", 0o077, "that key decrypts the fence device passwords in the Raft log"),
-    ("web.key", 0o007, "delete web.key and web.pem; the next start creates new ones"),
-    (SETTINGS, 0o007, PASSWORDS),
-    (LAST_SETTINGS, 0o007, PASSWORDS),
+const SECRETS: [(&str, u32, Secret); 8] = [
+    ("ca.key", 0o077, Secret::ClusterKey),
+    ("node.key", 0o077, Secret::ClusterKey),
+    ("link.key", 0o077, Secret::ClusterKey),
+    ("keys.ring", 0o077, Secret::ClusterKey),
+    ("store.key", 0o077, Secret::StoreKey),
+    ("web.key", 0o007, Secret::WebKey),
+    (SETTINGS, 0o007, Secret::AgentPasswords),
+    (LAST_SETTINGS, 0o007, Secret::AgentPasswords),
 ];
 const SETTINGS: &str = "rotad.toml";
-const ROTATE: &str = "run 'rota cluster keys rotate' to invalidate any copy";
-const PASSWORDS: &str = "change the passwords in [agent_env]";
+
+/// What a file reveals to a user who can read it.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Secret {
+    ClusterKey,
+    StoreKey,
+    WebKey,
+    AgentPasswords,
+}
+
+impl Secret {
+    fn exposure_advice(self) -> &'static str {
+        match self {
+            Self::ClusterKey => "run 'rota cluster keys rotate' to invalidate any copy",
+            Self::StoreKey => "that key decrypts the fence device passwords in the Raft log",
+            Self::WebKey => "delete web.key and web.pem; the next start creates new ones",
+            Self::AgentPasswords => "change the passwords in [agent_env]",
+        }
+    }
+}
 
 /// Restricts the permissions of the secret files, which a restored backup may have widened. Returns a warning for each
 /// file that was exposed.
@@ -41,18 +59,18 @@ pub fn secrets(of: &Directory, settings: &Settings) -> Result<Vec<String>, Error
     };
     let drop_ins = of.drop_ins().into_iter().flatten().filter(has_secret);
     let mut own =
-        SECRETS.map(|(name, others, advice)| (of.path().join(name), others, advice)).to_vec();
+        SECRETS.map(|(name, others, secret)| (of.path().join(name), others, secret)).to_vec();
     // A password in a drop-in is no reason to restrict rotad.toml.
     let base = of.base_settings().unwrap_or_else(|_| settings.clone());
     if !base.agent_env.keys().any(|name| is_secret(name)) {
         own.retain(|(path, ..)| *path != of.settings_path());
     }
-    for (path, others, advice) in
-        own.into_iter().chain(drop_ins.map(|path| (path, 0o007, PASSWORDS)))
+    for (path, others, secret) in
+        own.into_iter().chain(drop_ins.map(|path| (path, 0o007, Secret::AgentPasswords)))
     {
         let Ok(found) = path.metadata() else { continue };
         let mode = found.permissions().mode();
-        if mode & others == 0 || (is_harmless && advice == PASSWORDS) {
+        if mode & others == 0 || (is_harmless && secret == Secret::AgentPasswords) {
             continue;
         }
         fs::set_permissions(&path, Permissions::from_mode(mode & 0o777 & !others)).map_err(
@@ -62,6 +80,7 @@ pub fn secrets(of: &Directory, settings: &Settings) -> Result<Vec<String>, Error
                 source,
             },
         )?;
+        let advice = secret.exposure_advice();
         open.push(format!("other users on this host could read {}: {advice}", path.display()));
     }
     Ok(open)

@@ -4,6 +4,31 @@
 
 use quick_xml::Reader;
 use quick_xml::events::{BytesStart, Event};
+use rota_ids::xml::Escaping;
+
+/// Why a text is not an acceptable XML document.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum XmlError {
+    /// The elements are nested too deeply.
+    #[error("the XML document is rejected: its elements are nested deeper than {DEPTH_MAX} levels")]
+    TooDeep,
+    /// The document has a DOCTYPE declaration.
+    #[error("DOCTYPE declarations are not supported")]
+    Doctype,
+    /// The document has more than one root.
+    #[error("the XML document has more than one root element")]
+    SeveralRoots,
+    /// An element is not closed.
+    #[error("the XML document ends too early")]
+    Truncated,
+    /// The document has no element.
+    #[error("the XML document has no root element")]
+    NoRoot,
+    /// The text is not well-formed.
+    #[error(transparent)]
+    Syntax(Box<dyn std::error::Error + Send + Sync>),
+}
 
 /// Deeper documents are refused; no CIB comes near.
 const DEPTH_MAX: usize = 64;
@@ -25,18 +50,16 @@ impl Element {
     /// Parses a document or fragment.
     ///
     /// # Errors
-    /// A message, if the text is not XML, does not have exactly one root, or is nested too deeply.
-    pub fn parse(text: &str) -> Result<Self, String> {
+    /// If the text is not XML, does not have exactly one root, or is nested too deeply.
+    pub fn from_xml(text: &str) -> Result<Self, XmlError> {
         let mut reader = Reader::from_str(text);
         let mut open: Vec<Self> = Vec::new();
         let mut root = None;
         loop {
-            let done = match reader.read_event().map_err(|error| error.to_string())? {
+            let done = match reader.read_event().map_err(|error| XmlError::Syntax(error.into()))? {
                 Event::Start(start) => {
                     if open.len() >= DEPTH_MAX {
-                        return Err(format!(
-                            "the XML document is rejected: its elements are nested deeper than {DEPTH_MAX} levels"
-                        ));
+                        return Err(XmlError::TooDeep);
                     }
                     open.push(Self::started(&start)?);
                     None
@@ -45,7 +68,7 @@ impl Element {
                 Event::End(_) => open.pop(),
                 Event::Eof => break,
                 Event::DocType(_) => {
-                    return Err("DOCTYPE declarations are not supported".to_owned());
+                    return Err(XmlError::Doctype);
                 }
                 Event::Text(_)
                 | Event::CData(_)
@@ -58,20 +81,21 @@ impl Element {
             match open.last_mut() {
                 Some(parent) => parent.children.push(done),
                 None if root.is_none() => root = Some(done),
-                None => return Err("the XML document has more than one root element".to_owned()),
+                None => return Err(XmlError::SeveralRoots),
             }
         }
         if !open.is_empty() {
-            return Err("the XML document ends too early".to_owned());
+            return Err(XmlError::Truncated);
         }
-        root.ok_or_else(|| "the XML document has no root element".to_owned())
+        root.ok_or(XmlError::NoRoot)
     }
 
-    fn started(start: &BytesStart<'_>) -> Result<Self, String> {
+    fn started(start: &BytesStart<'_>) -> Result<Self, XmlError> {
         let mut element = Self { name: start.name().0.to_owned(), ..Self::default() };
         for attribute in start.attributes() {
-            let attribute = attribute.map_err(|error| error.to_string())?;
-            let value = quick_xml::escape::unescape(&attribute.value).map_err(|e| e.to_string())?;
+            let attribute = attribute.map_err(|error| XmlError::Syntax(error.into()))?;
+            let value = quick_xml::escape::unescape(&attribute.value)
+                .map_err(|error| XmlError::Syntax(error.into()))?;
             element.attributes.push((attribute.key.0.to_owned(), value.into_owned()));
         }
         Ok(element)
@@ -128,7 +152,7 @@ impl Element {
             out.push(' ');
             out.push_str(name);
             out.push_str("=\"");
-            escape(out, value);
+            Escaping::Full.escape_into(out, value);
             out.push('"');
         }
         if self.children.is_empty() && self.text.is_empty() {
@@ -137,7 +161,7 @@ impl Element {
         }
         if !self.text.is_empty() {
             out.push('>');
-            escape(out, &self.text);
+            Escaping::Full.escape_into(out, &self.text);
             out.push_str(&format!("</{}>\n", self.name));
             return;
         }
@@ -163,26 +187,6 @@ pub fn element(name: &str, attributes: &[(&str, &str)]) -> Element {
     Element { name: name.to_owned(), attributes: pairs.collect(), ..Element::default() }
 }
 
-/// Appends a value, escaped for use in an attribute.
-pub fn escape(out: &mut String, value: &str) {
-    for c in value.chars() {
-        match c {
-            '<' => out.push_str("&lt;"),
-            '>' => out.push_str("&gt;"),
-            '&' => out.push_str("&amp;"),
-            '"' => out.push_str("&quot;"),
-            '\'' => out.push_str("&apos;"),
-            '\n' => out.push_str("&#10;"),
-            '\r' => out.push_str("&#13;"),
-            '\t' => out.push_str("&#9;"),
-            // XML 1.0 cannot represent these at all.
-            '\0'..='\u{1f}' => out.push(char::REPLACEMENT_CHARACTER),
-            '\u{7f}'..='\u{9f}' => out.push_str(&format!("&#{};", u32::from(c))),
-            _ => out.push(c),
-        }
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -190,15 +194,15 @@ mod tests {
     #[test]
     fn parsed_xml_round_trips() {
         let text = "<a x=\"1 &lt; 2 &amp; &quot;\">\n  <b id=\"i\"/>\n</a>\n";
-        assert_eq!(Element::parse(text).unwrap().text(), text);
+        assert_eq!(Element::from_xml(text).unwrap().text(), text);
     }
 
     #[test]
     fn malformed_or_deeply_nested_xml_is_refused() {
         for text in ["", "<a", "<a><b></a>", "<a/><b/>", "<!DOCTYPE a []><a/>", "<a x=1/>"] {
-            assert!(Element::parse(text).is_err(), "{text}");
+            assert!(Element::from_xml(text).is_err(), "{text}");
         }
         let deep = "<a>".repeat(200);
-        assert!(Element::parse(&deep).unwrap_err().contains("deeper"));
+        assert!(Element::from_xml(&deep).unwrap_err().to_string().contains("deeper"));
     }
 }

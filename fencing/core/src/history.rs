@@ -29,29 +29,6 @@ pub struct HistoryEntry {
     pub took: Duration,
 }
 
-/// The reason recorded for a manual cancellation. It is stored in Raft logs and snapshots, so it must not change.
-const TAKEN_BACK: &str = "taken back by hand";
-
-impl HistoryEntry {
-    /// An entry for a manually cancelled request.
-    pub fn taken_back(target: NodeName, life: Option<Incarnation>, wish: Wish, by: Text) -> Self {
-        Self {
-            target,
-            incarnation: life,
-            wish,
-            requested_by: by,
-            why: TAKEN_BACK.into(),
-            outcome: Outcome::Withdrawn,
-            took: Duration::ZERO,
-        }
-    }
-
-    /// Whether the entry is from [`Self::taken_back`]. The fencer also withdraws requests that were resolved otherwise.
-    pub fn is_taken_back(&self) -> bool {
-        self.outcome == Outcome::Withdrawn && self.why == TAKEN_BACK
-    }
-}
-
 /// The result of a fencing job.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]

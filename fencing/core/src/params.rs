@@ -6,8 +6,37 @@ use std::time::Duration;
 use rota_ids::duration::parse as duration;
 use rota_ids::{NodeName, Text};
 
+use self::ParameterError::{NotADuration, NotANumber};
 use crate::agents;
 use crate::device::{Attempts, Device, DeviceId, Targets, Timeouts};
+
+/// Why the value of a device parameter is not used.
+#[derive(Debug, thiserror::Error)]
+enum ParameterError {
+    #[error(
+        "this parameter is ignored: with it, a host whose network is down would be reported as \
+         powered off"
+    )]
+    FalseConfirmation,
+    #[error(
+        "\"{0}\" is not a valid value; use static-list, dynamic-list, status \
+         or none"
+    )]
+    InvalidHostCheck(Text),
+    #[error(
+        "the value must be 'reboot' (a verified power-off followed by a power-on) or \
+         'off' (the node stays off)"
+    )]
+    InvalidRebootAction,
+    #[error("unknown parameter")]
+    Unknown,
+    #[error("not a number")]
+    NotANumber,
+    #[error("the value is not a time (30, 30s, 500ms, 2min, 1h)")]
+    NotADuration,
+    #[error("the host map is not of the form node:plug;node:plug")]
+    InvalidHostMap,
+}
 
 /// An invalid device parameter. The device is built without it.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -17,6 +46,12 @@ pub struct Finding {
     pub parameter: Text,
     /// What is wrong with it.
     pub problem: Text,
+}
+
+impl Finding {
+    fn new(parameter: &str, error: &ParameterError) -> Self {
+        Self { parameter: parameter.into(), problem: error.to_string().into() }
+    }
 }
 
 /// Parameters that the executing node interprets. So are `pcmk_<action>_action`, except for reboot, and
@@ -55,7 +90,7 @@ impl Device {
         let params: Vec<(&str, &str)> = params.into_iter().collect();
         for (_, value) in params.iter().filter(|(name, _)| *name == TIMEOUT) {
             if let Err(problem) = device.timeouts.set_all(value) {
-                findings.push(Finding { parameter: TIMEOUT.into(), problem: problem.into() });
+                findings.push(Finding::new(TIMEOUT, &problem));
             }
         }
         let mut rest: Vec<_> = params.into_iter().filter(|(name, _)| *name != TIMEOUT).collect();
@@ -63,17 +98,17 @@ impl Device {
         rest.sort_by_key(|(name, _)| !name.starts_with("pcmk_reboot_"));
         for (name, value) in rest {
             if agents::is_deceived_by(&device.agent, name) {
-                findings.push(Finding { parameter: name.into(), problem: DECEIVES.into() });
+                findings.push(Finding::new(name, &ParameterError::FalseConfirmation));
             } else if name == "provides" {
                 device.unfences |= value == "unfencing";
             } else if !name.starts_with("pcmk_") || is_for_the_shell(name) {
                 if name.ends_with("_retries") && value.trim().parse::<u32>().is_err() {
-                    findings.push(Finding { parameter: name.into(), problem: NO_NUMBER.into() });
+                    findings.push(Finding::new(name, &NotANumber));
                     continue;
                 }
                 device.params.push((name.into(), value.into()));
             } else if let Err(problem) = take(&mut device, &mut hosts, name, value) {
-                findings.push(Finding { parameter: name.into(), problem: problem.into() });
+                findings.push(Finding::new(name, &problem));
             }
         }
         if hosts.check.as_deref() == Some("dynamic-list") {
@@ -90,15 +125,11 @@ impl Device {
                 }
                 device.targets = targets;
             }
-            Err(problem) => findings
-                .push(Finding { parameter: "pcmk_host_check".into(), problem: problem.into() }),
+            Err(problem) => findings.push(Finding::new("pcmk_host_check", &problem)),
         }
         (device, findings)
     }
 }
-
-const DECEIVES: &str = "this parameter is ignored: with it, a host whose network is down would be reported as \
-     powered off";
 
 fn is_for_the_shell(name: &str) -> bool {
     FOR_THE_SHELL.contains(&name) || (name.ends_with("_action") && name != "pcmk_reboot_action")
@@ -120,28 +151,30 @@ impl Hosts<'_> {
     }
 
     /// The entries of a map. Exact spellings come last, so they override others.
-    fn map(&self, value: &str) -> Result<Vec<(NodeName, Text)>, String> {
+    fn map(&self, value: &str) -> Result<Vec<(NodeName, Text)>, ParameterError> {
         let mut entries = host_map(value)?;
         entries.sort_by_cached_key(|(host, _)| self.nodes.contains(&host.as_str()));
         Ok(entries.into_iter().map(|(host, text)| (self.node(host.as_str()), text)).collect())
     }
 
-    fn targets(self) -> Result<Targets, String> {
+    fn targets(self) -> Result<Targets, ParameterError> {
         match self.check.as_deref() {
             None if self.named.is_empty() => Ok(Targets::Listed(None)),
             None | Some("static-list") => Ok(Targets::Static(self.named)),
             Some("dynamic-list") => Ok(Targets::Listed(None)),
             Some("none") => Ok(Targets::Any(self.named)),
             Some("status") => Ok(Targets::Asked(self.named)),
-            Some(other) => Err(format!(
-                "\"{other}\" is not a valid value; use static-list, dynamic-list, status \
-                     or none"
-            )),
+            Some(other) => Err(ParameterError::InvalidHostCheck(other.into())),
         }
     }
 }
 
-fn take(device: &mut Device, hosts: &mut Hosts<'_>, name: &str, value: &str) -> Result<(), String> {
+fn take(
+    device: &mut Device,
+    hosts: &mut Hosts<'_>,
+    name: &str,
+    value: &str,
+) -> Result<(), ParameterError> {
     match name {
         "pcmk_host_list" => {
             for host in value.split([' ', ',', ';', '\t']).filter(|h| !h.is_empty()) {
@@ -162,25 +195,22 @@ fn take(device: &mut Device, hosts: &mut Hosts<'_>, name: &str, value: &str) -> 
         "pcmk_host_check" => hosts.check = Some(value.into()),
         "pcmk_delay_base" if value.contains(':') => {
             for (node, delay) in hosts.map(value)? {
-                device.delay.base_by_node.insert(node, duration(&delay).ok_or(NO_TIME)?);
+                device.delay.base_by_node.insert(node, duration(&delay).ok_or(NotADuration)?);
             }
         }
-        "pcmk_delay_base" => device.delay.base = duration(value).ok_or(NO_TIME)?,
-        "pcmk_delay_max" => device.delay.max = duration(value).ok_or(NO_TIME)?,
+        "pcmk_delay_base" => device.delay.base = duration(value).ok_or(NotADuration)?,
+        "pcmk_delay_max" => device.delay.max = duration(value).ok_or(NotADuration)?,
         "pcmk_action_limit" => {
-            let limit: i64 = value.trim().parse().map_err(|_| NO_NUMBER)?;
+            let limit: i64 = value.trim().parse().map_err(|_| NotANumber)?;
             device.action_limit = u32::try_from(limit).ok().filter(|limit| *limit > 0);
         }
-        "pcmk_reboot_action" => {
-            match value {
-                "off" => device.stays_off = true,
-                "reboot" => {}
-                _ => {
-                    return Err("the value must be 'reboot' (a verified power-off followed by a power-on) or \
-                     'off' (the node stays off)".into());
-                }
+        "pcmk_reboot_action" => match value {
+            "off" => device.stays_off = true,
+            "reboot" => {}
+            _ => {
+                return Err(ParameterError::InvalidRebootAction);
             }
-        }
+        },
         "pcmk_off_timeout" => limit(&mut device.timeouts.off, value)?,
         "pcmk_on_timeout" => limit(&mut device.timeouts.on, value)?,
         "pcmk_status_timeout" => limit(&mut device.timeouts.status, value)?,
@@ -192,41 +222,38 @@ fn take(device: &mut Device, hosts: &mut Hosts<'_>, name: &str, value: &str) -> 
             limit(&mut device.timeouts.on, value)?;
         }
         "pcmk_reboot_retries" => {
-            let tries = Some(value.trim().parse().map_err(|_| NO_NUMBER)?);
+            let tries = Some(value.trim().parse().map_err(|_| NotANumber)?);
             device.attempts = Attempts { off: tries, on: tries };
         }
         "pcmk_off_retries" => {
-            device.attempts.off = Some(value.trim().parse().map_err(|_| NO_NUMBER)?);
+            device.attempts.off = Some(value.trim().parse().map_err(|_| NotANumber)?);
         }
         "pcmk_on_retries" => {
-            device.attempts.on = Some(value.trim().parse().map_err(|_| NO_NUMBER)?);
+            device.attempts.on = Some(value.trim().parse().map_err(|_| NotANumber)?);
         }
-        _ => return Err("unknown parameter".into()),
+        _ => return Err(ParameterError::Unknown),
     }
     Ok(())
 }
 
 impl Timeouts {
-    fn set_all(&mut self, text: &str) -> Result<(), &'static str> {
+    fn set_all(&mut self, text: &str) -> Result<(), ParameterError> {
         let Self { off, on, status, monitor } = self;
         [off, on, status, monitor].into_iter().try_for_each(|one| limit(one, text))
     }
 }
 
 /// Sets a timeout. A value of 0 keeps the default.
-fn limit(of: &mut Duration, text: &str) -> Result<(), &'static str> {
-    let given = duration(text).ok_or(NO_TIME)?;
+fn limit(of: &mut Duration, text: &str) -> Result<(), ParameterError> {
+    let given = duration(text).ok_or(NotADuration)?;
     if !given.is_zero() {
         *of = given;
     }
     Ok(())
 }
 
-const NO_NUMBER: &str = "not a number";
-const NO_TIME: &str = "the value is not a time (30, 30s, 500ms, 2min, 1h)";
-
 /// Parses `n1:1;n2:2,3`. Entries are separated by `;` or whitespace, and a backslash escapes the next character.
-fn host_map(value: &str) -> Result<Vec<(NodeName, Text)>, String> {
+fn host_map(value: &str) -> Result<Vec<(NodeName, Text)>, ParameterError> {
     let mut entries = Vec::new();
     let (mut node, mut text) = (None, String::new());
     let mut chars = value.chars().chain([';']);
@@ -240,7 +267,7 @@ fn host_map(value: &str) -> Result<Vec<(NodeName, Text)>, String> {
                 }
                 None if text.is_empty() => {}
                 Some(_) | None => {
-                    return Err("the host map is not of the form node:plug;node:plug".into());
+                    return Err(ParameterError::InvalidHostMap);
                 }
             },
             other => text.push(other),

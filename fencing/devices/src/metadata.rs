@@ -5,6 +5,7 @@
 use rota_calling::metadata as said;
 use rota_fencing::agents;
 use rota_ids::Text;
+use rota_ids::xml::Escaping::AnyQuoted;
 
 /// An agent's description.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -219,9 +220,9 @@ impl Metadata {
         let mut xml = format!(
             "<?xml version=\"1.0\" ?>\n<resource-agent name=\"{}\" shortdesc=\"{}\" >\n\
              <longdesc>{}</longdesc>\n<vendor-url></vendor-url>\n<parameters>\n",
-            escaped(&self.name),
-            escaped(&self.short),
-            escaped(&self.long)
+            AnyQuoted.escape(&self.name),
+            AnyQuoted.escape(&self.short),
+            AnyQuoted.escape(&self.long)
         );
         for parameter in &self.parameters {
             xml.push_str(&parameter.to_xml());
@@ -230,7 +231,7 @@ impl Metadata {
         for action in &self.actions {
             let automatic = if action.automatic { " automatic=\"1\"" } else { "" };
             let on_target = if action.on_target { " on_target=\"1\"" } else { "" };
-            let name = escaped(&action.name);
+            let name = AnyQuoted.escape(&action.name);
             xml.push_str(&format!("\t<action name=\"{name}\"{automatic}{on_target} />\n"));
         }
         xml.push_str("</actions>\n</resource-agent>\n");
@@ -246,34 +247,30 @@ impl Parameter {
             Kind::Integer => ("integer", String::new()),
             Kind::Second => ("second", String::new()),
             Kind::Select(values) => {
-                let option = |v: &Text| format!("<option value=\"{}\" />", escaped(v));
+                let option = |v: &Text| format!("<option value=\"{}\" />", AnyQuoted.escape(v));
                 ("select", values.iter().map(option).collect())
             }
         };
         let default = self
             .default
             .as_ref()
-            .map(|d| format!(" default=\"{}\"", escaped(d)))
+            .map(|d| format!(" default=\"{}\"", AnyQuoted.escape(d)))
             .unwrap_or_default();
         let obsoletes = self
             .obsoletes
             .as_ref()
-            .map(|o| format!(" obsoletes=\"{}\"", escaped(o)))
+            .map(|o| format!(" obsoletes=\"{}\"", AnyQuoted.escape(o)))
             .unwrap_or_default();
         format!(
             "\t<parameter name=\"{name}\" unique=\"0\" required=\"{required}\"{deprecated}{obsoletes}>\n\
              \t\t<getopt mixed=\"--{option}=[{name}]\" />\n\
              \t\t<content type=\"{kind}\"{default} >{options}</content>\n\
              \t\t<shortdesc lang=\"en\">{short}</shortdesc>\n\t</parameter>\n",
-            name = escaped(&self.name),
-            option = escaped(&self.name.replace('_', "-")),
+            name = AnyQuoted.escape(&self.name),
+            option = AnyQuoted.escape(&self.name.replace('_', "-")),
             required = u8::from(self.required),
             deprecated = if self.deprecated { " deprecated=\"1\"" } else { "" },
-            short = escaped(&self.short),
+            short = AnyQuoted.escape(&self.short),
         )
     }
-}
-
-fn escaped(text: &str) -> std::borrow::Cow<'_, str> {
-    quick_xml::escape::escape(text)
 }

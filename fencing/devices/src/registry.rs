@@ -5,9 +5,9 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, SystemTime};
 
-use rota_calling::metadata::distance;
 use rota_fencing::{Action, Reply};
 use rota_ids::Text;
+use strsim::levenshtein;
 use tokio::task::spawn_blocking;
 use tokio::time::{Instant, timeout_at};
 
@@ -280,8 +280,8 @@ fn is_the_clusters(parameter: &crate::Parameter) -> bool {
 }
 
 fn unknown(metadata: &Metadata, name: &str) -> String {
-    let nearest = metadata.parameters.iter().min_by_key(|p| distance(&p.name, name));
-    match nearest.filter(|p| distance(&p.name, name) <= MISSPELT_DISTANCE_MAX) {
+    let nearest = metadata.parameters.iter().min_by_key(|p| levenshtein(&p.name, name));
+    match nearest.filter(|p| levenshtein(&p.name, name) <= MISSPELT_DISTANCE_MAX) {
         Some(near) => format!("is unknown to the agent; did you mean {}?", near.name),
         None => "is unknown to the agent".into(),
     }

@@ -1,4 +1,4 @@
-//! Identifier and time types shared by all crates, and the duration parser.
+//! Identifier and time types shared by all crates, the duration parser, shell quoting and XML escaping.
 //!
 //! Each identifier is a newtype, so that a view id cannot be passed as a term.
 
@@ -6,6 +6,8 @@ pub mod duration;
 mod moment;
 mod names;
 mod numbers;
+pub mod shell;
+pub mod xml;
 
 pub use moment::{Moment, WallTime};
 pub use names::{BadNodeName, NODE_NAME_MAX, NodeName, leaf};

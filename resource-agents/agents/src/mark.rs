@@ -2,9 +2,11 @@
 //! after a power failure, and a partial copy looks complete.
 
 use std::fs::{self, File};
-use std::io::{self, ErrorKind, Write as _};
+use std::io::{self, ErrorKind};
 use std::os::fd::AsRawFd as _;
 use std::path::{Path, PathBuf};
+
+use rota_atomic_file::AtomicFile;
 
 use crate::ocf::Failure;
 
@@ -72,20 +74,11 @@ impl Mark {
         if fs::read_to_string(&self.path).is_ok_and(|old| old == text) {
             return Ok(());
         }
-        let Err(error) = self.replace(&text) else { return Ok(()) };
+        let Err(error) = AtomicFile::new(&self.path).replace_durably(text.as_bytes()) else {
+            return Ok(());
+        };
         eprintln!("could not write {}, continuing without it: {error}", self.path.display());
         self.remove()
-    }
-
-    /// Replaces the file atomically and durably.
-    fn replace(&self, text: &str) -> io::Result<()> {
-        let mut next = self.path.clone().into_os_string();
-        next.push(".next");
-        let mut file = File::create(&next)?;
-        file.write_all(text.as_bytes())?;
-        file.sync_all()?;
-        fs::rename(&next, &self.path)?;
-        File::open(self.path.parent().unwrap_or(Path::new("/")))?.sync_all()
     }
 
     /// Removes the marker if it exists.

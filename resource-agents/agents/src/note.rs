@@ -5,6 +5,8 @@ use std::io::{self, ErrorKind};
 use std::path::PathBuf;
 use std::time::SystemTime;
 
+use rota_atomic_file::AtomicFile;
+
 use crate::ocf::{Call, Failure};
 
 /// A state file.
@@ -28,12 +30,8 @@ impl Note {
     /// # Errors
     /// If the write fails.
     pub fn write(&self, text: &str) -> Result<(), Failure> {
-        // Append instead of replacing the extension, because db.1 and db.2 are different resources.
-        let mut next = self.path.clone().into_os_string();
-        next.push(".next");
         let written = self.path.parent().map_or(Ok(()), fs::create_dir_all);
-        let written = written.and_then(|()| fs::write(&next, text));
-        self.explained(written.and_then(|()| fs::rename(&next, &self.path)))
+        self.explained(written.and_then(|()| AtomicFile::new(&self.path).replace(text.as_bytes())))
     }
 
     /// The modification time.
@@ -75,9 +73,9 @@ mod tests {
             let environment = environment.map(|(name, value)| (name.to_owned(), value.to_owned()));
             Note::of(&Call::new(Galera.meta(), environment), "agent")
         };
-        note("db.next").write("first").unwrap();
+        note("db.new").write("first").unwrap();
         note("db.1").write("second").unwrap();
-        assert_eq!(note("db.next").read().as_deref(), Some("first"));
+        assert_eq!(note("db.new").read().as_deref(), Some("first"));
         assert_eq!(note("db.1").read().as_deref(), Some("second"));
     }
 }

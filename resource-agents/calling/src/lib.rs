@@ -5,6 +5,7 @@
 
 mod begin;
 pub mod child;
+mod compat;
 mod guard;
 pub mod limits;
 pub mod metadata;

@@ -5,6 +5,8 @@ use std::time::Duration;
 
 mod read;
 
+pub use crate::compat::distance;
+
 /// An agent's metadata.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Metadata {
@@ -191,26 +193,10 @@ impl Metadata {
 
     fn nearest(&self, name: &str) -> Option<String> {
         let near = |known: &&Parameter| {
-            let distance = distance(&name.to_lowercase(), &known.name.to_lowercase());
+            let distance = strsim::levenshtein(&name.to_lowercase(), &known.name.to_lowercase());
             (distance * 2 <= known.name.len()).then_some(distance)
         };
         let found = self.parameters.iter().filter_map(|known| Some((near(&known)?, &known.name)));
         found.min().map(|(_, name)| name.clone())
     }
-}
-
-/// The Levenshtein distance.
-pub fn distance(a: &str, b: &str) -> usize {
-    let b: Vec<char> = b.chars().collect();
-    let mut row: Vec<usize> = (0..=b.len()).collect();
-    for (i, x) in a.chars().enumerate() {
-        let mut diagonal = row[0];
-        row[0] = i + 1;
-        for (j, y) in b.iter().enumerate() {
-            let changed = diagonal + usize::from(x != *y);
-            diagonal = row[j + 1];
-            row[j + 1] = changed.min(diagonal + 1).min(row[j] + 1);
-        }
-    }
-    row.last().copied().unwrap_or_default()
 }

@@ -11,6 +11,7 @@ use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use rota_atomic_file::AtomicFile;
 use rota_ids::{Text, WallTime};
 use serde::{Deserialize, Serialize};
 
@@ -158,7 +159,7 @@ impl Journal {
 
     /// Replaces the file with one that holds only the open entries.
     fn rewrite(&mut self) -> io::Result<()> {
-        let (path, new) = (self.dir.join("journal"), self.dir.join("journal.new"));
+        let path = self.dir.join("journal");
         let mut bytes = Vec::new();
         for entry in self.open.values() {
             bytes.extend(encode(&Record::Begun(entry.begun.clone()))?);
@@ -166,10 +167,7 @@ impl Journal {
                 bytes.extend(encode(&Record::Ended(entry.begun.op, outcome.clone()))?);
             }
         }
-        let mut file =
-            File::options().write(true).create(true).truncate(true).mode(0o600).open(&new)?;
-        file.write_all(&bytes)?;
-        fs::rename(&new, &path)?;
+        AtomicFile::new(&path).mode(0o600).replace(&bytes)?;
         self.file = File::options().append(true).open(&path)?;
         self.bytes = bytes.len() as u64;
         self.behind = false;

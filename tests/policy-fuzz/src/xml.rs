@@ -1,6 +1,7 @@
 //! A minimal XML tree for the generator and the reducer.
 
 use quick_xml::events::Event;
+use rota_ids::xml::Escaping;
 
 /// An element without text, as all elements of a CIB are.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -61,7 +62,7 @@ impl Element {
         let indent = "  ".repeat(depth);
         out.push_str(&format!("{indent}<{}", self.name));
         for (name, value) in &self.attributes {
-            out.push_str(&format!(" {name}=\"{}\"", quick_xml::escape::escape(value.as_str())));
+            out.push_str(&format!(" {name}=\"{}\"", Escaping::AnyQuoted.escape(value)));
         }
         if self.children.is_empty() {
             out.push_str("/>\n");

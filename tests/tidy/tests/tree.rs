@@ -21,17 +21,18 @@ const PURE: [(&str, &[&str]); 18] = [
     (
         "crmd/cib",
         &[
+            "jiff",
             "quick-xml",
             "regex",
             "rmp-serde",
             "rustc-hash",
             "serde",
             "smol_str",
+            "strsim",
             "thiserror",
-            "time",
         ],
     ),
-    ("crmd/tree", &["quick-xml"]),
+    ("crmd/tree", &["quick-xml", "thiserror"]),
     ("crmd/access", &[]),
     ("crmd/transition", &["serde"]),
     ("crmd/instance", &["serde"]),
@@ -53,7 +54,10 @@ const PURE: [(&str, &[&str]); 18] = [
 ];
 
 /// What reads a clock, the system, or a seed of its own.
-const IMPURE: [&str; 11] = [
+const IMPURE: [&str; 14] = [
+    "jiff::Timestamp",
+    "jiff::Zoned",
+    "jiff::tz",
     "std::time::Instant",
     "std::time::SystemTime",
     "std::fs",

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::net::SocketAddr;
 use std::path::Path;
 
+use rota_atomic_file::AtomicFile;
 use rota_node::common::LinkMode;
 use rota_settings::Roster;
 use rota_wire::admin::alter_request::What;
@@ -127,20 +128,10 @@ fn gather(words: &Words<'_>) -> Result<Backup, Error> {
 
 /// Writes the backup. An existing regular file is replaced only when the new one is complete.
 fn keep(path: &Path, sealed: &[u8]) -> std::io::Result<()> {
-    use std::io::Write as _;
-    use std::os::unix::fs::OpenOptionsExt as _;
     if path.symlink_metadata().is_ok_and(|found| !found.is_file()) {
         return crate::host::files::write_private(path, sealed);
     }
-    let mut beside = path.as_os_str().to_owned();
-    beside.push(format!(".{}", std::process::id()));
-    let mut file =
-        std::fs::File::options().write(true).create_new(true).mode(0o600).open(&beside)?;
-    let written = file.write_all(sealed).and_then(|()| file.sync_all());
-    written.and_then(|()| std::fs::rename(&beside, path)).inspect_err(|_| {
-        // The first error is the one that matters.
-        let _ = std::fs::remove_file(&beside);
-    })
+    AtomicFile::new(path).mode(0o600).in_shared_directory().replace_durably(sealed)
 }
 
 /// `rota config restore FILE`

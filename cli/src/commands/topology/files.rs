@@ -1,13 +1,14 @@
 //! Writes the generated files: those of all hosts into a directory, or this host's in place.
 
 use std::collections::BTreeSet;
-use std::fs::{self, OpenOptions, Permissions};
-use std::io::{self, ErrorKind, Write as _};
-use std::os::unix::fs::{OpenOptionsExt as _, PermissionsExt as _, fchown};
+use std::fs::{self, Permissions};
+use std::io::{self, ErrorKind};
+use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use nix::unistd::Group;
+use rota_atomic_file::AtomicFile;
 use rota_topology::{File, Plan, is_generated, migrations};
 
 use super::{EXAMPLE_PASSWORD, Spec, example_password, script};
@@ -154,15 +155,11 @@ fn replace(Update { file, path, old }: &Update<'_>, group: Option<u32>) -> io::R
         fs::hard_link(path, &backup)?;
         out!("kept the former {} as {}", path.display(), backup.display());
     }
-    let new = with_suffix(&format!("rota-{}", std::process::id()));
-    let mut output = OpenOptions::new().write(true).create_new(true).mode(0o600).open(&new)?;
-    let written = output.write_all(file.text.as_bytes()).and_then(|()| {
-        fchown(&output, None, group)?;
-        output.set_permissions(Permissions::from_mode(group.map_or(0o644, |_| 0o640)))?;
-        output.sync_all()?;
-        fs::rename(&new, path)
-    });
-    written.inspect_err(|_| drop(fs::remove_file(&new)))?;
+    AtomicFile::new(path)
+        .owner(None, group)
+        .mode(group.map_or(0o644, |_| 0o640))
+        .in_shared_directory()
+        .replace_durably(file.text.as_bytes())?;
     out!("wrote {}", path.display());
     Ok(())
 }

@@ -1,13 +1,13 @@
 //! Converts the text output to HTML headings and lists.
 
+use rota_ids::xml::Escaping::{Content, DoubleQuoted};
+
 use super::super::args::Args;
 
 fn head(args: &Args) -> String {
     let header = if args.has("html-cgi") { "Content-Type: text/html\n\n" } else { "" };
-    let title = escaped(args.value("html-title").unwrap_or("Cluster Status"));
-    let link = |uri| {
-        format!("<link rel=\"stylesheet\" href=\"{}\">\n", escaped(uri).replace('"', "&quot;"))
-    };
+    let title = Content.escape(args.value("html-title").unwrap_or("Cluster Status"));
+    let link = |uri| format!("<link rel=\"stylesheet\" href=\"{}\">\n", DoubleQuoted.escape(uri));
     let link = args.value("html-stylesheet").map(link).unwrap_or_default();
     format!(
         "{header}<!DOCTYPE html>\n<html lang=\"en\">\n<head>\n<title>{title}</title>\n<meta charset=\"utf-8\">\n{link}"
@@ -23,10 +23,6 @@ const CLASSES: &[(&str, &[&str])] = &[
     ("aside", &["standby", "maintenance", "unmanaged", "disabled", "Stopped"]),
     ("good", &["Online", "Started", "Promoted"]),
 ];
-
-fn escaped(text: &str) -> String {
-    text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;")
-}
 
 /// Renders the page. With `--interval` it reloads itself.
 pub fn write(text: &str, args: &Args) -> String {
@@ -53,11 +49,11 @@ pub fn write(text: &str, args: &Args) -> String {
         let class = CLASSES.iter().find(|(_, words)| words.iter().any(|word| line.contains(word)));
         let class = class.map(|(class, _)| format!(" class=\"{class}\"")).unwrap_or_default();
         out.push_str(&match item {
-            Some(item) => format!("<li{class}>{}</li>\n", escaped(item)),
+            Some(item) => format!("<li{class}>{}</li>\n", Content.escape(item)),
             None if line.ends_with(':') => {
-                format!("<h2>{}</h2>\n", escaped(line.trim_end_matches(':')))
+                format!("<h2>{}</h2>\n", Content.escape(line.trim_end_matches(':')))
             }
-            None => format!("<p{class}>{}</p>\n", escaped(line.trim())),
+            None => format!("<p{class}>{}</p>\n", Content.escape(line.trim())),
         });
     }
     out.push_str(&"</ul>\n".repeat(depth));

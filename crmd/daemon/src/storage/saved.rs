@@ -129,7 +129,9 @@ impl SavedConfigurations {
     fn files(&self) -> impl Iterator<Item = (u64, PathBuf)> {
         fs::read_dir(&self.dir).into_iter().flatten().flatten().filter_map(|entry| {
             let path = entry.path();
-            let number: u32 = path.file_stem()?.to_str()?.strip_prefix("cib-")?.parse().ok()?;
+            let name = path.file_name()?.to_str()?;
+            let name = Path::new(rota_atomic_file::target_name(name).unwrap_or(name));
+            let number: u32 = name.file_stem()?.to_str()?.strip_prefix("cib-")?.parse().ok()?;
             Some((number.into(), path))
         })
     }

@@ -106,7 +106,7 @@ fn restoring_an_old_state_directory_is_not_a_reboot() {
 fn a_full_run_directory_does_not_prevent_a_restart() {
     let host = Host::new();
     let first = host.start().unwrap();
-    fs::create_dir(host.run_dir().join("starts.new")).unwrap();
+    fs::create_dir(host.run_dir().join(".starts.new")).unwrap();
     let second = host.start().unwrap();
     assert_eq!((second.boot, second.start), (first.boot, StartId(2)));
     assert_eq!(host.start().unwrap().start, StartId(3));
@@ -116,7 +116,7 @@ fn a_full_run_directory_does_not_prevent_a_restart() {
 fn a_full_disk_does_not_prevent_a_restart() {
     let host = Host::new();
     let first = host.start().unwrap();
-    fs::create_dir(host.root.path().join("state/boot.new")).unwrap();
+    fs::create_dir(host.root.path().join("state/.boot.new")).unwrap();
     let state = host.root.path().join("state");
     let mut started =
         begin_in(&host.run_dir(), &state, &host.config_marker(), host.boot.clone()).unwrap();

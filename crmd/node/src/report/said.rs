@@ -2,6 +2,7 @@
 
 use rota_cib::node::Node;
 use rota_cib::nvset::NvSet;
+use rota_ids::shell::quote;
 
 /// A notice with the commands that restore these nodes' attributes and utilization; none if they have none. Rules may
 /// depend on them, so a host that rejoins without them may run nothing.
@@ -32,7 +33,7 @@ pub fn again(entry: &Node) -> Vec<String> {
         let pairs = pairs.filter_map(|pair| Some((pair.name.as_ref()?, pair.value.as_ref()?)));
         // Joining as a witness implies standby.
         let pairs = pairs.filter(|(name, _)| !witness || *name != "standby");
-        let words = pairs.map(|(name, value)| quoted(&format!("{name}={value}")));
+        let words = pairs.map(|(name, value)| quote(&format!("{name}={value}")));
         let words: Vec<String> = words.collect();
         (!words.is_empty())
             .then(|| format!("  rota node {what} {} {}", entry.uname, words.join(" ")))
@@ -41,15 +42,6 @@ pub fn again(entry: &Node) -> Vec<String> {
     let attributes = command("attribute", &entry.attributes);
     let utilization = command("utilization", &entry.utilization);
     join.into_iter().chain(attributes).chain(utilization).collect()
-}
-
-/// Quotes a word for the shell.
-fn quoted(word: &str) -> String {
-    let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_=:/.,@%+".contains(c);
-    if word.chars().all(is_plain) {
-        return word.to_owned();
-    }
-    format!("'{}'", word.replace('\'', r"'\''"))
 }
 
 #[cfg(test)]

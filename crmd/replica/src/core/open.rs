@@ -180,7 +180,7 @@ fn verify<S: LogStore>(store: &S, hard: HardState) -> Result<(), Error> {
         return wrong("a Raft log entry has a later term than this node's current term");
     }
     match &meta.conf_state {
-        Some(conf) => check::check_conf(conf).or_else(wrong),
+        Some(conf) => check::check_conf(conf).or_else(|error| wrong(&error.to_string())),
         None if meta.index == 0 => Ok(()),
         None => wrong("the Raft snapshot has no membership"),
     }

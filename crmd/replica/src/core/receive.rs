@@ -14,7 +14,7 @@ impl<S: LogStore> Replica<S> {
         let (envelope, message) = match check::decode(from, self.me, bytes) {
             Ok(parts) => parts,
             Err(why) => {
-                tracing::warn!(from, why, "rejected a Raft message");
+                tracing::warn!(from, why = why.to_string(), "rejected a Raft message");
                 self.refused += 1;
                 return Ok(());
             }

@@ -104,7 +104,7 @@ mod tests {
         </status></cib>";
 
     fn ids(expression: &str) -> Vec<String> {
-        let root = Element::parse(DOC).unwrap();
+        let root = Element::from_xml(DOC).unwrap();
         let found = XPath::parse(expression).expect(expression).select(&root);
         let id = |path: &Vec<usize>| root.at(path).unwrap().get("id").unwrap_or("-").to_owned();
         found.iter().map(id).collect()

@@ -67,8 +67,8 @@ impl FirstHeartbeats {
             let is_time = updated.starts_with(|c: char| c.is_ascii_digit());
             is_time
                 && *updated >= self.started
-                && updated
-                    > self.first_update.entry(host.clone()).or_insert_with(|| updated.clone())
+                && *updated
+                    > *self.first_update.entry(host.clone()).or_insert_with(|| updated.clone())
         };
         let missing = reports.0.iter().filter(|(host, updated)| {
             !updated.as_ref().is_some_and(|updated| has_heartbeat(host, updated))

@@ -2,12 +2,12 @@
 
 use std::fmt;
 use std::fs;
-use std::io::{self, Write as _};
-use std::os::unix::fs::chown;
+use std::io;
 use std::path::Path;
 use std::str::FromStr;
 
 use nix::unistd::User;
+use rota_atomic_file::AtomicFile;
 
 /// The UUID of an undefined history.
 const NO_HISTORY: &str = "00000000-0000-0000-0000-000000000000";
@@ -134,13 +134,9 @@ impl Position {
 
 /// Replaces `grastate.dat` atomically and durably. A partial file would hide whether the data is complete.
 pub fn rewrite_note(datadir: &Path, text: &str, owner: &User) -> io::Result<()> {
-    let next = datadir.join(NOTE).with_extension("next");
-    let mut note = fs::File::create(&next)?;
-    note.write_all(text.as_bytes())?;
-    note.sync_all()?;
-    chown(&next, Some(owner.uid.as_raw()), Some(owner.gid.as_raw()))?;
-    fs::rename(&next, datadir.join(NOTE))?;
-    fs::File::open(datadir)?.sync_all()
+    AtomicFile::new(&datadir.join(NOTE))
+        .owner(Some(owner.uid.as_raw()), Some(owner.gid.as_raw()))
+        .replace_durably(text.as_bytes())
 }
 
 fn value<'a>(note: &'a str, name: &str) -> Option<&'a str> {

@@ -2,6 +2,8 @@
 
 use std::fmt::Write as _;
 
+use rota_ids::xml::Escaping::DoubleQuoted;
+
 /// An inline DTD for the subset of OCF 1.1 in use. Metadata validators need a DTD, and the one shipped with the
 /// upstream agents covers only OCF 1.0.
 const GRAMMAR: &str = include_str!("grammar.dtd");
@@ -135,13 +137,13 @@ impl Parameter {
         };
         let _ = write!(out, "<content type=\"{kind}\"");
         if let Some(default) = self.default {
-            let _ = write!(out, " default=\"{}\"", escaped(default));
+            let _ = write!(out, " default=\"{}\"", DoubleQuoted.escape(default));
         }
         match self.kind {
             Kind::Choice(words) => {
                 out.push_str(">\n");
                 for word in words {
-                    let _ = writeln!(out, "<option value=\"{}\"/>", escaped(word));
+                    let _ = writeln!(out, "<option value=\"{}\"/>", DoubleQuoted.escape(word));
                 }
                 out.push_str("</content>\n");
             }
@@ -166,10 +168,6 @@ impl Action {
 
 fn described(out: &mut String, short: &str, long: &str) {
     let long = if long.is_empty() { short } else { long };
-    let _ = writeln!(out, "<longdesc lang=\"en\">{}</longdesc>", escaped(long));
-    let _ = writeln!(out, "<shortdesc lang=\"en\">{}</shortdesc>", escaped(short));
-}
-
-fn escaped(text: &str) -> String {
-    text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;")
+    let _ = writeln!(out, "<longdesc lang=\"en\">{}</longdesc>", DoubleQuoted.escape(long));
+    let _ = writeln!(out, "<shortdesc lang=\"en\">{}</shortdesc>", DoubleQuoted.escape(short));
 }

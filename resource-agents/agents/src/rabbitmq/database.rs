@@ -6,13 +6,14 @@
 //! Khepri, the default for new clusters since 4.2, writes no usable status files.
 
 use std::collections::BTreeSet;
-use std::fs::{self, File};
-use std::io::{self, Write as _};
+use std::fs;
+use std::io;
 use std::os::unix::fs::chown;
 use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use nix::unistd::User;
+use rota_atomic_file::AtomicFile;
 
 use crate::ocf::Failure;
 
@@ -151,12 +152,7 @@ impl Database {
     }
 
     fn write(&self, name: &str, text: &str) -> io::Result<()> {
-        let next = self.0.join(format!("{name}.rota"));
-        let mut file = File::create(&next)?;
-        file.write_all(text.as_bytes())?;
-        file.sync_all()?;
-        fs::rename(next, self.0.join(name))?;
-        File::open(&self.0)?.sync_all()
+        AtomicFile::new(&self.0.join(name)).replace_durably(text.as_bytes())
     }
 }
 

@@ -3,6 +3,8 @@
 use crate::xml::names::may_stand_in_name;
 use std::fmt::{Display, Write as _};
 
+use rota_ids::xml::Escaping;
+
 use super::super::is_forbidden;
 use crate::{Score, Text};
 
@@ -136,9 +138,10 @@ impl Out {
         if let Some(c) = value.chars().find(|c| is_forbidden(*c)) {
             self.note(name, format!("the value contains the character U+{:04X}", u32::from(c)));
             let readable = |c: char| if is_forbidden(c) { char::REPLACEMENT_CHARACTER } else { c };
-            self.escaped(&value.chars().map(readable).collect::<String>());
+            Escaping::Whitespace
+                .escape_into(&mut self.text, &value.chars().map(readable).collect::<String>());
         } else {
-            self.escaped(value);
+            Escaping::Whitespace.escape_into(&mut self.text, value);
         }
         self.text.push('"');
     }
@@ -199,27 +202,6 @@ impl Out {
         self.start(name);
         self.attrs(attributes);
         self.end(name);
-    }
-
-    /// White space other than blanks is written as a reference: readers make blanks of it
-    /// otherwise (XML 1.0 §3.3.3).
-    fn escaped(&mut self, value: &str) {
-        let mut rest = value;
-        while let Some(at) = rest.find(['<', '>', '&', '"', '\n', '\t', '\r']) {
-            let (plain, special) = rest.split_at(at);
-            self.text.push_str(plain);
-            self.text.push_str(match special.as_bytes().first() {
-                Some(b'<') => "&lt;",
-                Some(b'>') => "&gt;",
-                Some(b'&') => "&amp;",
-                Some(b'"') => "&quot;",
-                Some(b'\n') => "&#10;",
-                Some(b'\t') => "&#9;",
-                _ => "&#13;",
-            });
-            rest = &special[1..];
-        }
-        self.text.push_str(rest);
     }
 }
 

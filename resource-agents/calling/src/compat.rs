@@ -1,0 +1,3 @@
+//! Items that only earlier releases used. New code must not use them.
+
+pub use strsim::levenshtein as distance;
