@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use rota_cib::Cib;
 use rota_cib::constraint::{Constraint, Order, OrderKind};
 use rota_cib::resource::Resource;
+use rota_ids::OpKind;
 
 use super::constraints::thing;
 
@@ -60,8 +61,8 @@ fn steps(order: &Order) -> Vec<(&str, &str)> {
     let mut pairs: Vec<(&str, &str)> = Vec::new();
     if let (Some(first), Some(then)) = (&order.first, &order.then) {
         // A stop or demote order implies the reverse start order.
-        match order.first_action.as_deref() {
-            Some("stop" | "demote") => pairs.push((then, first)),
+        match order.first_action.as_deref().map(OpKind::from_name) {
+            Some(OpKind::Stop | OpKind::Demote) => pairs.push((then, first)),
             _ => pairs.push((first, then)),
         }
     }

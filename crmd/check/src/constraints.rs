@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use rota_cib::constraint::{Colocation, Constraint, Order, OrderKind, ResourceSet};
 use rota_cib::resource::{Clone_, CloneChild, Resource};
 use rota_cib::{Cib, Score, Text};
+use rota_ids::OpKind;
 use rota_transition::{Action, Graph, Task};
 
 use super::{Finding, active, ancestors, circles};
@@ -83,7 +84,8 @@ fn starts<'g>(graph: &'g Graph, thing: &Thing<'_>) -> Vec<&'g Action> {
         .iter()
         .filter(|a| match &a.task {
             Task::Resource(op) => {
-                op.operation == "start" && thing.primitives().iter().any(|p| is_of(&op.resource, p))
+                op.kind() == OpKind::Start
+                    && thing.primitives().iter().any(|p| is_of(&op.resource, p))
             }
             _ => false,
         })
@@ -122,7 +124,9 @@ fn steps(order: &Order) -> Vec<(&Text, &Text)> {
 
 /// Whether this is an unconditional, mandatory start order that needs all instances.
 fn counts(order: &Order) -> bool {
-    let start = |action: &Option<Text>| action.as_deref().unwrap_or("start") == "start";
+    let start = |action: &Option<Text>| {
+        action.as_deref().is_none_or(|name| OpKind::from_name(name) == OpKind::Start)
+    };
     let by_default = order.unknown_kind.is_none() && order.score.is_none();
     order.lifetime.is_empty()
         && order.kind.map_or(by_default, |kind| kind == OrderKind::Mandatory)
@@ -137,7 +141,7 @@ fn plain(set: &ResourceSet) -> bool {
         && set.require_all != Some(false)
         && set.role.is_none()
         && set.kind.is_none_or(|k| k == OrderKind::Mandatory)
-        && set.action.as_deref().unwrap_or("start") == "start"
+        && set.action.as_deref().is_none_or(|name| OpKind::from_name(name) == OpKind::Start)
 }
 
 fn one(graph: &Graph, first: &Thing<'_>, then: &Thing<'_>) -> bool {
@@ -195,11 +199,11 @@ fn final_places<'c>(cib: &'c Cib, graph: &'c Graph) -> Places<'c> {
     let mut fenced: Vec<&str> = Vec::new();
     for action in &graph.actions {
         match (&action.task, &action.node) {
-            (Task::Resource(op), Some(node)) => match op.operation.as_str() {
-                "stop" | "migrate_to" => {
+            (Task::Resource(op), Some(node)) => match op.kind() {
+                OpKind::Stop | OpKind::MigrateTo => {
                     places.stays.remove(op.resource.as_str());
                 }
-                "start" | "migrate_from" => {
+                OpKind::Start | OpKind::MigrateFrom => {
                     places.starts.insert(&op.resource, (action, node.as_str()));
                 }
                 _ => {}

@@ -13,6 +13,7 @@ use std::fmt;
 use rota_cib::resource::{AgentClass, Primitive, Resource};
 use rota_cib::status::{NodeState, OperationRecord};
 use rota_cib::{Cib, Text};
+use rota_ids::OpKind;
 use rota_transition::{ActionId, FenceAction, Graph, ResourceOp, Task};
 
 /// A violation found in a transition.
@@ -253,10 +254,10 @@ fn places(cib: &Cib, graph: &Graph, findings: &mut Vec<Finding>) {
         if there(cib, node.as_str()) == Some(false) {
             findings.push(Finding::NotOnline { action: action.id, node: node.0.clone() });
         }
-        if op.operation == "start" && standby(cib, node.as_str()) {
+        if op.kind() == OpKind::Start && standby(cib, node.as_str()) {
             findings.push(Finding::StartOnStandby { action: action.id, node: node.0.clone() });
         }
-        if op.operation == "start" && fenced.contains(&node.as_str()) {
+        if op.kind() == OpKind::Start && fenced.contains(&node.as_str()) {
             findings.push(Finding::StartOnFenced { action: action.id, node: node.0.clone() });
         }
     }
@@ -265,7 +266,7 @@ fn places(cib: &Cib, graph: &Graph, findings: &mut Vec<Finding>) {
 /// Whether the records of one resource on one node say that it is active there.
 fn active(operations: &[OperationRecord]) -> bool {
     // A pending start may have taken effect. A pending probe shows nothing.
-    let starting = |o: &OperationRecord| o.op_status == -1 && o.operation == "start";
+    let starting = |o: &OperationRecord| o.op_status == -1 && o.kind() == OpKind::Start;
     let mut records: Vec<&OperationRecord> = operations
         .iter()
         .filter(|o| o.interval_ms == 0 && o.op_status != 1)
@@ -273,11 +274,12 @@ fn active(operations: &[OperationRecord]) -> bool {
         .collect();
     // A pending record without a call id sorts last.
     records.sort_by_key(|o| if o.call_id < 0 { i64::MAX } else { o.call_id });
-    records.iter().rev().find_map(|o| match (o.operation.as_str(), o.rc) {
-        ("start", _) if starting(o) => Some(true),
-        ("stop" | "monitor", 7) | ("stop", 0) => Some(false),
-        ("migrate_to", 0) => Some(false),
-        ("start" | "promote" | "demote" | "migrate_from", 0) | ("monitor", 0 | 8) => Some(true),
+    records.iter().rev().find_map(|o| match (o.kind(), o.rc) {
+        (OpKind::Start, _) if starting(o) => Some(true),
+        (OpKind::Stop | OpKind::Monitor, 7) | (OpKind::Stop, 0) => Some(false),
+        (OpKind::MigrateTo, 0) => Some(false),
+        (OpKind::Start | OpKind::Promote | OpKind::Demote | OpKind::MigrateFrom, 0)
+        | (OpKind::Monitor, 0 | 8) => Some(true),
         _ => None,
     }) == Some(true)
 }
@@ -313,7 +315,7 @@ fn recoveries(cib: &Cib, graph: &Graph, fences: bool, findings: &mut Vec<Finding
     }
     for action in &graph.actions {
         let (Task::Resource(op), Some(node)) = (&action.task, &action.node) else { continue };
-        if op.operation != "start" {
+        if op.kind() != OpKind::Start {
             continue;
         }
         let Some(places) = active_on.get(op.resource.as_str()) else { continue };
@@ -328,7 +330,7 @@ fn recoveries(cib: &Cib, graph: &Graph, fences: bool, findings: &mut Vec<Finding
                     && match &a.task {
                         Task::Resource(other) => {
                             other.resource == op.resource
-                                && (other.operation == "stop" || finds_nothing(other))
+                                && (other.kind() == OpKind::Stop || finds_nothing(other))
                                 && a.node.as_ref().is_some_and(|n| n.0 == state.uname)
                         }
                         Task::Fence { target, action, .. } => {

@@ -3,7 +3,7 @@
 use rota_cib::resource::{CloneChild, Resource};
 use rota_cib::status::{NodeState, OperationRecord};
 use rota_cib::{Cib, Text};
-use rota_ids::leaf;
+use rota_ids::{OpKind, leaf};
 use rota_transition::{FenceAction, Graph, Task};
 
 use super::{Finding, ancestors, finds_nothing, there};
@@ -11,11 +11,11 @@ use super::{Finding, ancestors, finds_nothing, there};
 /// Whether the records of one instance on one node say that it is promoted there.
 fn is_promoted(operations: &[OperationRecord]) -> bool {
     let ended = operations.iter().filter(|o| o.interval_ms == 0);
-    let last = ended.filter(|o| o.operation != "notify").max_by_key(|o| o.call_id);
-    last.is_some_and(|o| match (o.operation.as_str(), o.rc, o.op_status) {
-        ("promote", 0, 0) | ("monitor", 8 | 191, 0) => true,
+    let last = ended.filter(|o| o.kind() != OpKind::Notify).max_by_key(|o| o.call_id);
+    last.is_some_and(|o| match (o.kind(), o.rc, o.op_status) {
+        (OpKind::Promote, 0, 0) | (OpKind::Monitor, 8 | 191, 0) => true,
         // After a failed demote, the instance may still be promoted.
-        ("demote", rc, status) => o.has_failed() && (rc, status) != (7, 0),
+        (OpKind::Demote, rc, status) => o.has_failed() && (rc, status) != (7, 0),
         _ => false,
     })
 }
@@ -47,14 +47,14 @@ pub(super) fn promotions(cib: &Cib, graph: &Graph, fences: bool, findings: &mut 
         let (Task::Resource(op), Some(node)) = (&action.task, &action.node) else { continue };
         let resource = op.leaf();
         let most = promotables.iter().find(|(id, _)| *id == resource).map(|(_, most)| *most);
-        let Some(most) = most.filter(|_| op.operation == "promote") else { continue };
+        let Some(most) = most.filter(|_| op.kind() == OpKind::Promote) else { continue };
         let before = ancestors(graph, action.id);
         let is_taken_down = |state: &NodeState| {
             graph.actions.iter().any(|other| {
                 before[other.id.index()]
                     && match &other.task {
                         Task::Resource(down) => {
-                            (matches!(down.operation.as_str(), "demote" | "stop")
+                            (matches!(down.kind(), OpKind::Demote | OpKind::Stop)
                                 || finds_nothing(down))
                                 && down.leaf() == resource
                                 && other.node.as_ref().is_some_and(|n| n.0 == state.uname)

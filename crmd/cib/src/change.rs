@@ -246,10 +246,7 @@ pub fn apply_with(
             status(record::forget(cib, resource, node.as_deref(), filter, rules))
         }
         Change::SetAttribute(asked) => {
-            match (
-                attribute::change(cib, asked, rules).map_err(Refused::NoSuchNode)?,
-                asked.lifetime,
-            ) {
+            match (attribute::change(cib, asked, rules)?, asked.lifetime) {
                 (false, _) => Effect::Nothing,
                 (true, Lifetime::Forever) => Effect::NodeAttribute,
                 (true, Lifetime::UntilReboot) => Effect::Status,

@@ -2,6 +2,7 @@
 
 pub(crate) mod spelling;
 
+use rota_ids::OpKind;
 use serde::{Deserialize, Serialize};
 
 use crate::rule::Rule;
@@ -181,13 +182,7 @@ pub enum OrderKind {
 
 /// The inverse action in a symmetrical order ("Pacemaker Explained", symmetrical), if there is one.
 pub fn opposite_action(action: &str) -> Option<&'static str> {
-    match action {
-        "start" => Some("stop"),
-        "stop" => Some("start"),
-        "promote" => Some("demote"),
-        "demote" => Some("promote"),
-        _ => None,
-    }
+    OpKind::from_name(action).inverse().map(OpKind::name)
 }
 
 impl OrderKind {

@@ -129,6 +129,29 @@ pub fn is_used(config: &Config) -> bool {
     })
 }
 
+/// Why a resource defines no valid node. Each text is a noun phrase for [`Invalid::what`].
+#[derive(Debug, thiserror::Error)]
+enum DefinitionError {
+    #[error("the node name {0:?}")]
+    InvalidName(String),
+    #[error("a second node named {0}")]
+    DuplicateName(NodeName),
+    #[error("a guest node with the name of the resource {0}")]
+    NameOfResource(NodeName),
+    #[error("a remote connection inside a group, clone or bundle")]
+    NestedConnection,
+    #[error("a guest node in a clone or bundle")]
+    ClonedGuest,
+    #[error("reconnect_interval={0}, which is not a duration,")]
+    InvalidReconnectInterval(Text),
+    #[error("the network '{0}', which is not a new NAME with an address (NAME:IP),")]
+    InvalidNetwork(Text),
+    #[error("fence_when_lost={rule}, which names the unknown network '{network}',")]
+    UnknownNetwork { rule: Text, network: Text },
+    #[error("{parameter}={value}, which is not a port,")]
+    InvalidPort { parameter: Text, value: Text },
+}
+
 /// All definitions, in configured order.
 pub fn read(config: &Config, now: WallTime, zone: &Zone) -> Vec<Result<Definition, Invalid>> {
     if !is_used(config) {
@@ -145,16 +168,21 @@ pub fn read(config: &Config, now: WallTime, zone: &Zone) -> Vec<Result<Definitio
             let checked = found.and_then(|it: Definition| {
                 let name = &it.name;
                 if name.check().is_err() {
-                    Err(format!("the node name {:?}", name.as_str()))
+                    Err(DefinitionError::InvalidName(name.as_str().into()))
                 } else if !taken.insert(name.as_str().to_ascii_lowercase()) {
-                    Err(format!("a second node named {name}"))
+                    Err(DefinitionError::DuplicateName(name.clone()))
                 } else if it.kind != Kind::Host && ids.contains(name.as_str()) {
-                    Err(format!("a guest node with the name of the resource {name}"))
+                    Err(DefinitionError::NameOfResource(name.clone()))
                 } else {
                     Ok(it)
                 }
             });
-            all.push(checked.map_err(|what| Invalid { resource: resource.clone(), what }));
+            all.push(
+                checked.map_err(|error| Invalid {
+                    resource: resource.clone(),
+                    what: error.to_string(),
+                }),
+            );
         }
     }
     all
@@ -163,17 +191,13 @@ pub fn read(config: &Config, now: WallTime, zone: &Zone) -> Vec<Result<Definitio
 fn of_resource<'c>(
     top: &'c Resource,
     context: &RuleContext<'c>,
-) -> Vec<(&'c Text, Result<Definition, String>)> {
+) -> Vec<(&'c Text, Result<Definition, DefinitionError>)> {
     let of_primitive = |primitive: &'c Primitive| {
         let found = match top {
             Resource::Primitive(_) if is_remote(primitive) => Some(host(primitive, context)),
-            _ if is_remote(primitive) => {
-                Some(Err("a remote connection inside a group, clone or bundle".to_owned()))
-            }
+            _ if is_remote(primitive) => Some(Err(DefinitionError::NestedConnection)),
             Resource::Primitive(_) | Resource::Group(_) => guest(primitive, context),
-            _ => {
-                names_guest(primitive).then(|| Err("a guest node in a clone or bundle".to_owned()))
-            }
+            _ => names_guest(primitive).then_some(Err(DefinitionError::ClonedGuest)),
         };
         Some((&primitive.id, found?))
     };
@@ -189,7 +213,10 @@ fn names_guest(primitive: &Primitive) -> bool {
     pairs.into_iter().any(|pair| pair.name.as_deref() == Some("remote-node"))
 }
 
-fn host<'c>(primitive: &'c Primitive, context: &RuleContext<'c>) -> Result<Definition, String> {
+fn host<'c>(
+    primitive: &'c Primitive,
+    context: &RuleContext<'c>,
+) -> Result<Definition, DefinitionError> {
     let params = resolve(&primitive.parameters, None, context);
     let meta = resolve(&primitive.meta, None, context);
     let (role, flag) = (meta.get("target-role"), |name| parse_bool(meta.get(name)?));
@@ -202,7 +229,7 @@ fn host<'c>(primitive: &'c Primitive, context: &RuleContext<'c>) -> Result<Defin
     };
     if let Some(value) = params.get("reconnect_interval") {
         host.reconnect_interval = parse_duration(value)
-            .ok_or_else(|| format!("reconnect_interval={value}, which is not a duration,"))?;
+            .ok_or_else(|| DefinitionError::InvalidReconnectInterval(value.clone()))?;
     }
     for word in words(params.get("networks").map_or("", |it| it)) {
         let parsed = word.split_once(':').and_then(|(name, at)| Some((name, at.parse().ok()?)));
@@ -211,9 +238,9 @@ fn host<'c>(primitive: &'c Primitive, context: &RuleContext<'c>) -> Result<Defin
                 && name.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '_'))
                 && host.network_names().all(|known| known != name)
         };
-        let (name, address) = parsed.filter(|(name, _)| is_new(name)).ok_or_else(|| {
-            format!("the network '{word}', which is not a new NAME with an address (NAME:IP),")
-        })?;
+        let (name, address) = parsed
+            .filter(|(name, _)| is_new(name))
+            .ok_or_else(|| DefinitionError::InvalidNetwork(word.into()))?;
         host.networks.push((name.into(), address));
     }
     host.fence_when_lost = loss_rule(params.get("fence_when_lost").map_or("", |it| it), &host)?;
@@ -224,11 +251,12 @@ fn words(list: &str) -> impl Iterator<Item = &str> {
     list.split([' ', ',']).filter(|word| !word.is_empty())
 }
 
-fn loss_rule(value: &str, host: &Definition) -> Result<Vec<Vec<Text>>, String> {
+fn loss_rule(value: &str, host: &Definition) -> Result<Vec<Vec<Text>>, DefinitionError> {
     let all = || host.network_names().map(Text::from);
     let known = |name: &str| {
-        all().find(|known| known == name).ok_or_else(|| {
-            format!("fence_when_lost={value}, which names the unknown network '{name}',")
+        all().find(|known| known == name).ok_or_else(|| DefinitionError::UnknownNetwork {
+            rule: value.into(),
+            network: name.into(),
         })
     };
     match value.trim() {
@@ -238,16 +266,19 @@ fn loss_rule(value: &str, host: &Definition) -> Result<Vec<Vec<Text>>, String> {
     }
 }
 
-fn port(values: &Resolved<'_>, name: &str) -> Result<u16, String> {
+fn port(values: &Resolved<'_>, name: &str) -> Result<u16, DefinitionError> {
     let Some(value) = values.get(name) else { return Ok(DEFAULT_PORT) };
     let port = value.trim().parse().ok().filter(|port| *port != 0);
-    port.ok_or_else(|| format!("{name}={value}, which is not a port,"))
+    port.ok_or_else(|| DefinitionError::InvalidPort {
+        parameter: name.into(),
+        value: value.clone(),
+    })
 }
 
 fn guest<'c>(
     primitive: &'c Primitive,
     context: &RuleContext<'c>,
-) -> Option<Result<Definition, String>> {
+) -> Option<Result<Definition, DefinitionError>> {
     let meta = resolve(&primitive.meta, None, context);
     let name = meta.get("remote-node").filter(|name| !name.is_empty())?;
     Some(port(&meta, "remote-port").map(|port| Definition {

@@ -1,5 +1,6 @@
 //! Resources: primitives, groups, clones, bundles, and their operations.
 
+use rota_ids::OpKind;
 use serde::{Deserialize, Serialize};
 
 use crate::Text;
@@ -142,12 +143,19 @@ impl Operation {
         parse_duration(&self.interval).is_some_and(|interval| !interval.is_zero())
     }
 
+    /// The parsed operation name.
+    pub fn kind(&self) -> OpKind {
+        OpKind::from_name(&self.name)
+    }
+
     /// Whether the operation is ignored because it changes state and has an interval. A recurring promote would promote
     /// every replica. Pacemaker 2.1.5 ignores the same operations.
     pub fn is_void(&self) -> bool {
-        const STEPS: [&str; 7] =
-            ["start", "stop", "promote", "demote", "migrate_to", "migrate_from", "reload-agent"];
-        STEPS.contains(&self.name.as_str()) && self.recurs()
+        use OpKind::{Demote, MigrateFrom, MigrateTo, Promote, ReloadAgent, Start, Stop};
+        matches!(
+            self.kind(),
+            Start | Stop | Promote | Demote | MigrateTo | MigrateFrom | ReloadAgent
+        ) && self.recurs()
     }
 }
 

@@ -3,13 +3,14 @@
 //! Absent fields are not serialised: there are hundreds of thousands of records. The format must
 //! therefore carry names (MessagePack with names does).
 
-mod legacy;
+mod marks;
 
+use rota_ids::OpKind;
 use serde::{Deserialize, Serialize};
 
 use crate::nvset::NvSet;
 use crate::{Shared, Text};
-pub use legacy::Mark;
+pub use marks::Mark;
 
 /// The status section of a CIB.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -303,6 +304,11 @@ pub const fn state_of_exit(rc: i32) -> i32 {
 }
 
 impl OperationRecord {
+    /// The parsed operation name.
+    pub fn kind(&self) -> OpKind {
+        OpKind::from_name(&self.operation)
+    }
+
     /// The exit code that was expected, from the transition key; 0 if there is none.
     pub fn expected_rc(&self) -> i32 {
         let key = self.transition_key.as_deref().unwrap_or_default();
@@ -311,7 +317,7 @@ impl OperationRecord {
 
     /// Whether the operation is a probe (a non-recurring monitor).
     pub fn is_probe(&self) -> bool {
-        self.operation == "monitor" && self.interval_ms == 0
+        self.kind() == OpKind::Monitor && self.interval_ms == 0
     }
 
     /// Whether the operation failed. A probe that determines the state has not, and neither has a degraded result
@@ -345,11 +351,11 @@ impl OperationRecord {
     }
 
     pub(crate) fn slots_if(&self, resource: &str, has_failed: bool) -> Vec<Text> {
-        if self.operation == "notify" {
+        if self.kind() == OpKind::Notify {
             return vec![self.key.clone().unwrap_or_else(|| format!("{resource}_notify_0").into())];
         }
-        let last = match self.operation.as_str() {
-            "migrate_to" | "migrate_from" => operation_key(resource, &self.operation, 0),
+        let last = match self.kind() {
+            OpKind::MigrateTo | OpKind::MigrateFrom => operation_key(resource, &self.operation, 0),
             _ => Text::from(format!("{resource}_last_0")),
         };
         let failure = || Text::from(format!("{resource}_last_failure_0"));

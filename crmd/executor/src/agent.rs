@@ -35,7 +35,7 @@ pub struct AgentOutcome {
     /// Milliseconds that it was queued.
     pub queue_ms: i64,
     /// The parameter metadata of the agent on that host, if readable.
-    pub agent: Option<rota_policy::agents::AgentParams>,
+    pub agent: Option<rota_transition::digest::AgentParams>,
     /// The nodes that a fence device lists, with their names there, if it was asked for them.
     #[serde(default)]
     pub listed: Option<Plugs>,

@@ -1,6 +1,6 @@
 //! The agent and parameters that an instance runs with.
 
-use rota_ids::Text;
+use rota_ids::{OpKind, Text};
 use rota_transition::{Digests, Params, ResourceOp};
 use serde::{Deserialize, Serialize};
 
@@ -38,7 +38,7 @@ impl Definition {
     pub fn of(op: &ResourceOp) -> Self {
         // A migrating instance arrives with the reloadable parameters that it had.
         let digest =
-            if op.operation == "migrate_from" { &op.digests.all } else { &op.digests.start };
+            if op.kind() == OpKind::MigrateFrom { &op.digests.all } else { &op.digests.start };
         Self {
             class: op.class.clone(),
             provider: op.provider.clone(),

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use rota_ids::OpKind;
 use rota_instance::probe::{Next, Probe};
 use rota_instance::{OcfCode, Op, Role};
 use rota_transition::ResourceOp;
@@ -71,7 +72,9 @@ impl Job {
     pub fn call(&self) -> ResourceOp {
         let call = self.addressed(self.definition().as_deref());
         match self.stage {
-            Stage::Verify(_) => ResourceOp { operation: "monitor".into(), is_probe: true, ..call },
+            Stage::Verify(_) => {
+                ResourceOp { operation: OpKind::Monitor.into(), is_probe: true, ..call }
+            }
             Stage::Act(_) | Stage::Observe(..) => call,
         }
     }

@@ -1,6 +1,6 @@
 //! Action requests from the DC, and their fencing token.
 
-use rota_ids::{BootId, Term, Text, ViewId};
+use rota_ids::{BootId, OpKind, Term, Text, ViewId};
 use rota_instance::IntentId;
 use rota_transition::{Interval, ResourceOp};
 use serde::{Deserialize, Serialize};
@@ -88,7 +88,7 @@ impl Order {
     pub fn brings_up(&self) -> bool {
         let OrderTask::Run(op) = &self.task else { return false };
         op.class != "stonith"
-            && matches!(op.operation.as_str(), "start" | "promote" | "migrate_from")
+            && matches!(op.kind(), OpKind::Start | OpKind::Promote | OpKind::MigrateFrom)
     }
 }
 

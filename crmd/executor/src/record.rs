@@ -1,7 +1,7 @@
 //! Operation records in Pacemaker's format.
 
 use rota_cib::status::{self, OperationRecord};
-use rota_ids::NodeName;
+use rota_ids::{NodeName, OpKind};
 use rota_instance::OcfCode;
 use rota_transition::{Digests, ResourceOp};
 
@@ -22,7 +22,7 @@ pub fn completed(
 ) -> OperationRecord {
     let status = match outcome.status {
         // A stop that never ran is no reason to fence.
-        ExecStatus::NotExecuted if op.operation == "stop" => ExecStatus::NotInstalled,
+        ExecStatus::NotExecuted if op.kind() == OpKind::Stop => ExecStatus::NotInstalled,
         other => other,
     };
     // A failure is dated by its end, or a long timeout would expire before it is reported.

@@ -9,7 +9,7 @@ mod message;
 
 use std::collections::BTreeSet;
 
-use rota_ids::{Incarnation, Moment, NodeId, NodeName, Text};
+use rota_ids::{Incarnation, Moment, NodeId, NodeName, OpKind, Text};
 use rota_instance::{Op, ProbeCause};
 use rota_transition::{OpKey, ResourceOp};
 use serde::{Deserialize, Serialize};
@@ -305,9 +305,13 @@ impl RemoteNode {
         let running = self.executor.memory().running.keys();
         for resource in running.filter(|it| !stopping.contains(*it)).cloned().collect::<Vec<_>>() {
             let stop = ResourceOp {
-                key: OpKey { resource: resource.clone(), operation: "stop".into(), interval: 0 },
+                key: OpKey {
+                    resource: resource.clone(),
+                    operation: OpKind::Stop.into(),
+                    interval: 0,
+                },
                 resource,
-                operation: "stop".into(),
+                operation: OpKind::Stop.into(),
                 timeout_ms: OWN_STOP_TIMEOUT_MS,
                 ..ResourceOp::default()
             };

@@ -11,12 +11,12 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 use rota_executor::{AgentOutcome, ExecStatus, RunId};
-use rota_ids::{NodeName, Text};
-use rota_policy::agents::AgentParams;
+use rota_ids::{NodeName, OpKind, Text};
 use rota_runner::{
     Agent, Config, InFlight, Keeper, OcfCode, OpId, Outcome, Recovered, Request, Runner, Status,
 };
 use rota_transition::ResourceOp;
+use rota_transition::digest::AgentParams;
 
 use self::output::Expected;
 
@@ -191,8 +191,8 @@ pub fn request(
     let agent = Agent::new(class, op.provider.as_deref().unwrap_or_default(), &op.agent)
         .map_err(|error| error.to_string())?;
     // Outside OCF, `status` is another name for `monitor`.
-    let is_monitor_alias = op.operation == "status" && op.class != "ocf";
-    let verb = if is_monitor_alias { "monitor" } else { op.operation.as_str() };
+    let is_monitor_alias = op.kind() == OpKind::Status && op.class != "ocf";
+    let verb = if is_monitor_alias { OpKind::Monitor.name() } else { op.operation.as_str() };
     let action = verb.parse().map_err(|verb| format!("agents have no action '{verb}'"))?;
     let interval = Duration::from_millis(u64::from(op.interval));
     Ok(Request {

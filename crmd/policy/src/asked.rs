@@ -29,6 +29,15 @@ pub enum Semantics {
     Live,
 }
 
+/// Rules 1 to 4 of [`Semantics::Live`], in that order.
+#[derive(Clone, Copy)]
+pub(crate) enum LiveRule {
+    NoLateFencing,
+    StablePromotion,
+    CompleteRecovery,
+    StayIfMoveBlocked,
+}
+
 /// Options for one scheduler run.
 #[derive(Clone, Debug, Default)]
 pub struct Options {
@@ -77,4 +86,17 @@ pub struct Options {
     pub needs_device: bool,
     /// The system time zone, for hours, weekdays and dates without a zone in rules.
     pub zone: Zone,
+}
+
+impl Options {
+    /// Whether a rule applies. Callers written before [`Semantics`] enable the rules one by one.
+    pub(crate) fn applies(&self, rule: LiveRule) -> bool {
+        self.semantics == Semantics::Live
+            || match rule {
+                LiveRule::NoLateFencing => self.forgives,
+                LiveRule::StablePromotion => self.serves_on,
+                LiveRule::CompleteRecovery => self.awaits_recovery,
+                LiveRule::StayIfMoveBlocked => self.stays_if_held,
+            }
+    }
 }

@@ -7,7 +7,7 @@ use rota_cib::{Cib, Config, Text};
 use rota_ids::{NodeName, WallTime, leaf};
 use rota_transition::Task;
 
-use crate::asked::Options;
+use crate::asked::{LiveRule, Options};
 use crate::facts::state;
 use crate::plan::{Plan, of};
 
@@ -20,7 +20,7 @@ pub(crate) fn better(
     now: WallTime,
     options: &Options,
 ) -> Option<(Plan, Options)> {
-    let held = Some(first).filter(|_| options.stays_if_held()).map(held)?;
+    let held = Some(first).filter(|_| options.applies(LiveRule::StayIfMoveBlocked)).map(held)?;
     if held.is_empty() {
         return None;
     }
@@ -31,7 +31,9 @@ pub(crate) fn better(
 
 /// The options of the plan that is finally chosen, for explaining it.
 pub(crate) fn heeded(cib: &Cib, now: WallTime, options: Options) -> Options {
-    let first = options.stays_if_held().then(|| of(state(cib, now, &options), None, &options));
+    let first = options
+        .applies(LiveRule::StayIfMoveBlocked)
+        .then(|| of(state(cib, now, &options), None, &options));
     let found = first.and_then(|first| better(&first, None, cib, now, &options));
     found.map_or(options, |(_, options)| options)
 }

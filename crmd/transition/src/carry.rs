@@ -5,6 +5,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use rota_ids::OpKind;
+
 use crate::action::Progress;
 use crate::executor::Executor;
 use crate::graph::{Action, ActionId, FenceAction, Graph, Part, Task, UnitId};
@@ -245,7 +247,7 @@ impl Executor {
 /// post notification makes the replicas apply their backlog and stop replicating. A failed stop is announced only after
 /// fencing, because the instance may still run.
 pub fn is_told_if_it_fails(operation: &str) -> bool {
-    matches!(operation, "start" | "promote" | "demote")
+    matches!(OpKind::from_name(operation), OpKind::Start | OpKind::Promote | OpKind::Demote)
 }
 
 /// Whether an action belongs to this transition alone. A probe does not: the next transition may adopt it.

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use rota_ids::{NodeName, Text, leaf};
+use rota_ids::{NodeName, OpKind, Text, leaf};
 use serde::{Deserialize, Serialize};
 
 /// An action within its graph: an index into [`Graph::actions`].
@@ -283,9 +283,14 @@ pub struct ResourceOp {
 }
 
 impl ResourceOp {
+    /// The parsed operation name.
+    pub fn kind(&self) -> OpKind {
+        OpKind::from_name(&self.operation)
+    }
+
     /// Whether this is a clone notification.
     pub fn is_notification(&self) -> bool {
-        self.operation == "notify"
+        self.kind() == OpKind::Notify
     }
 
     /// Whether the resource is a guest node's connection, for which no agent runs.
@@ -297,7 +302,7 @@ impl ResourceOp {
 
     /// Whether this is a monitor or probe.
     pub fn is_look(&self) -> bool {
-        self.operation == "monitor"
+        self.kind() == OpKind::Monitor
     }
 
     /// Whether the resource is an instance of a promotable clone.
@@ -325,6 +330,13 @@ pub struct OpKey {
     pub operation: Text,
     /// The interval.
     pub interval: Interval,
+}
+
+impl OpKey {
+    /// The parsed operation name.
+    pub fn kind(&self) -> OpKind {
+        OpKind::from_name(&self.operation)
+    }
 }
 
 impl fmt::Display for OpKey {

@@ -6,6 +6,7 @@
 pub mod abort;
 pub mod action;
 mod carry;
+pub mod digest;
 pub mod dot;
 pub mod executor;
 pub mod graph;

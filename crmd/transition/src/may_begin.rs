@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use rota_ids::NodeName;
+use rota_ids::{NodeName, OpKind};
 
 use crate::action::Progress;
 use crate::executor::Executor;
@@ -72,7 +72,7 @@ fn count(of: &BTreeMap<NodeName, u32>, host: &NodeName) -> u32 {
 /// Whether a step of a clone begins with this action: a notification before it, or the promotion.
 fn begins_unit(action: &Action) -> bool {
     let is_before = action.unit.is_some_and(|place| place.part == Part::Before);
-    is_before || matches!(&action.task, Task::Resource(op) if op.operation == "promote")
+    is_before || matches!(&action.task, Task::Resource(op) if op.kind() == OpKind::Promote)
 }
 
 /// Whether this is a monitor with a `start-delay`. It takes no slot, or eight delayed monitors would block their node
@@ -84,5 +84,5 @@ pub(crate) fn is_delayed(action: &Action) -> bool {
 /// Whether it is one of the actions of a live migration.
 pub(crate) fn is_migration(action: &Action) -> bool {
     matches!(&action.task, Task::Resource(op)
-        if matches!(op.operation.as_str(), "migrate_to" | "migrate_from"))
+        if op.kind().is_migration())
 }

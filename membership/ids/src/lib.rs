@@ -6,12 +6,14 @@ pub mod duration;
 mod moment;
 mod names;
 mod numbers;
+mod op_kind;
 pub mod shell;
 pub mod xml;
 
 pub use moment::{Moment, WallTime};
 pub use names::{BadNodeName, NODE_NAME_MAX, NodeName, leaf};
 pub use numbers::{BootId, Incarnation, LinkId, Machine, NodeId, StartId, Term, ViewId};
+pub use op_kind::OpKind;
 
 /// Short strings that are cheap to clone: up to 23 bytes in place, longer ones shared.
 pub type Text = smol_str::SmolStr;

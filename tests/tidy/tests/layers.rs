@@ -59,7 +59,8 @@ fn history_markers_and_side_tables_are_used_only_by_legacy_code() {
     ];
     let mut found = Vec::new();
     for source in sources(&top().join("crmd")) {
-        if !source.name.contains("/src/") || source.name.contains("/legacy") {
+        let is_exempt = source.name.contains("/legacy") || source.name.ends_with("/marks.rs");
+        if !source.name.contains("/src/") || is_exempt {
             continue;
         }
         let text: String =

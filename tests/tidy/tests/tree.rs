@@ -34,13 +34,13 @@ const PURE: [(&str, &[&str]); 18] = [
     ),
     ("crmd/tree", &["quick-xml", "thiserror"]),
     ("crmd/access", &[]),
-    ("crmd/transition", &["serde"]),
+    ("crmd/transition", &["md-5", "serde"]),
     ("crmd/instance", &["serde"]),
     ("crmd/executor", &["rmp-serde", "serde"]),
     ("crmd/check", &[]),
     ("crmd/protocol", &["rmp-serde", "serde", "serde_bytes", "thiserror"]),
     ("crmd/status", &["serde"]),
-    ("crmd/policy", &["md-5", "regex", "rustc-hash", "serde", "smol_str", "thiserror"]),
+    ("crmd/policy", &["regex", "rustc-hash", "serde", "smol_str", "thiserror"]),
     (
         "crmd/replica",
         // raft logs through slog, and draws its election timeouts itself.

@@ -2,8 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::Rules;
 use super::record::{node_state, replace};
+use super::{Refused, Rules};
 use crate::nvset::{NvPair, NvSet};
 use crate::value::parse_score;
 use crate::{Cib, Score, Text};
@@ -100,12 +100,16 @@ pub(super) fn added(old: Option<&str>, number: i32) -> Text {
     Text::from((old + Score::new(number)).to_string())
 }
 
-/// Updates a node attribute and returns whether it changed. The error holds the id of an unconfigured node.
-pub(super) fn change(cib: &mut Cib, change: &AttributeChange, rules: Rules) -> Result<bool, Text> {
+/// Updates a node attribute and returns whether it changed.
+pub(super) fn change(
+    cib: &mut Cib,
+    change: &AttributeChange,
+    rules: Rules,
+) -> Result<bool, Refused> {
     let (prefix, sets) = match change.lifetime {
         Lifetime::Forever => {
             let node = cib.config.nodes.iter_mut().find(|node| node.id == change.node);
-            let node = node.ok_or_else(|| change.node.clone())?;
+            let node = node.ok_or_else(|| Refused::NoSuchNode(change.node.clone()))?;
             match change.kind {
                 AttributeKind::Plain => ("nodes", &mut node.attributes),
                 AttributeKind::Utilization => ("nodes-utilization", &mut node.utilization),

@@ -1,6 +1,6 @@
 //! Changes of the status: nodes, operations, tickets.
 
-use rota_ids::{WallTime, leaf};
+use rota_ids::{OpKind, WallTime, leaf};
 use serde::{Deserialize, Serialize};
 
 use super::Rules;
@@ -221,12 +221,12 @@ fn add_record(history: &mut ResourceHistory, record: &OperationRecord, rules: Ru
         return;
     }
     let stopped =
-        record.operation == "stop" && record.op_status == DONE && !rules.has_failed(record);
+        record.kind() == OpKind::Stop && record.op_status == DONE && !rules.has_failed(record);
     if stopped {
         // A stop ends the recurring operations. Keep the last failure, unless it is a failed stop, which would get the
         // node fenced for a resource that has since stopped.
-        let is_over = |old: &OperationRecord| match old.operation.as_str() {
-            "stop" if rules != Rules::Unversioned => rules.has_failed(old),
+        let is_over = |old: &OperationRecord| match old.kind() {
+            OpKind::Stop if rules != Rules::Unversioned => rules.has_failed(old),
             _ => old.interval_ms > 0 && !rules.has_failed(old),
         };
         operations.retain(|old| !is_over(old));
@@ -308,7 +308,7 @@ fn forget_in(records: &mut Vec<OperationRecord>, filter: &OperationFilter, rules
     let mut unsure = None;
     records.retain(|record| {
         let is_gone = is_forgotten(record, filter, rules);
-        if is_gone && record.operation != "monitor" && rules.has_failed(record) {
+        if is_gone && record.kind() != OpKind::Monitor && rules.has_failed(record) {
             unsure = unsure.max(Some(record.call_id));
         }
         !is_gone

@@ -3,6 +3,8 @@
 //! The reader accepts plain renames (Master, Slave, `read` permissions, `master` elements) under any schema. This
 //! module relocates the settings that moved ("Changes in Pacemaker 2.0" in Pacemaker's release notes).
 
+use rota_ids::OpKind;
+
 use crate::change::xml_id;
 use crate::nvset::{NvPair, NvSet};
 use crate::resource::{Operation, Primitive, Resource};
@@ -136,7 +138,7 @@ fn primitive(primitive: &mut Primitive) {
 
 /// Removes `requires` from a start operation. It is now a resource meta attribute.
 fn take_requires(op: &mut Operation) -> Option<Text> {
-    if op.name != "start" {
+    if op.kind() != OpKind::Start {
         return None;
     }
     let at = op.attributes.iter().position(|(name, _)| name == "requires")?;

@@ -2,10 +2,13 @@
 
 use rota_cib::Text;
 use rota_cib::status::{OperationRecord, ResourceHistory};
+use rota_transition::digest::parameters_digest;
 
 use crate::act::actions::{Actions, Outdated, Verb};
 use crate::act::records::{hidden_only, is_memory};
+use crate::asked::LiveRule;
 use crate::assign::Assignment;
+use crate::history::marks;
 use crate::model::{Chore, Nid, NoQuorum, Requires, Rid};
 
 /// Finds recurring operations that run, and definitions that changed.
@@ -180,7 +183,7 @@ fn recurring(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, nid: Nid, op:
         return;
     }
     // A monitor whose first result was a failure has no other record, so only the marker shows its cancellation.
-    if crate::legacy::monitor_was_cancelled(op) {
+    if marks::monitor_was_cancelled(op) {
         return;
     }
     // Reschedule an operation whose result has expired or is still pending.
@@ -259,7 +262,7 @@ fn reload_has_failed(world: &Assignment<'_>, rid: Rid, nid: Nid) -> bool {
     let own = world.rscs[rid].records.iter().map(|&at| &world.records[at]);
     let mut ops = own.filter(|(_, on, _)| *on == nid).flat_map(|(.., history)| &history.operations);
     let present = || world.digest(world.planned(rid, Some(nid), Verb::Reload.name(), 0));
-    world.asked.awaits_recovery()
+    world.asked.applies(LiveRule::CompleteRecovery)
         && ops.any(|op| {
             is_memory(op) && op.operation == "reload-agent" && op.digest == Some(present())
         })
@@ -296,5 +299,5 @@ fn reloadable(world: &Assignment<'_>, rid: Rid, nid: Nid, op: &OperationRecord) 
         .filter(|(n, _)| listed.contains(&n.as_str()) && !n.starts_with("CRM_meta_"))
         .cloned()
         .collect();
-    crate::digest::of(&kept) == *recorded
+    parameters_digest(&kept) == *recorded
 }

@@ -1,6 +1,7 @@
 //! Housekeeping actions: clearing failures, deleting history and lifting shutdown locks.
 
 use crate::act::actions::{Actions, Aid, Verb, blank, edge};
+use crate::asked::LiveRule;
 use crate::assign::Assignment;
 use crate::model::{Chore, Nid, Rid};
 
@@ -63,7 +64,7 @@ fn clear(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, nid: Nid, why: &s
     }
     for stop in acts.all(rid, Verb::Stop) {
         // A failed start may be the only evidence that an orphan is active. Clearing it first can lose the stop.
-        if world.rscs[rid].orphan && !world.asked.awaits_recovery() {
+        if world.rscs[rid].orphan && !world.asked.applies(LiveRule::CompleteRecovery) {
             acts.order(aid, stop, edge::ORDER);
         } else if acts.acts[stop].node == Some(nid) {
             acts.order(stop, aid, edge::ORDER);

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::act::actions::{Actions, Aid, Edge, Extra, Outdated, Verb, blank, edge};
 use crate::act::changes::outdated_on;
+use crate::asked::LiveRule;
 use crate::assign::Assignment;
 use crate::model::{Nid, Rid};
 
@@ -20,7 +21,7 @@ pub(crate) fn consider(
     if !may(world, rid, (source, target), partial) {
         return;
     }
-    let is_compared = world.asked.awaits_recovery() || world.can_run(source);
+    let is_compared = world.asked.applies(LiveRule::CompleteRecovery) || world.can_run(source);
     match is_compared.then(|| outdated_on(world, rid, source)).flatten() {
         // A migrated resource keeps its old parameters, so the change would never apply. (Pacemaker migrates it
         // anyway.)

@@ -2,6 +2,7 @@
 
 use rota_cib::Text;
 use rota_cib::status::OperationRecord;
+use rota_transition::digest::parameters_digest;
 
 use crate::assign::Assignment;
 use crate::model::{Nid, Rid};
@@ -33,5 +34,5 @@ pub(super) fn hidden_only(
         .filter(|(n, _)| !(device && n.starts_with("pcmk_")))
         .cloned()
         .collect();
-    hidden && crate::digest::of(&open) == *recorded
+    hidden && parameters_digest(&open) == *recorded
 }

@@ -8,6 +8,7 @@ use super::Assign;
 use super::colocate::{self, Wish};
 use super::scratch::Toward;
 use super::seats::Seats;
+use crate::asked::LiveRule;
 use crate::assign::Assignment;
 use crate::model::{Cand, Nid, NoQuorum, Rid, Scores};
 use crate::score::{INF, sum, text};
@@ -160,8 +161,9 @@ fn the_well_first(world: &Assignment<'_>, order: &mut [(i32, Rid)]) {
     };
     let Some(last) = order.iter().rposition(is_well) else { return };
     // The sort is stable, so no other instances change order.
-    let is_stopped =
-        |child: Rid| world.asked.serves_on() && world.rscs[child].role <= Role::Stopped;
+    let is_stopped = |child: Rid| {
+        world.asked.applies(LiveRule::StablePromotion) && world.rscs[child].role <= Role::Stopped
+    };
     order[..=last]
         .sort_by_key(|&(_, child)| is_stopped(child) || is_promoted(child) && has_failed(child));
 }
@@ -169,7 +171,7 @@ fn the_well_first(world: &Assignment<'_>, order: &mut [(i32, Rid)]) {
 /// Whether an instance ranks last because a promotion failed on its node. Otherwise the promotion would be retried
 /// forever, demoting the working instance each time.
 pub(crate) fn comes_last(world: &Assignment<'_>, child: Rid) -> bool {
-    if !world.asked.serves_on() || world.failed_promotions.is_empty() {
+    if !world.asked.applies(LiveRule::StablePromotion) || world.failed_promotions.is_empty() {
         return false;
     }
     let Some(nid) = world.choice[child].assigned else { return false };

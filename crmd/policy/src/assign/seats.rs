@@ -3,6 +3,7 @@
 use rota_cib::constraint::Role;
 
 use super::promote::promoted_for_good;
+use crate::asked::LiveRule;
 use crate::assign::Assignment;
 use crate::model::Rid;
 
@@ -48,7 +49,8 @@ pub(crate) fn is_in_doubt(world: &Assignment<'_>, leaf: Rid) -> bool {
 
 fn holds_one(world: &Assignment<'_>, child: Rid) -> bool {
     let is_doubted = || world.leaves(child).iter().any(|&leaf| is_in_doubt(world, leaf));
-    world.asked.awaits_recovery() && (promoted_for_good(world, child) || is_doubted())
+    world.asked.applies(LiveRule::CompleteRecovery)
+        && (promoted_for_good(world, child) || is_doubted())
 }
 
 fn serves(world: &Assignment<'_>, child: Rid) -> bool {

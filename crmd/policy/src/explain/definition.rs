@@ -5,6 +5,7 @@ use rota_cib::resource::{CloneChild, Primitive, Resource};
 use rota_cib::secret::is_private;
 use rota_cib::status::OperationRecord;
 use rota_cib::{Config, Text};
+use rota_transition::digest::parameters_digest;
 use smol_str::format_smolstr;
 
 use crate::assign::Assignment;
@@ -47,7 +48,7 @@ pub(super) fn changes(
     if let Some(old) = before.and_then(|config| primitive(config, &rsc.conf_id)) {
         let found = differences(old, &now, &hidden);
         let then: Pairs = pairs_of(old).map(|(n, v)| (n.clone(), v.clone())).collect();
-        if !found.is_empty() && op.digest.as_ref() == Some(&crate::digest::of(&then)) {
+        if !found.is_empty() && op.digest.as_ref() == Some(&parameters_digest(&then)) {
             return found;
         }
     }
@@ -100,7 +101,7 @@ fn narrowed(op: &OperationRecord, now: &Pairs, hidden: &[&str]) -> Vec<Text> {
     for (at, (name, value)) in open.iter().enumerate() {
         let mut without = open.clone();
         without.remove(at);
-        if op.digest.as_ref() == Some(&crate::digest::of(&without)) {
+        if op.digest.as_ref() == Some(&parameters_digest(&without)) {
             return vec![match hidden.contains(&name.as_str()) || is_private(name, value) {
                 true => format_smolstr!("parameter {name} added (a secret)"),
                 false => format_smolstr!("parameter {name} added, {value}"),
@@ -111,7 +112,7 @@ fn narrowed(op: &OperationRecord, now: &Pairs, hidden: &[&str]) -> Vec<Text> {
         let secret: Vec<&str> = names.split_whitespace().collect();
         let rest: Pairs =
             open.iter().filter(|(n, _)| !secret.contains(&n.as_str())).cloned().collect();
-        if crate::digest::of(&rest) == *digest {
+        if parameters_digest(&rest) == *digest {
             let which = secret.join(" or ");
             return vec![format_smolstr!("parameter {which} (a secret)")];
         }

@@ -7,6 +7,7 @@ use rota_cib::constraint::Role;
 use rota_cib::status::{NodeState, OperationRecord, ResourceHistory};
 
 use super::reading::{Reading, active_role, status};
+use crate::asked::LiveRule;
 use crate::model::{Condition, Nid, Rid, World};
 
 /// The prefix of a Rota DC's UUID in transition keys. A fixed-width term number follows.
@@ -139,7 +140,7 @@ pub(super) fn migrated_away(
         None if !known && world.nodes[t].found.online => {
             reading.role = active_role(world, rid);
             // A monitor on the source would report a failure in the meantime.
-            if world.asked.awaits_recovery() {
+            if world.asked.applies(LiveRule::CompleteRecovery) {
                 world.rscs[rid].condition.add(Condition::Broken);
             }
         }

@@ -3,6 +3,7 @@
 mod failure;
 mod locate;
 mod locks;
+pub(crate) mod marks;
 mod migrated;
 mod observed;
 mod on_fail;
@@ -26,6 +27,7 @@ use self::reading::{OnFail, Reading};
 pub(crate) use self::record::in_time;
 use self::record::record;
 pub(crate) use self::tickets::apply as lose_tickets;
+use crate::asked::LiveRule;
 use crate::model::{Chore, Limit, Nid, NodeSort, Rid, World};
 use crate::observed::Observed;
 
@@ -227,8 +229,9 @@ fn resource_history(
     // Incomplete recovery prevents expiry on this node only.
     let stay = world.rscs[rid].failures_stay;
     let may_expire = world.rscs[rid].failure_timeout_s() > 0;
-    world.rscs[rid].failures_stay |=
-        may_expire && world.asked.awaits_recovery() && failure::is_open(world, nid, rid, history);
+    world.rscs[rid].failures_stay |= may_expire
+        && world.asked.applies(LiveRule::CompleteRecovery)
+        && failure::is_open(world, nid, rid, history);
     let is_known = match observed {
         Some(observed) => observed::read(world, &mut reading, (&history.id, observed), &ops),
         None => {

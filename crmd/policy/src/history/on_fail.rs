@@ -6,6 +6,7 @@ use rota_ids::{NodeName, Text};
 
 use super::migrated::{failed_migrate_from, failed_migrate_to};
 use super::reading::{OnFail, Reading, active_role, status};
+use crate::asked::LiveRule;
 use crate::model::{Banned, Nid, Rid, Spared, World};
 use crate::values::get;
 
@@ -87,7 +88,11 @@ fn configured(world: &World<'_>, rid: Rid, op: &OperationRecord) -> OnFail {
         Some("fence") => Some(OnFail::Stop),
         Some("standby") if task != "stop" => Some(OnFail::Standby),
         // Ignoring a failed demote would allow a second promoted instance.
-        Some("ignore" | "nothing") if task == "demote" && world.asked.awaits_recovery() => None,
+        Some("ignore" | "nothing")
+            if task == "demote" && world.asked.applies(LiveRule::CompleteRecovery) =>
+        {
+            None
+        }
         Some("ignore" | "nothing") => Some(OnFail::Ignore),
         Some("migrate" | "ban") => Some(OnFail::Ban),
         Some("stop") => Some(OnFail::Stop),

@@ -3,6 +3,7 @@
 use rota_cib::constraint::Role;
 
 use super::reading::{OnFail, Reading};
+use crate::asked::LiveRule;
 use crate::model::{Banned, Condition, Control, Limit, Nid, NodeSort, Rid, World};
 
 /// Updates the resource and its node from a completed `Reading`.
@@ -15,7 +16,11 @@ pub(super) fn place(world: &mut World<'_>, nid: Nid, rid: Rid, reading: &Reading
     let on_fail = in_force(world, nid, rid, reading, role);
     // If another failure blocks the resource, no stop follows the failed demote and it may still be promoted.
     let is_left = on_fail == OnFail::Block && reading.demotion_failed && role > Role::Stopped;
-    let role = if is_left && world.asked.awaits_recovery() { Role::Promoted } else { role };
+    let role = if is_left && world.asked.applies(LiveRule::CompleteRecovery) {
+        Role::Promoted
+    } else {
+        role
+    };
     if let Some(next) = reading.fail_next {
         limit(world, rid, next, Limit::Failure);
     }
@@ -24,7 +29,8 @@ pub(super) fn place(world: &mut World<'_>, nid: Nid, rid: Rid, reading: &Reading
         if reading.promotion_failed {
             world.rscs[rid].promotion_failed = true;
         }
-        world.rscs[rid].role_is_open |= reading.role_is_open && world.asked.awaits_recovery();
+        world.rscs[rid].role_is_open |=
+            reading.role_is_open && world.asked.applies(LiveRule::CompleteRecovery);
         if harm(on_fail, role) == Condition::Broken {
             world.rscs[rid].stops_for_failure.push(nid);
         }

@@ -7,6 +7,8 @@ use super::failure::failure_expired;
 use super::migrated::{migrated_away, state_of};
 use super::on_fail::{failure, on_fail};
 use super::reading::{OnFail, Reading, active_role, status, target_rc};
+use crate::asked::LiveRule;
+use crate::history::marks;
 use crate::model::{Banned, Condition, Nid, Rid, World};
 
 /// Orders records by call id. A pending record without one is the newest, unless its time is earlier.
@@ -89,9 +91,9 @@ pub(super) fn record(
     }
     let tells_a_role = result == status::DONE || why_role.is_some();
     reading.role_is_open =
-        !tells_a_role && (reading.role_is_open || probe || crate::legacy::role_is_uncertain(op));
+        !tells_a_role && (reading.role_is_open || probe || marks::role_is_uncertain(op));
     conclude(world, op, reading, result, history);
-    if crate::legacy::monitor_recovered(op) {
+    if marks::monitor_recovered(op) {
         // Replay the monitor's later success, whose record is gone.
         success(world, op, reading, op.expected_rc(), history);
     }
@@ -329,7 +331,7 @@ pub(super) fn success(
         }
         "demote" => {
             // A demote recovers from a failure of the promoted role, but not of the resource itself.
-            clears = reading.on_fail == OnFail::Demote || crate::legacy::follows_recovery(op);
+            clears = reading.on_fail == OnFail::Demote || marks::follows_recovery(op);
             reading.role = Role::Unpromoted;
             world.rscs[rid].just_started = false;
         }
@@ -356,7 +358,7 @@ pub(super) fn forgive(world: &World<'_>, rid: Rid, reading: &mut Reading) {
     match reading.on_fail {
         // With `reconnect_interval`, the failure applies until the interval has passed.
         OnFail::ResetRemote if super::on_fail::reconnect_s(world, rid) > 0 => {}
-        OnFail::Fence if !world.asked.forgives() => {}
+        OnFail::Fence if !world.asked.applies(LiveRule::NoLateFencing) => {}
         OnFail::Stop | OnFail::Ban | OnFail::Standby => {}
         // A node that was spared for quorum must not be fenced later for a failure that has been recovered.
         OnFail::Fence

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use rota_cib::Text;
 use rota_cib::options::TIMEOUT;
+use rota_transition::digest::parameters_digest;
 
 use crate::model::{Nid, OpConf, Rid, World};
 use crate::values::{Context, Pairs, get, limit_millis, whole_millis};
@@ -164,6 +165,6 @@ impl<'a> World<'a> {
             let timeout = self.timeout_ms(call.rid, call.name, call.interval_ms);
             pairs.push(("CRM_meta_timeout".into(), timeout.to_string().into()));
         }
-        crate::digest::of(&pairs)
+        parameters_digest(&pairs)
     }
 }

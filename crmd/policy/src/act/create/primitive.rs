@@ -5,6 +5,7 @@ use rota_cib::constraint::Role;
 use super::make::act;
 use crate::act::actions::{Actions, Outdated, Verb, edge};
 use crate::act::changes::was_sent_as_another;
+use crate::asked::LiveRule;
 use crate::assign::Assignment;
 use crate::model::{Multiple, Nid, Requires, Rid};
 
@@ -144,7 +145,7 @@ fn continue_migration(
         && places.contains(&target)
         && rsc.meta.allow_migrate
         // After a parameter change, `migrate_from` would wrongly record the new parameters.
-        && !(world.asked.awaits_recovery() && was_sent_as_another(world, rid, source))
+        && !(world.asked.applies(LiveRule::CompleteRecovery) && was_sent_as_another(world, rid, source))
         && world.choice[rid].is_to_run())
     .then_some((source, target))
 }

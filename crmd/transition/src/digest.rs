@@ -1,0 +1,94 @@
+//! Digests of operation parameters, as recorded in histories.
+
+use md5::{Digest, Md5};
+use rota_ids::Text;
+use serde::{Deserialize, Serialize};
+
+use crate::graph::Digests;
+
+/// The parameter properties from an agent's metadata.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AgentParams {
+    /// Parameters whose change needs a restart; none when the agent cannot reload (OCF 1.1:
+    /// `reload-agent` is offered and the others are marked `reloadable`).
+    pub fixed: Option<Vec<Text>>,
+    /// Parameters that are secrets (OCF 1.1: marked `private`; `password` and `passwd` always).
+    pub secret: Vec<Text>,
+}
+
+impl AgentParams {
+    /// The digests that depend on the agent, of the parameters of one operation. `all` is left
+    /// empty: it depends on the parameters alone.
+    pub fn digests(&self, params: &[(Text, Text)], interval_ms: u32, is_device: bool) -> Digests {
+        let own = || params.iter().filter(|(n, _)| !n.starts_with("CRM_meta_"));
+        // A recurring operation is rescheduled, never reloaded.
+        let fixed = self.fixed.as_deref().filter(|_| interval_ms == 0);
+        let restart = fixed.map(|names| {
+            let kept: Vec<_> = own().filter(|(n, _)| names.contains(n)).cloned().collect();
+            parameters_digest(&kept)
+        });
+        let secure = (!self.secret.is_empty()).then(|| {
+            let open: Vec<_> = own()
+                .filter(|(n, _)| !self.secret.contains(n))
+                .filter(|(n, _)| !(is_device && n.starts_with("pcmk_")))
+                .cloned()
+                .collect();
+            parameters_digest(&open)
+        });
+        Digests {
+            all: Text::default(),
+            restart,
+            // If all parameters are reloadable, the list is empty rather than absent.
+            force_restart: fixed.map(|names| listed(names).unwrap_or_else(|| " ".into())),
+            secure,
+            secure_params: listed(&self.secret),
+            start: Text::default(),
+        }
+    }
+}
+
+/// Formats names as in the history, with a space on both sides of each.
+fn listed(names: &[Text]) -> Option<Text> {
+    let mut sorted: Vec<&str> = names.iter().map(Text::as_str).collect();
+    sorted.sort_unstable();
+    sorted.dedup();
+    (!sorted.is_empty()).then(|| format!(" {} ", sorted.join("  ")).into())
+}
+
+/// The MD5 of the parameters, serialized as an XML element with sorted attributes.
+pub fn parameters_digest(pairs: &[(Text, Text)]) -> Text {
+    let mut sorted: Vec<&(Text, Text)> = pairs.iter().collect();
+    sorted.sort_by(|a, b| a.0.cmp(&b.0));
+    let mut text = String::from(" <parameters");
+    for (name, value) in sorted {
+        text.push(' ');
+        text.push_str(name);
+        text.push_str("=\"");
+        escape(value, &mut text);
+        text.push('"');
+    }
+    text.push_str("/>\n");
+    let hash = Md5::digest(text.as_bytes());
+    let mut hex = String::with_capacity(32);
+    for byte in hash {
+        const DIGITS: &[u8; 16] = b"0123456789abcdef";
+        hex.push(char::from(DIGITS[usize::from(byte >> 4)]));
+        hex.push(char::from(DIGITS[usize::from(byte & 15)]));
+    }
+    hex.into()
+}
+
+fn escape(value: &str, into: &mut String) {
+    for c in value.chars() {
+        match c {
+            '<' => into.push_str("&lt;"),
+            '>' => into.push_str("&gt;"),
+            '&' => into.push_str("&amp;"),
+            '"' => into.push_str("&quot;"),
+            '\n' => into.push_str("&#10;"),
+            '\r' => into.push_str("&#13;"),
+            '\t' => into.push_str("&#9;"),
+            other => into.push(other),
+        }
+    }
+}
