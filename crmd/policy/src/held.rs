@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use rota_cib::{Cib, Config, Text};
-use rota_ids::{NodeName, WallTime, leaf};
+use rota_ids::{NodeName, OpKind, WallTime, leaf};
 use rota_transition::Task;
 
 use crate::asked::{LiveRule, Options};
@@ -40,10 +40,13 @@ pub(crate) fn heeded(cib: &Cib, now: WallTime, options: Options) -> Options {
 
 /// The primitives that are assigned to another node but have no action that moves them.
 fn held(plan: &Plan) -> BTreeSet<Text> {
-    let places_of = |names: [&'static str; 2]| -> BTreeSet<(&str, &NodeName)> {
+    let places_of = |names: [OpKind; 2]| -> BTreeSet<(&str, &NodeName)> {
         steps(plan).filter(|(step, ..)| names.contains(step)).map(|(_, id, at)| (id, at)).collect()
     };
-    let (ends, begins) = (places_of(["stop", "migrate_to"]), places_of(["start", "migrate_from"]));
+    let (ends, begins) = (
+        places_of([OpKind::Stop, OpKind::MigrateTo]),
+        places_of([OpKind::Start, OpKind::MigrateFrom]),
+    );
     let held = plan.placements.iter().filter(|one| {
         let (id, [from], Some(to)) = (leaf(&one.resource), &one.from[..], &one.node) else {
             return false;
@@ -57,17 +60,17 @@ fn held(plan: &Plan) -> BTreeSet<Text> {
 fn gain(plan: &Plan) -> i64 {
     let gains = steps(plan).map(|(step, ..)| match step {
         // The source of a migration is stopped, too.
-        "start" | "promote" | "migrate_from" => 1,
-        "stop" | "demote" => -1,
+        OpKind::Start | OpKind::Promote | OpKind::MigrateFrom => 1,
+        OpKind::Stop | OpKind::Demote => -1,
         _ => 0,
     });
     gains.sum()
 }
 
 /// The operation, resource and node of each resource action.
-fn steps(plan: &Plan) -> impl Iterator<Item = (&str, &str, &NodeName)> {
+fn steps(plan: &Plan) -> impl Iterator<Item = (OpKind, &str, &NodeName)> {
     plan.graph.actions.iter().filter_map(|action| match &action.task {
-        Task::Resource(op) => Some((op.operation.as_str(), op.leaf(), action.node.as_ref()?)),
+        Task::Resource(op) => Some((op.kind(), op.leaf(), action.node.as_ref()?)),
         _ => None,
     })
 }

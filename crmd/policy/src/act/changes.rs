@@ -2,9 +2,10 @@
 
 use rota_cib::Text;
 use rota_cib::status::{OperationRecord, ResourceHistory};
+use rota_ids::OpKind;
 use rota_transition::digest::parameters_digest;
 
-use crate::act::actions::{Actions, Outdated, Verb};
+use crate::act::actions::{ActionReason, Actions, Outdated, Verb};
 use crate::act::records::{hidden_only, is_memory};
 use crate::asked::LiveRule;
 use crate::assign::Assignment;
@@ -66,7 +67,7 @@ fn one(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, nid: Nid, history: 
         for op in ops.iter().filter(|o| o.interval_ms > 0 && !is_memory(o)) {
             let aid =
                 crate::act::recurring::cancel(world, acts, rid, nid, &op.operation, op.interval_ms);
-            acts.acts[aid].reason = Some("maintenance mode".into());
+            acts.acts[aid].reason = Some(ActionReason::MaintenanceMode);
         }
         return;
     }
@@ -100,14 +101,14 @@ pub(crate) fn outdated_on(world: &Assignment<'_>, rid: Rid, nid: Nid) -> Option<
 /// The reload or restart needed to replace this record's parameters with the current ones. `None` if they are equal, or
 /// if the record does not show how the resource runs.
 fn outdated(world: &Assignment<'_>, rid: Rid, nid: Nid, op: &OperationRecord) -> Option<Outdated> {
-    let task = match op.operation.as_str() {
+    let task = match op.kind() {
         // Migrations and promotions are compared as starts.
-        "start" | "migrate_from" | "promote" => "start",
-        "demote" => "demote",
-        "monitor" if op.rc != 7 => "monitor",
+        OpKind::Start | OpKind::MigrateFrom | OpKind::Promote => OpKind::Start,
+        OpKind::Demote => OpKind::Demote,
+        OpKind::Monitor if op.rc != 7 => OpKind::Monitor,
         _ => return None,
     };
-    let digest = world.digest(world.planned(rid, Some(nid), task, op.interval_ms));
+    let digest = world.digest(world.planned(rid, Some(nid), task.name(), op.interval_ms));
     if op.digest.as_ref() == Some(&digest) || hidden_only(world, rid, nid, op) {
         return None;
     }
@@ -127,18 +128,17 @@ fn active<'h>(world: &Assignment<'_>, history: &'h ResourceHistory) -> Vec<&'h O
         ops.retain(|op| !is_memory(op));
         return ops;
     }
-    let last = |names: &[&str]| {
-        ops.iter().rposition(|o| names.contains(&o.operation.as_str()) && o.op_status == 0)
-    };
-    let stop = last(&["stop"]);
-    let mut start = last(&["start", "migrate_from"]);
+    let last =
+        |kinds: &[OpKind]| ops.iter().rposition(|o| kinds.contains(&o.kind()) && o.op_status == 0);
+    let stop = last(&[OpKind::Stop]);
+    let mut start = last(&[OpKind::Start, OpKind::MigrateFrom]);
     if start.is_none() {
         // The start is implied by a role change, or by the probe that found the resource running.
-        let turned = last(&["promote", "demote"]);
+        let turned = last(&[OpKind::Promote, OpKind::Demote]);
         let after = stop.map_or(0, |s| s + 1);
         let found = ops[after..]
             .iter()
-            .position(|o| o.operation == "monitor" && matches!(o.rc, 0 | 8))
+            .position(|o| o.kind() == OpKind::Monitor && matches!(o.rc, 0 | 8))
             .map(|i| i + after);
         start = turned.or(found);
     }
@@ -168,10 +168,14 @@ fn recurring(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, nid: Nid, op:
             return;
         }
         if world.opts.stop_orphan_actions {
-            let why = if configured.is_none() { "orphan" } else { "disabled" };
+            let why = if configured.is_none() {
+                ActionReason::OperationRemoved
+            } else {
+                ActionReason::OperationDisabled
+            };
             let aid =
                 crate::act::recurring::cancel(world, acts, rid, nid, &op.operation, op.interval_ms);
-            acts.acts[aid].reason = Some(why.into());
+            acts.acts[aid].reason = Some(why);
         }
         return;
     }
@@ -228,7 +232,7 @@ fn definition(
         acts.acts[aid].runnable = false;
     }
     if !acts.acts[aid].why_blocked {
-        acts.acts[aid].reason = Some("resource definition change".into());
+        acts.acts[aid].reason = Some(ActionReason::DefinitionChanged);
     }
 }
 
@@ -264,7 +268,7 @@ fn reload_has_failed(world: &Assignment<'_>, rid: Rid, nid: Nid) -> bool {
     let present = || world.digest(world.planned(rid, Some(nid), Verb::Reload.name(), 0));
     world.asked.applies(LiveRule::CompleteRecovery)
         && ops.any(|op| {
-            is_memory(op) && op.operation == "reload-agent" && op.digest == Some(present())
+            is_memory(op) && op.kind() == OpKind::ReloadAgent && op.digest == Some(present())
         })
 }
 
@@ -272,9 +276,9 @@ fn reload_has_failed(world: &Assignment<'_>, rid: Rid, nid: Nid) -> bool {
 pub(crate) fn was_sent_as_another(world: &Assignment<'_>, rid: Rid, source: Nid) -> bool {
     let here = world.records.iter().filter(|(of, on, _)| (*of, *on) == (rid, source));
     let ops = here.flat_map(|(.., history)| &history.operations);
-    let sent = ops.filter(|op| op.operation == "migrate_to").max_by_key(|op| op.call_id);
+    let sent = ops.filter(|op| op.kind() == OpKind::MigrateTo).max_by_key(|op| op.call_id);
     sent.is_some_and(|op| {
-        let now = world.digest(world.planned(rid, Some(source), "migrate_to", 0));
+        let now = world.digest(world.planned(rid, Some(source), OpKind::MigrateTo.name(), 0));
         op.digest.as_ref().is_some_and(|then| *then != now) && !reloadable(world, rid, source, op)
     })
 }
@@ -284,7 +288,7 @@ fn reloadable(world: &Assignment<'_>, rid: Rid, nid: Nid, op: &OperationRecord) 
     let (Some(recorded), Some(names)) = (&op.restart_digest, &op.force_restart) else {
         return false;
     };
-    if op.operation == "monitor" && op.interval_ms == 0 && op.digest.is_none() {
+    if op.kind() == OpKind::Monitor && op.interval_ms == 0 && op.digest.is_none() {
         return false;
     }
     // Operation-specific parameters reach the agent only through that operation.

@@ -1,6 +1,6 @@
 //! Housekeeping actions: clearing failures, deleting history and lifting shutdown locks.
 
-use crate::act::actions::{Actions, Aid, Verb, blank, edge};
+use crate::act::actions::{ActionReason, Actions, Aid, Verb, blank, edge};
 use crate::asked::LiveRule;
 use crate::assign::Assignment;
 use crate::model::{Chore, Nid, Rid};
@@ -58,7 +58,7 @@ pub(crate) fn run(world: &Assignment<'_>, acts: &mut Actions) {
 /// Clears a resource's failures on a node, after its stop there and before any start.
 fn clear(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, nid: Nid, why: &str) {
     let aid = simple(acts, rid, nid, Verb::ClearFailures);
-    acts.acts[aid].reason = Some(why.into());
+    acts.acts[aid].reason = Some(ActionReason::Described(why.into()));
     for start in acts.all(rid, Verb::Start) {
         acts.order(aid, start, edge::ORDER);
     }

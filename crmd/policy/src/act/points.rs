@@ -3,6 +3,7 @@
 //!
 //! A removed pseudo-action passes its predecessors on to its successors, so no ordering is lost.
 
+use rota_ids::OpKind;
 use rustc_hash::{FxHashMap, FxHashSet};
 use smol_str::format_smolstr;
 
@@ -81,7 +82,7 @@ fn some_are_down(world: &Assignment<'_>, acts: &mut Actions) {
     for order in
         world.constraints.orders.iter().filter(|order| !order.inverse && has_min(order.first))
     {
-        let firsts = Verb::parse(order.first_action).map(|verb| acts.all(order.first, verb));
+        let firsts = Verb::from_kind(order.first_action).map(|verb| acts.all(order.first, verb));
         if firsts
             .into_iter()
             .flatten()
@@ -112,10 +113,9 @@ fn sets_out(world: &Assignment<'_>, acts: &Actions, group: Rid) -> bool {
 /// Keeps a clone's start pseudo-actions after some instances stop, if an order needs only some instances
 /// (`require-all=false`, `clone-min`).
 fn some_go_on(world: &Assignment<'_>, acts: &mut Actions) {
-    let loose =
-        world.constraints.orders.iter().filter(|order| {
-            !order.require_all || (order.least > 0 && order.first_action == "start")
-        });
+    let loose = world.constraints.orders.iter().filter(|order| {
+        !order.require_all || (order.least > 0 && order.first_action == OpKind::Start)
+    });
     for rid in loose.map(|order| order.first).filter(|&rid| world.rscs[rid].is_clone()) {
         if acts.all(rid, Verb::Stop).iter().any(|&stop| acts.happens(stop)) {
             for point in acts.all(rid, Verb::Start).into_iter().chain(acts.all(rid, Verb::Running))

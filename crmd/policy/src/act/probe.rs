@@ -1,6 +1,7 @@
 //! Creates probes for resources whose state on a node is unknown.
 
 use rota_cib::constraint::Role;
+use rota_ids::OpKind;
 use rustc_hash::FxHashMap;
 
 use crate::act::actions::{Actions, Extra, Verb, blank, edge};
@@ -157,7 +158,7 @@ fn primitive(world: &Assignment<'_>, acts: &mut Actions, rid: Rid, nid: Nid) {
     }
     let node = &world.nodes[nid];
     let mut act = blank(Some(rid), Verb::Monitor, Some(nid));
-    act.name = "monitor".into();
+    act.name = OpKind::Monitor.into();
     act.optional = false;
     act.priority = world.choice[rid].priority;
     act.runnable = !node.pending;

@@ -1,6 +1,7 @@
 //! Orders probes before the actions that depend on their results.
 
 use rota_cib::constraint::Role;
+use rota_ids::OpKind;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::act::actions::{Actions, Aid, Collect, Verb, edge};
@@ -185,8 +186,8 @@ fn after_stops(world: &Assignment<'_>, acts: &Actions) -> Vec<(Rid, Aid)> {
         }
     }
     for order in &world.constraints.orders {
-        if order.first_action == "stop" && world.rscs[order.first].is_primitive() {
-            let verb = Verb::parse(order.then_action).into_iter();
+        if order.first_action == OpKind::Stop && world.rscs[order.first].is_primitive() {
+            let verb = Verb::from_kind(order.then_action).into_iter();
             let thens = verb.flat_map(|verb| acts.all(order.then, verb));
             found.extend(thens.map(|then| (order.first, then)));
         }

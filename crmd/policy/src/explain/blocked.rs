@@ -74,8 +74,8 @@ impl Causes<'_, '_> {
     /// Why an action is unrunnable regardless of other actions.
     fn impossible(&self, aid: Aid) -> Text {
         let act = &self.acts.acts[aid];
-        if let Some(reason) = act.reason.as_deref().filter(|_| act.why_blocked) {
-            return reason.into();
+        if let Some(reason) = act.reason.as_ref().filter(|_| act.why_blocked) {
+            return reason.to_text();
         }
         if let Some(state) =
             act.node.and_then(|n| super::node::states(self.world, n).into_iter().next())

@@ -2,12 +2,13 @@
 
 use rota_cib::Text;
 use rota_cib::constraint::Role;
+use rota_ids::OpKind;
 use smol_str::format_smolstr;
 
 use super::nowhere::no_node;
 use super::reason::{Fact, Reason};
 use super::{definition, facts, failure, promotion, whole};
-use crate::act::actions::{Actions, Aid, Verb};
+use crate::act::actions::{ActionReason, Actions, Aid, Verb};
 use crate::assign::Assignment;
 use crate::model::{Nid, Rid};
 
@@ -62,7 +63,7 @@ impl Causes<'_, '_> {
         }
         let Some(rid) = act.rid else { return self.fallback(aid) };
         if self.world.rscs[rid].is_primitive()
-            && let Some(origin) = self.own(rid, act.verb, act.node, act.reason.as_deref(), COMPANY)
+            && let Some(origin) = self.own(rid, act.verb, act.node, act.reason.as_ref(), COMPANY)
         {
             path.extend(origin.path);
             return origin.reason;
@@ -90,7 +91,7 @@ impl Causes<'_, '_> {
     /// Causes that follow from the kind of action alone.
     fn simple(&self, aid: Aid) -> Option<Reason> {
         let act = &self.acts.acts[aid];
-        let reason = || act.reason.as_deref().map(Text::from);
+        let reason = || act.reason.as_ref().map(ActionReason::to_text);
         let node = || act.node.map(|n| self.world.nodes[n].name.clone()).unwrap_or_default();
         Some(match act.verb {
             Verb::Fence => Reason::Fence {
@@ -103,10 +104,14 @@ impl Causes<'_, '_> {
             Verb::Monitor if act.extra.as_ref().is_some_and(|e| e.probe) => Reason::Unknown,
             Verb::Monitor => return self.monitor(aid),
             Verb::Cancel => {
-                let why = match act.reason.as_deref() {
-                    Some("orphan") => "this recurring operation is not configured any more".into(),
-                    Some("disabled") => "this recurring operation is disabled".into(),
-                    Some(other) => Text::from(other),
+                let why = match act.reason.as_ref() {
+                    Some(ActionReason::OperationRemoved) => {
+                        "this recurring operation is not configured any more".into()
+                    }
+                    Some(ActionReason::OperationDisabled) => {
+                        "this recurring operation is disabled".into()
+                    }
+                    Some(other) => other.to_text(),
                     None => "this recurring operation does not apply to this role".into(),
                 };
                 Reason::Recurring { why }
@@ -159,7 +164,7 @@ impl Causes<'_, '_> {
         rid: Rid,
         verb: Verb,
         node: Option<Nid>,
-        said: Option<&str>,
+        said: Option<&ActionReason>,
         company: usize,
     ) -> Option<Origin> {
         let (world, rsc) = (self.world, &self.world.rscs[rid]);
@@ -185,15 +190,17 @@ impl Causes<'_, '_> {
             return Some(self.leaves(rid, here, there, company));
         }
         match said {
-            Some("dangling migration") => return Some(Origin::at_once(Reason::Dangling)),
-            Some("resource definition change") => {
+            Some(ActionReason::DanglingMigration) => {
+                return Some(Origin::at_once(Reason::Dangling));
+            }
+            Some(ActionReason::DefinitionChanged) => {
                 return Some(Origin::at_once(self.definition(rid, node)));
             }
             Some(_) | None => {}
         }
         let redefined = |start: Aid| {
             let start = &self.acts.acts[start];
-            start.reason.as_deref() == Some("resource definition change") && !start.optional
+            start.reason == Some(ActionReason::DefinitionChanged) && !start.optional
         };
         if verb == Verb::Reload || self.acts.all(rid, Verb::Start).into_iter().any(redefined) {
             return Some(Origin::at_once(self.definition(rid, node)));
@@ -259,8 +266,9 @@ impl Causes<'_, '_> {
         }
         let there = self.world.choice[rid].assigned?;
         // A recurring monitor found it stopped on this node.
-        let failure = failure::find(self.world, rid, there)
-            .filter(|f| f.operation == "monitor" && f.rc == 7 && f.interval_ms > 0);
+        let failure = failure::find(self.world, rid, there).filter(|f| {
+            OpKind::from_name(&f.operation) == OpKind::Monitor && f.rc == 7 && f.interval_ms > 0
+        });
         Some(Origin::at_once(match failure {
             Some(failure) => {
                 Reason::Failed { failure: Some(failure), consequence: "it must run".into() }
@@ -314,7 +322,7 @@ impl Causes<'_, '_> {
         let act = &self.acts.acts[aid];
         let primitive = act.rid.is_some_and(|r| self.world.rscs[r].is_primitive());
         match (&act.reason, act.verb) {
-            (Some(words), _) => Reason::Other { words: words.as_str().into() },
+            (Some(reason), _) => Reason::Other { words: reason.to_text() },
             (None, Verb::Promote) if primitive => Reason::NotPromoted,
             (None, Verb::Start) if primitive => Reason::NotRunning,
             (None, _) => Reason::Other { words: "other actions depend on this action".into() },

@@ -5,6 +5,7 @@ use rota_cib::resource::{CloneChild, Primitive, Resource};
 use rota_cib::secret::is_private;
 use rota_cib::status::OperationRecord;
 use rota_cib::{Config, Text};
+use rota_ids::OpKind;
 use rota_transition::digest::parameters_digest;
 use smol_str::format_smolstr;
 
@@ -36,7 +37,8 @@ pub(super) fn changes(
         return vec![format_smolstr!("agent {old} -> {new}")];
     }
     let begun = |op: &&OperationRecord| {
-        matches!(op.operation.as_str(), "start" | "monitor" | "promote") && op.digest.is_some()
+        matches!(op.kind(), OpKind::Start | OpKind::Monitor | OpKind::Promote)
+            && op.digest.is_some()
     };
     let Some(op) = history.operations.iter().rev().find(|op| begun(op) && op.interval_ms == 0)
     else {

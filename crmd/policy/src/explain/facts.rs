@@ -5,6 +5,7 @@ use rota_cib::rule::Rule;
 use rota_cib::{Text, rule_words};
 use smol_str::format_smolstr;
 
+use super::encoding::ColocationSource;
 use super::node::states;
 use super::reason::{Fact, Reason};
 use super::whole::about;
@@ -340,7 +341,8 @@ impl Found<'_, '_> {
                     let by = world.rscs[coloc.dependent].id.clone();
                     let constraint = match coloc.id.as_str() {
                         "#group-members" => {
-                            format_smolstr!("group {}", whole::parent_name(world, coloc.dependent))
+                            ColocationSource::Group(&whole::parent_name(world, coloc.dependent))
+                                .encode()
                         }
                         _ => coloc.id.clone(),
                     };

@@ -11,6 +11,7 @@ mod blocked;
 mod cause;
 mod compare;
 mod definition;
+mod encoding;
 mod explained;
 mod facts;
 mod failure;

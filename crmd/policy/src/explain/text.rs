@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use rota_ids::OpKind;
+
 use super::Explained;
 use super::reason::{Fact, Reason};
 use super::why::{OnNode, Subject, Verdict, Why};
@@ -72,7 +74,8 @@ fn headline(subject: &Subject) -> String {
             false => format!("is {steps}, and will run on {}", places(&next)),
         };
     }
-    let stops = subject.actions.iter().filter(|action| action.task == "stop");
+    let stops =
+        subject.actions.iter().filter(|action| OpKind::from_name(&action.task) == OpKind::Stop);
     let stops: Vec<&str> = stops.filter_map(|action| action.node.as_deref()).collect();
     match (active.is_empty(), next.is_empty()) {
         (true, true) => "is stopped, and will stay stopped".into(),

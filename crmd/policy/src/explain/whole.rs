@@ -6,6 +6,7 @@ use rota_cib::resource::{CloneChild, Resource};
 use rota_cib::value::lenient_integer;
 use smol_str::format_smolstr;
 
+use super::encoding::UnmanagedBy;
 use super::failure;
 use super::reason::{Fact, Reason};
 use super::words::About;
@@ -125,7 +126,7 @@ fn quorum_policy(policy: NoQuorum) -> Option<&'static str> {
 pub(super) fn unmanaged(world: &Assignment<'_>, rid: Rid) -> Reason {
     let rsc = &world.rscs[rid];
     let by = if world.opts.maintenance {
-        "maintenance-mode".into()
+        UnmanagedBy::ClusterMaintenance.encode()
     } else if !rsc.meta.managed {
         holder(world, rid, "is-managed")
     } else if rsc.maintenance {
@@ -134,9 +135,9 @@ pub(super) fn unmanaged(world: &Assignment<'_>, rid: Rid) -> Reason {
         let node = rsc.running_on.iter().find(|&&n| world.nodes[n].maintenance);
         match node.map(|&n| &world.nodes[n]) {
             Some(node) if node.connects_itself() && node.pending => {
-                format_smolstr!("unreachable {}", node.name)
+                UnmanagedBy::UnreachableNode(&node.name).encode()
             }
-            Some(node) => format_smolstr!("node {}", node.name),
+            Some(node) => UnmanagedBy::NodeMaintenance(&node.name).encode(),
             None => rsc.id.clone(),
         }
     };

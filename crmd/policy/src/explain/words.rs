@@ -2,6 +2,7 @@
 
 use rota_cib::Text;
 
+use super::encoding::{ColocationSource, UnmanagedBy};
 use super::failure::Failure;
 use super::reason::{Fact, NodeState, Reason};
 use crate::score;
@@ -147,17 +148,19 @@ fn company(score: i32, role: Option<&Text>) -> String {
 }
 
 fn unmanaged(by: &str) -> String {
-    if let Some(node) = by.strip_prefix("unreachable ") {
-        return format!(
-            "the resource is not recovered, because {node} is unreachable and not fenced"
-        );
-    }
-    match by.strip_prefix("node ") {
-        Some(node) => format!("the resource is not managed, because {node} is in maintenance"),
-        None if by == "maintenance-mode" => {
+    match UnmanagedBy::decode(by) {
+        UnmanagedBy::UnreachableNode(node) => {
+            format!("the resource is not recovered, because {node} is unreachable and not fenced")
+        }
+        UnmanagedBy::NodeMaintenance(node) => {
+            format!("the resource is not managed, because {node} is in maintenance")
+        }
+        UnmanagedBy::ClusterMaintenance => {
             "the resource is not managed, because the cluster is in maintenance mode".into()
         }
-        None => format!("the resource is not managed (is-managed or maintenance of {by})"),
+        UnmanagedBy::Resource(id) => {
+            format!("the resource is not managed (is-managed or maintenance of {id})")
+        }
     }
 }
 
@@ -167,11 +170,11 @@ fn list(parts: &[Text]) -> String {
 
 /// The command after which the cluster acts on an unmanaged resource again.
 fn manage_command(by: &str) -> String {
-    match by.split_once(' ') {
-        Some(("node", node)) => format!("rota node unmaintenance {node}"),
-        Some(("unreachable", node)) => format!("rota stonith fence {node}"),
-        _ if by == "maintenance-mode" => "rota property unset maintenance-mode".into(),
-        _ => format!("rota resource manage {by}"),
+    match UnmanagedBy::decode(by) {
+        UnmanagedBy::NodeMaintenance(node) => format!("rota node unmaintenance {node}"),
+        UnmanagedBy::UnreachableNode(node) => format!("rota stonith fence {node}"),
+        UnmanagedBy::ClusterMaintenance => "rota property unset maintenance-mode".into(),
+        UnmanagedBy::Resource(id) => format!("rota resource manage {id}"),
     }
 }
 
@@ -344,6 +347,9 @@ fn capacity(needs: &[Text], has: &[Text]) -> String {
 
 fn wanted_by(constraint: &str, by: &str, against: bool) -> String {
     let wish = if against { "prefers other nodes" } else { "prefers this node" };
-    let kind = if constraint.starts_with("group ") { "" } else { "colocation " };
-    format!("{kind}{constraint}: {by}, which is colocated with it, {wish}")
+    let (kind, id) = match ColocationSource::decode(constraint) {
+        ColocationSource::Group(id) => ("group", id),
+        ColocationSource::Constraint(id) => ("colocation", id),
+    };
+    format!("{kind} {id}: {by}, which is colocated with it, {wish}")
 }

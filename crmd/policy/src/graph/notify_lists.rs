@@ -54,13 +54,8 @@ fn of(world: &Assignment<'_>, acts: &Actions, clone: Rid) -> Vec<(Text, Text)> {
     lists.both("master", &promoted);
     lists.both("unpromoted", &unpromoted);
     lists.both("slave", &unpromoted);
-    for (name, verb) in [
-        ("start", Verb::Start),
-        ("stop", Verb::Stop),
-        ("promote", Verb::Promote),
-        ("demote", Verb::Demote),
-    ] {
-        lists.both(name, &planned(verb));
+    for verb in [Verb::Start, Verb::Stop, Verb::Promote, Verb::Demote] {
+        lists.both(verb.name(), &planned(verb));
     }
     let idle = leaves.iter().filter(|&&leaf| world.rscs[leaf].role <= Role::Stopped);
     lists.one("inactive_resource", idle.map(|&leaf| &world.rscs[leaf].id));

@@ -2,7 +2,7 @@
 
 use rota_cib::constraint::Role;
 
-use crate::act::actions::{Actions, Aid, Verb};
+use crate::act::actions::{ActionReason, Actions, Aid, Verb};
 use crate::assign::Assignment;
 use crate::model::{Kind, Nid, NodeSort, Requires, Rid, Rsc};
 
@@ -22,7 +22,7 @@ pub(crate) fn lines(world: &Assignment<'_>, acts: &Actions) -> Vec<String> {
             (NodeSort::Guest, Some(c)) => format!(" (resource: {})", world.rscs[c].id),
             _ => String::new(),
         };
-        let reason = act.reason.as_deref().map_or_else(String::new, |r| format!(" '{r}'"));
+        let reason = act.reason.as_ref().map_or_else(String::new, |r| format!(" '{r}'"));
         out.push(format!("Fence ({word}) {}{container}{reason}", node.name));
     }
     let mut lines = Vec::new();
@@ -74,7 +74,7 @@ struct Line {
     word: &'static str,
     name: String,
     detail: String,
-    reason: Option<String>,
+    reason: Option<ActionReason>,
     blocked: bool,
 }
 
@@ -230,7 +230,7 @@ impl Leaf<'_, '_> {
         let one = |&nid: &Nid| {
             let mut line = self.line("Stop", self.at(nid), self.find(Verb::Stop, nid));
             if line.reason.is_none() && self.assigned.is_none() {
-                line.reason = Some("node availability".into());
+                line.reason = Some(ActionReason::NodeAvailability);
             }
             line
         };
@@ -293,8 +293,9 @@ impl Leaf<'_, '_> {
         let word = if self.rsc.has_failed() { "Recover" } else { "Restart" };
         let mut line = self.line(word, self.turns(t), start);
         // A recovery shows no reason, except a definition change of a promoted instance.
-        let is_news =
-            |why: &String| self.rsc.role == Role::Promoted && why == "resource definition change";
+        let is_news = |why: &ActionReason| {
+            self.rsc.role == Role::Promoted && *why == ActionReason::DefinitionChanged
+        };
         line.reason = line.reason.filter(|why| !self.rsc.has_failed() || is_news(why));
         Some(line)
     }

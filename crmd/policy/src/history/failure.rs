@@ -3,6 +3,7 @@
 use rota_cib::Text;
 use rota_cib::status::{OperationRecord, ResourceHistory};
 use rota_cib::value::lenient_integer;
+use rota_ids::OpKind;
 use rustc_hash::FxHashMap;
 
 use super::on_fail::on_fail;
@@ -102,7 +103,7 @@ pub(super) fn failure_expired(
             }
         }
     }
-    let known_start = op.operation == "monitor" || op.operation == "start";
+    let known_start = op.kind() == OpKind::Monitor || op.kind() == OpKind::Start;
     if op.id.contains("_last_failure_")
         && known_start
         && op.digest.is_some()
@@ -110,10 +111,10 @@ pub(super) fn failure_expired(
     {
         clear(world, rid, nid, "resource parameters have changed");
     }
-    let fact = op.interval_ms == 0 && op.operation == "monitor" && matches!(rc, 0 | 7 | 8 | 9);
+    let fact = op.interval_ms == 0 && op.kind() == OpKind::Monitor && matches!(rc, 0 | 7 | 8 | 9);
     // A lost connection counts until the remote node has been fenced.
     let waits = world.rscs[rid].reconnect_s > 0
-        && op.operation == "monitor"
+        && op.kind() == OpKind::Monitor
         && op.interval_ms > 0
         && world.rscs[rid].serves.is_some_and(|n| !world.nodes[n].remote_was_fenced);
     expired && result != status::DONE && !fact && !waits
@@ -166,7 +167,8 @@ pub(super) fn is_open(world: &World<'_>, nid: Nid, rid: Rid, history: &ResourceH
         .iter()
         .filter(|op| op.call_id >= last_step && op.op_status != status::PENDING && op.has_failed());
     open.any(|op| {
-        op.operation == "migrate_to" || is_in_hand && on_fail(world, nid, rid, op) == OnFail::Fence
+        op.kind() == OpKind::MigrateTo
+            || is_in_hand && on_fail(world, nid, rid, op) == OnFail::Fence
     })
 }
 

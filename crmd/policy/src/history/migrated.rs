@@ -5,6 +5,7 @@
 
 use rota_cib::constraint::Role;
 use rota_cib::status::{NodeState, OperationRecord, ResourceHistory};
+use rota_ids::OpKind;
 
 use super::reading::{Reading, active_role, status};
 use crate::asked::LiveRule;
@@ -52,9 +53,11 @@ fn after(op: &OperationRecord, other: &OperationRecord) -> bool {
 /// Whether a record supersedes an older migration: a start, stop or migration, or a monitor that found the resource
 /// stopped.
 fn tells(op: &OperationRecord) -> bool {
-    match op.operation.as_str() {
-        "monitor" => op.rc == 7,
-        "start" | "stop" | "migrate_to" | "migrate_from" => op.op_status != status::PENDING,
+    match op.kind() {
+        OpKind::Monitor => op.rc == 7,
+        OpKind::Start | OpKind::Stop | OpKind::MigrateTo | OpKind::MigrateFrom => {
+            op.op_status != status::PENDING
+        }
         _ => false,
     }
 }
@@ -65,7 +68,7 @@ fn arrival<'a>(there: &'a ResourceHistory, op: &OperationRecord) -> Option<&'a O
         .operations
         .iter()
         .filter(|o| {
-            o.operation == "migrate_from"
+            o.kind() == OpKind::MigrateFrom
                 && o.migrate_source == op.migrate_source
                 && o.migrate_target == op.migrate_target
         })
@@ -108,7 +111,7 @@ pub(super) fn migrated_away(
     // Newer operations here outweigh the migration.
     let newer_here = history.operations.iter().any(|o| {
         o.call_id > op.call_id
-            && matches!(o.operation.as_str(), "start" | "stop" | "migrate_from")
+            && matches!(o.kind(), OpKind::Start | OpKind::Stop | OpKind::MigrateFrom)
             && o.op_status == status::DONE
     });
     if newer_here {
@@ -180,12 +183,11 @@ pub(super) fn failed_migrate_to(world: &mut World<'_>, rid: Rid, op: &OperationR
 pub(super) fn failed_migrate_from(world: &mut World<'_>, rid: Rid, op: &OperationRecord) {
     let Some(source) = &op.migrate_source else { return };
     let Some(&s) = world.node_by_name.get(source) else { return };
-    let last = |task: &str| {
-        history_on(world, s, rid).and_then(|h| {
-            h.operations.iter().filter(|o| o.operation == task).map(|o| o.call_id).max()
-        })
+    let last = |kind: OpKind| {
+        history_on(world, s, rid)
+            .and_then(|h| h.operations.iter().filter(|o| o.kind() == kind).map(|o| o.call_id).max())
     };
-    if last("migrate_to") > last("stop") && world.nodes[s].found.online {
+    if last(OpKind::MigrateTo) > last(OpKind::Stop) && world.nodes[s].found.online {
         world.add_running(rid, s);
     }
 }

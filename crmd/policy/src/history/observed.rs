@@ -3,7 +3,7 @@
 
 use rota_cib::constraint::Role;
 use rota_cib::status::{OperationRecord, operation_key, state_of_exit};
-use rota_ids::{NodeName, Text};
+use rota_ids::{NodeName, OpKind, Text};
 
 use super::failure::failure_expired;
 use super::on_fail::{note_failure, on_fail, weigh};
@@ -83,7 +83,7 @@ fn respond(
     // A missing agent cannot be ignored, and a failed probe leaves no state to continue with.
     // The table adopts the parameters of a failed reload only if that operation is configured.
     let is_default =
-        op.operation == "reload-agent" && world.op_conf(rid, &op.operation, 0).is_none();
+        op.kind() == OpKind::ReloadAgent && world.op_conf(rid, &op.operation, 0).is_none();
     let may_ignore = op.op_status != status::NOT_INSTALLED && !op.is_probe() && !is_default;
     if may_ignore && on_fail(world, nid, rid, op) == OnFail::Ignore {
         world.rscs[rid].failure_ignored = true;
@@ -101,7 +101,7 @@ fn respond(
         return;
     }
     note_failure(world, op, reading);
-    if op.operation == "demote" && reading.role == Role::Promoted {
+    if op.kind() == OpKind::Demote && reading.role == Role::Promoted {
         // Demoting it again would fail again, so it is stopped, if anything can be done at all.
         reading.demotion_failed = true;
         if severity == OnFail::Block {

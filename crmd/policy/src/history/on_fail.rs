@@ -2,7 +2,7 @@
 
 use rota_cib::constraint::Role;
 use rota_cib::status::OperationRecord;
-use rota_ids::{NodeName, Text};
+use rota_ids::{NodeName, OpKind, Text};
 
 use super::migrated::{failed_migrate_from, failed_migrate_to};
 use super::reading::{OnFail, Reading, active_role, status};
@@ -15,7 +15,7 @@ pub(crate) fn on_fail(world: &World<'_>, nid: Nid, rid: Rid, op: &OperationRecor
     match configured(world, rid, op) {
         OnFail::Fence if spared(world, nid, rid, op).is_some() => OnFail::Block,
         // Waiting for fencing that cannot happen would block all other starts.
-        OnFail::Fence if is_needed(world, nid) && op.operation == "stop" => OnFail::Block,
+        OnFail::Fence if is_needed(world, nid) && op.kind() == OpKind::Stop => OnFail::Block,
         OnFail::Fence if is_needed(world, nid) => OnFail::Recover,
         other => other,
     }
@@ -35,7 +35,7 @@ pub(super) fn spared(
 ) -> Option<Spared> {
     let (rsc, node) = (&world.rscs[rid], NodeName(world.nodes[nid].name.clone()));
     let is_listed = |id: &Text| world.asked.spared.contains(&(id.clone(), node.clone()));
-    if op.operation != "stop" {
+    if op.kind() != OpKind::Stop {
         None
     } else if was_not_executed(op) {
         Some(Spared::NotExecuted)
@@ -65,18 +65,18 @@ fn was_not_executed(op: &OperationRecord) -> bool {
 
 /// The configured `on-fail` of an operation, or its default.
 fn configured(world: &World<'_>, rid: Rid, op: &OperationRecord) -> OnFail {
-    let task = op.operation.as_str();
-    let conf = world.op_conf(rid, task, op.interval_ms);
+    let kind = op.kind();
+    let conf = world.op_conf(rid, &op.operation, op.interval_ms);
     let configured = match conf {
         Some(conf) => get(&conf.options, "on-fail").cloned(),
         // A default of `ignore` does not apply to stops, or a resource that failed to stop would also start elsewhere.
-        None => get(&world.op_defaults(rid, task, op.interval_ms), "on-fail")
+        None => get(&world.op_defaults(rid, &op.operation, op.interval_ms), "on-fail")
             .cloned()
-            .filter(|word| task != "stop" || !matches!(word.as_str(), "ignore" | "nothing")),
+            .filter(|word| kind != OpKind::Stop || !matches!(word.as_str(), "ignore" | "nothing")),
     };
     // The operations that allow `on-fail=demote` ("Pacemaker Explained", "Operation Properties").
-    let is_of_promoted = task == "promote"
-        || task == "monitor"
+    let is_of_promoted = kind == OpKind::Promote
+        || kind == OpKind::Monitor
             && op.interval_ms > 0
             && conf.is_some_and(|conf| conf.role == Some(Role::Promoted));
     let fencing = world.opts.fencing;
@@ -84,12 +84,12 @@ fn configured(world: &World<'_>, rid: Rid, op: &OperationRecord) -> OnFail {
     let value = match configured.as_deref() {
         Some("block") => Some(OnFail::Block),
         Some("fence") if fencing => Some(OnFail::Fence),
-        Some("fence") if task == "stop" => Some(OnFail::Block),
+        Some("fence") if kind == OpKind::Stop => Some(OnFail::Block),
         Some("fence") => Some(OnFail::Stop),
-        Some("standby") if task != "stop" => Some(OnFail::Standby),
+        Some("standby") if kind != OpKind::Stop => Some(OnFail::Standby),
         // Ignoring a failed demote would allow a second promoted instance.
         Some("ignore" | "nothing")
-            if task == "demote" && world.asked.applies(LiveRule::CompleteRecovery) =>
+            if kind == OpKind::Demote && world.asked.applies(LiveRule::CompleteRecovery) =>
         {
             None
         }
@@ -104,7 +104,7 @@ fn configured(world: &World<'_>, rid: Rid, op: &OperationRecord) -> OnFail {
         Some(_) | None => None,
     };
     // `on-fail=stop` cannot recover from a failed stop.
-    if task == "stop" && value == Some(OnFail::Stop) {
+    if kind == OpKind::Stop && value == Some(OnFail::Stop) {
         return if fencing { OnFail::Fence } else { OnFail::Block };
     }
     value.unwrap_or_else(|| by_default(world, rid, op))
@@ -112,19 +112,19 @@ fn configured(world: &World<'_>, rid: Rid, op: &OperationRecord) -> OnFail {
 
 /// The response to a failure if `on-fail` is not set.
 fn by_default(world: &World<'_>, rid: Rid, op: &OperationRecord) -> OnFail {
-    let (rsc, task) = (&world.rscs[rid], op.operation.as_str());
+    let (rsc, kind) = (&world.rscs[rid], op.kind());
     let is_connection = rsc.serves.is_some() && world.conf(rid).is_some_and(|c| c.is_connection());
     // A failed probe loses no connection, and says nothing about a node whose state is already known.
     let only_looked = op.is_probe() && rsc.serves.is_some_and(|nid| !world.nodes[nid].unseen);
-    match task {
+    match kind {
         // A bundled resource restarts in its existing container.
-        _ if world.is_inside_of_replica(rid) && task != "stop" => OnFail::Recover,
+        _ if world.is_inside_of_replica(rid) && kind != OpKind::Stop => OnFail::Recover,
         _ if rsc.container.is_some() && !is_connection => OnFail::RestartContainer,
-        "stop" if world.opts.fencing => OnFail::Fence,
-        "stop" => OnFail::Block,
+        OpKind::Stop if world.opts.fencing => OnFail::Fence,
+        OpKind::Stop => OnFail::Block,
         _ if rsc.container.is_some() => OnFail::RestartContainer,
         // The connection is lost: the remote node is in an unknown state.
-        _ if is_connection && task != "start" && !only_looked && world.opts.fencing => {
+        _ if is_connection && kind != OpKind::Start && !only_looked && world.opts.fencing => {
             OnFail::ResetRemote
         }
         _ => OnFail::Recover,
@@ -139,17 +139,17 @@ pub(super) fn failure(
     reading: &mut Reading,
     rc: i32,
 ) {
-    let task = op.operation.as_str();
+    let kind = op.kind();
     reading.last_failure = Some((op.operation.clone(), op.interval_ms));
     let severity = weigh(world, op, reading);
     // If the agent is missing or its parameters are invalid, the probe counts as finding nothing.
     let probe_found_nothing = op.is_probe() && matches!(rc, 2 | 5);
     note_failure(world, op, reading);
-    match task {
-        "migrate_to" => failed_migrate_to(world, rid, op),
-        "migrate_from" => failed_migrate_from(world, rid, op),
-        "promote" => reading.role = Role::Promoted,
-        "demote" => {
+    match kind {
+        OpKind::MigrateTo => failed_migrate_to(world, rid, op),
+        OpKind::MigrateFrom => failed_migrate_from(world, rid, op),
+        OpKind::Promote => reading.role = Role::Promoted,
+        OpKind::Demote => {
             if severity == OnFail::Block {
                 reading.role = Role::Promoted;
                 reading.fail_next = Some(Role::Stopped);
@@ -182,12 +182,12 @@ pub(super) fn failure(
 /// The consequences of a failed stop or promotion for placement.
 pub(super) fn note_failure(world: &mut World<'_>, op: &OperationRecord, reading: &mut Reading) {
     let (rid, nid) = (reading.rid, reading.nid);
-    match op.operation.as_str() {
-        "stop" => {
+    match op.kind() {
+        OpKind::Stop => {
             reading.hopeless = matches!(op.rc, 2..=5);
             world.ban(rid, nid, Banned::StopFailed);
         }
-        "promote" => {
+        OpKind::Promote => {
             reading.promotion_failed = true;
             let id = world.rscs[rid].conf_id.clone();
             world.failed_promotions.insert((id, nid));

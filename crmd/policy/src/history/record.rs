@@ -2,6 +2,7 @@
 
 use rota_cib::constraint::Role;
 use rota_cib::status::{OperationRecord, ResourceHistory};
+use rota_ids::OpKind;
 
 use super::failure::failure_expired;
 use super::migrated::{migrated_away, state_of};
@@ -46,8 +47,8 @@ pub(super) fn record(
     reading: &mut Reading,
     history: &ResourceHistory,
 ) {
-    let task = op.operation.as_str();
-    if matches!(task, "notify" | "meta-data" | "delete" | "cancel") {
+    let kind = op.kind();
+    if matches!(kind, OpKind::Notify | OpKind::MetaData | OpKind::Delete | OpKind::Cancel) {
         return;
     }
     let probe = op.is_probe();
@@ -87,7 +88,7 @@ pub(super) fn record(
         reading.role = role;
     }
     if op.interval_ms == 0 {
-        reading.demotion_failed = task == "demote" && result != status::DONE && rc != 7;
+        reading.demotion_failed = kind == OpKind::Demote && result != status::DONE && rc != 7;
     }
     let tells_a_role = result == status::DONE || why_role.is_some();
     reading.role_is_open =
@@ -102,7 +103,7 @@ pub(super) fn record(
 /// Whether this is a role change and all other records are monitors. Their results may predate it, and trusting an old
 /// "unpromoted" would allow a second promotion.
 fn leaves_the_role_open(op: &OperationRecord, history: &ResourceHistory) -> bool {
-    matches!(op.operation.as_str(), "promote" | "demote")
+    matches!(op.kind(), OpKind::Promote | OpKind::Demote)
         && history.operations.iter().all(|one| one.interval_ms > 0 || one.call_id == op.call_id)
 }
 
@@ -126,7 +127,7 @@ fn conclude(
     let ignored = result != status::DONE && op.op_status != status::NOT_INSTALLED && {
         let severity = on_fail(world, nid, rid, op);
         severity == OnFail::Ignore
-            || (severity == OnFail::RestartContainer && op.operation == "stop")
+            || (severity == OnFail::RestartContainer && op.kind() == OpKind::Stop)
     };
     match result {
         _ if ignored => {
@@ -168,7 +169,7 @@ fn under_way(world: &mut World<'_>, op: &OperationRecord, reading: &mut Reading)
         return;
     }
     // Only these pending operations imply the resulting state.
-    if matches!(op.operation.as_str(), "start" | "promote") {
+    if matches!(op.kind(), OpKind::Start | OpKind::Promote) {
         known(world, nid, rid);
     }
     pending(world, nid, rid, op, reading);
@@ -189,7 +190,7 @@ pub(super) fn judge(
     rc: i32,
     wanted: Option<i32>,
 ) -> (i32, Option<Role>) {
-    let task = op.operation.as_str();
+    let kind = op.kind();
     let probe = op.is_probe();
     // An administrator may have stopped an unmanaged resource.
     let unmanaged = !world.rscs[rid].meta.managed || world.rscs[rid].maintenance;
@@ -204,7 +205,7 @@ pub(super) fn judge(
             }
         }
         7 => {
-            let looked = task == "monitor" || task == "start";
+            let looked = kind == OpKind::Monitor || kind == OpKind::Start;
             // A stop succeeds only with exit code 0 ("Pacemaker Administration", "Actions").
             if probe || wanted == Some(7) || (unmanaged && looked) {
                 (status::DONE, Some(Role::Stopped))
@@ -241,15 +242,15 @@ pub(super) fn pending(
     op: &OperationRecord,
     reading: &mut Reading,
 ) {
-    match op.operation.as_str() {
-        "start" => {
+    match op.kind() {
+        OpKind::Start => {
             world.rscs[rid].start_pending = true;
             if reading.role < Role::Started {
                 reading.role = active_role(world, rid);
             }
         }
-        "promote" => reading.role = Role::Promoted,
-        "migrate_to" if world.nodes[nid].found.unclean => {
+        OpKind::Promote => reading.role = Role::Promoted,
+        OpKind::MigrateTo if world.nodes[nid].found.unclean => {
             // The source was lost during the migration, so the state on the target is unknown.
             if let Some(target) = &op.migrate_target
                 && let Some(&t) = world.node_by_name.get(target)
@@ -258,8 +259,7 @@ pub(super) fn pending(
                     .and_then(|s| s.history.iter().find(|h| h.id == world.rscs[rid].history_id))
                     .is_some_and(|h| {
                         h.operations.iter().any(|o| {
-                            matches!(o.operation.as_str(), "migrate_from")
-                                && o.op_status == status::DONE
+                            matches!(o.kind(), OpKind::MigrateFrom) && o.op_status == status::DONE
                         })
                     });
                 if !done && world.nodes[t].found.online {
@@ -304,8 +304,8 @@ pub(super) fn success(
     if promoted {
         reading.role = Role::Promoted;
     }
-    match op.operation.as_str() {
-        "monitor" => {
+    match op.kind() {
+        OpKind::Monitor => {
             let same = reading
                 .last_failure
                 .as_ref()
@@ -315,31 +315,31 @@ pub(super) fn success(
                 reading.role = active_role(world, rid);
             }
         }
-        "start" => {
+        OpKind::Start => {
             reading.role = active_role(world, rid);
             world.rscs[rid].just_started = true;
             clears = true;
         }
-        "stop" => {
+        OpKind::Stop => {
             reading.hopeless = false;
             reading.role = Role::Stopped;
             clears = true;
         }
-        "promote" => {
+        OpKind::Promote => {
             reading.role = Role::Promoted;
             clears = true;
         }
-        "demote" => {
+        OpKind::Demote => {
             // A demote recovers from a failure of the promoted role, but not of the resource itself.
             clears = reading.on_fail == OnFail::Demote || marks::follows_recovery(op);
             reading.role = Role::Unpromoted;
             world.rscs[rid].just_started = false;
         }
-        "migrate_from" => {
+        OpKind::MigrateFrom => {
             reading.role = Role::Started;
             clears = true;
         }
-        "migrate_to" => migrated_away(world, nid, rid, op, reading, history),
+        OpKind::MigrateTo => migrated_away(world, nid, rid, op, reading, history),
         _ => {
             if reading.role < Role::Started && !promoted {
                 reading.role = active_role(world, rid);
@@ -347,7 +347,7 @@ pub(super) fn success(
         }
     }
     // A successful monitor without a restart does not cancel fencing.
-    let is_fenced_for_it = reading.on_fail == OnFail::Fence && op.operation == "monitor";
+    let is_fenced_for_it = reading.on_fail == OnFail::Fence && op.kind() == OpKind::Monitor;
     if clears && !is_fenced_for_it {
         forgive(world, rid, reading);
     }

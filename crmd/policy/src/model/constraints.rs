@@ -2,6 +2,7 @@
 
 use rota_cib::Text;
 use rota_cib::constraint::{LossPolicy, OrderKind, Role};
+use rota_ids::OpKind;
 use rustc_hash::FxHashMap;
 
 use super::{Banned, Discover, Nid, Rid};
@@ -106,11 +107,11 @@ pub(crate) struct OrderC {
     /// The resource that acts first.
     pub first: Rid,
     /// The first action.
-    pub first_action: &'static str,
+    pub first_action: OpKind,
     /// The resource that acts second.
     pub then: Rid,
     /// The second action.
-    pub then_action: &'static str,
+    pub then_action: OpKind,
     /// Mandatory, optional or serializing.
     pub kind: OrderKind,
     /// Whether the inverse order also applies.
@@ -129,9 +130,9 @@ pub(crate) struct AnyOf {
     /// The id of the set.
     pub name: Text,
     /// The first actions, of which one is enough.
-    pub first: Vec<(Rid, &'static str)>,
+    pub first: Vec<(Rid, OpKind)>,
     /// The actions that follow.
-    pub then: Vec<(Rid, &'static str)>,
+    pub then: Vec<(Rid, OpKind)>,
     /// Mandatory, optional or serializing.
     pub kind: OrderKind,
 }

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use rota_cib::Text;
 use rota_cib::options::TIMEOUT;
+use rota_ids::OpKind;
 use rota_transition::digest::parameters_digest;
 
 use crate::model::{Nid, OpConf, Rid, World};
@@ -85,7 +86,8 @@ impl<'a> World<'a> {
 
     /// Timeout of an operation in milliseconds, as configured or by default.
     pub(crate) fn timeout_ms(&self, rid: Rid, name: &str, interval_ms: u32) -> u32 {
-        if self.is_fencing(rid) && matches!(name, "start" | "monitor") {
+        let kind = OpKind::from_name(name);
+        if self.is_fencing(rid) && matches!(kind, OpKind::Start | OpKind::Monitor) {
             let params = self.params(rid, None);
             if let Some(ms) = get(&params, "pcmk_monitor_timeout").and_then(|t| limit_millis(t)) {
                 return ms.min(u64::from(u32::MAX)) as u32;
@@ -94,12 +96,14 @@ impl<'a> World<'a> {
         let conf = self.conf(rid);
         let mut op = conf
             .and_then(|c| c.ops.iter().find(|op| op.name == name && op.interval_ms == interval_ms));
-        if op.is_none() && name == "monitor" && interval_ms == 0 {
+        if op.is_none() && kind == OpKind::Monitor && interval_ms == 0 {
             // A probe takes the options of the most frequent monitor.
             op = conf.and_then(|c| {
                 c.ops
                     .iter()
-                    .filter(|op| op.name == "monitor" && op.interval_ms > 0)
+                    .filter(|op| {
+                        OpKind::from_name(&op.name) == OpKind::Monitor && op.interval_ms > 0
+                    })
                     .min_by_key(|op| op.interval_ms)
             });
         }

@@ -1,6 +1,7 @@
 //! Renders the status model in `crm_mon`'s text format.
 
 use rota_cib::constraint::Role;
+use rota_ids::OpKind;
 
 use super::{Bundle, CloneSet, Group, Health, Instance, Node, Picture, Shown, Sort, Whole};
 use crate::read::nodes::by_name;
@@ -244,12 +245,12 @@ fn role(one: &Instance) -> &'static str {
 
 /// The state shown for a pending operation, such as "Starting"; `None` for a monitor.
 pub fn doing(task: &str) -> Option<&'static str> {
-    Some(match task {
-        "start" => "Starting",
-        "stop" => "Stopping",
-        "promote" => "Promoting",
-        "demote" => "Demoting",
-        "migrate_to" | "migrate_from" => "Migrating",
+    Some(match OpKind::from_name(task) {
+        OpKind::Start => "Starting",
+        OpKind::Stop => "Stopping",
+        OpKind::Promote => "Promoting",
+        OpKind::Demote => "Demoting",
+        OpKind::MigrateTo | OpKind::MigrateFrom => "Migrating",
         _ => return None,
     })
 }
@@ -269,7 +270,8 @@ fn described(one: &Instance, place: Option<&str>, show: Show) -> String {
         let error = if show.in_old_words { error.to_lowercase() } else { error.to_owned() };
         text.push_str(&format!(" ({error}) "));
     }
-    let is_looked_at = one.pending.as_ref().is_some_and(|(task, _)| task == "monitor");
+    let is_looked_at =
+        one.pending.as_ref().is_some_and(|(task, _)| OpKind::from_name(task) == OpKind::Monitor);
     let is_held =
         one.promotable && one.role == Role::Promoted && one.target_role == Some(Role::Unpromoted);
     let flags = [

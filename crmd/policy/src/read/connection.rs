@@ -6,6 +6,7 @@ use rota_cib::Text;
 use rota_cib::constraint::Role;
 use rota_cib::resource::Resource;
 use rota_cib::validate::closed::is_remote;
+use rota_ids::OpKind;
 use rustc_hash::FxHashMap;
 
 use crate::model::{
@@ -175,8 +176,8 @@ pub(crate) struct Connection<'c> {
 
 /// Makes the connection to a node of that name.
 pub(crate) fn connection(world: &mut World<'_>, name: &Text, made: Connection<'_>) -> Rid {
-    let op = |n: &str, interval: u32, timeout: &str| OpConf {
-        name: n.into(),
+    let op = |kind: OpKind, interval: u32, timeout: &str| OpConf {
+        name: kind.into(),
         interval_ms: interval,
         role: None,
         enabled: true,
@@ -190,7 +191,7 @@ pub(crate) fn connection(world: &mut World<'_>, name: &Text, made: Connection<'_
         agent: "remote".into(),
         params: Vec::new(),
         utilization: Vec::new(),
-        ops: vec![op("monitor", 30_000, "30s"), op("start", 0, made.start_timeout)],
+        ops: vec![op(OpKind::Monitor, 30_000, "30s"), op(OpKind::Start, 0, made.start_timeout)],
         fixed_params: made.params,
         params_by_node: false,
         everywhere: Default::default(),

@@ -2,7 +2,7 @@
 
 use rota_cib::status::{NodeState, OperationRecord, ResourceHistory};
 use rota_cib::{Cib, Text};
-use rota_ids::WallTime;
+use rota_ids::{OpKind, WallTime};
 use rota_transition::{Action, Graph, ResourceOp, Task};
 use rustc_hash::{FxHashMap, FxHashSet};
 use smol_str::format_smolstr;
@@ -173,7 +173,7 @@ fn result(
     now: WallTime,
     calls: &mut FxHashMap<Text, i64>,
 ) -> bool {
-    if op.operation == "notify" {
+    if op.kind() == OpKind::Notify {
         return true;
     }
     let instance = op.instance.as_ref().unwrap_or(&op.resource);
@@ -225,7 +225,8 @@ fn record(
         !(o.op_status == -1 && o.operation == op.operation && o.interval_ms == op.interval)
     });
     // A reload leaves the resource as a start with these parameters would have.
-    let task = if op.operation == "reload-agent" { "start".into() } else { op.operation.clone() };
+    let task =
+        if op.kind() == OpKind::ReloadAgent { OpKind::Start.into() } else { op.operation.clone() };
     let mut made = OperationRecord {
         id: id.clone(),
         key: Some(format_smolstr!("{}_{}_{}", op.resource, task, op.interval)),

@@ -3,7 +3,7 @@
 use rota_cib::nvset::{NvPair, NvSet};
 use rota_cib::status::{NodeState, OperationRecord, ResourceHistory, TicketState};
 use rota_cib::{Cib, Text};
-use rota_ids::WallTime;
+use rota_ids::{OpKind, WallTime};
 use smol_str::format_smolstr;
 
 use crate::history::find_primitive;
@@ -112,7 +112,8 @@ pub fn inject(
     };
     let history = &mut state.history[index];
     let newest = history.operations.iter().map(|o| o.call_id).max().unwrap_or(0).max(0);
-    let expected = if operation == "monitor" && interval_ms == 0 { 7 } else { 0 };
+    let is_probe = OpKind::from_name(&operation) == OpKind::Monitor && interval_ms == 0;
+    let expected = if is_probe { 7 } else { 0 };
     let id = if interval_ms == 0 {
         format_smolstr!("{resource}_last_0")
     } else {
@@ -125,11 +126,7 @@ pub fn inject(
         interval_ms,
         call_id: newest + 1,
         rc,
-        op_status: if rc == expected || (operation == "monitor" && interval_ms == 0 && rc == 0) {
-            0
-        } else {
-            4
-        },
+        op_status: if rc == expected || (is_probe && rc == 0) { 0 } else { 4 },
         transition_key: Some(format_smolstr!("-1:-1:{expected}:injected")),
         last_rc_change: Some(now.0),
         ..OperationRecord::default()

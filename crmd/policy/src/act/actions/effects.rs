@@ -1,6 +1,6 @@
 //! Applies the effects of an ordering to its two actions.
 
-use super::{Act, Collect};
+use super::{Act, ActionReason, Collect, Dependency};
 use super::{Actions, Aid, Edge, Verb, edge};
 use crate::assign::Assignment;
 use crate::model::Nid;
@@ -40,7 +40,7 @@ impl Actions {
             && ends.then_runnable
             && !ends.then_optional
         {
-            let why = self.words(world, edge.first, "unrunnable");
+            let why = self.words(world, edge.first, Dependency::Unrunnable);
             return self.forbid(edge.then, Some(why));
         }
         if kind.has(edge::ONEWAY) {
@@ -100,18 +100,18 @@ impl Actions {
     fn one_way(&mut self, world: &Assignment<'_>, edge: Edge, ends: Ends) {
         let starts = ends.then_runnable && !ends.then_optional;
         if edge.kind.has(edge::NEEDS) && !ends.first_runnable && starts {
-            let why = self.words(world, edge.first, "unrunnable");
+            let why = self.words(world, edge.first, Dependency::Unrunnable);
             self.forbid_what_begins(edge.then, &why);
         }
     }
 
     /// Makes an action unrunnable, sparing the members of a group or clone that are already running.
-    fn forbid_what_begins(&mut self, aid: Aid, why: &str) {
+    fn forbid_what_begins(&mut self, aid: Aid, why: &ActionReason) {
         let mut members = self.acts[aid].members.clone();
         let all = members.len();
         members.retain(|&m| !self.acts[m].optional);
         if members.len() == all {
-            return self.forbid(aid, Some(why.to_owned()));
+            return self.forbid(aid, Some(why.clone()));
         }
         for member in members {
             self.forbid_what_begins(member, why);
@@ -131,7 +131,7 @@ impl Actions {
             return false;
         }
         let name = first.rid.map_or("", |r| world.rscs[r].id.as_str());
-        let why = format!("colocation with {name}");
+        let why = ActionReason::ColocatedWith(name.into());
         self.forbid(edge.then, Some(why));
         true
     }
@@ -163,7 +163,7 @@ impl Actions {
             let why = (!is_told && !is_inside).then(|| self.unmigrateable(world, edge.first));
             self.give_up_migration(edge.then, why);
             if is_inside {
-                let why = self.words(world, edge.first, "required");
+                let why = self.words(world, edge.first, Dependency::Required);
                 self.acts[edge.then].reason.get_or_insert(why);
             }
         }
@@ -173,7 +173,7 @@ impl Actions {
     fn forces(&mut self, world: &Assignment<'_>, edge: Edge) {
         if self.spares_some(edge.then) && !self.acts[edge.first].migratable {
             let quiet = edge.kind.has(edge::QUIET) || self.acts[edge.then].verb == Verb::Stop;
-            let why = (!quiet).then(|| self.reason_of(world, edge, "required"));
+            let why = (!quiet).then(|| self.reason_of(world, edge, Dependency::Required));
             self.require(edge.then, why);
         }
     }
@@ -190,9 +190,9 @@ impl Actions {
             return;
         }
         let lets_in = self.acts[edge.first].verb == Verb::Fence;
-        let word = if lets_in { "required by" } else { "required" };
+        let dependency = if lets_in { Dependency::RequiredBy } else { Dependency::Required };
         let quiet = edge.kind.has(edge::QUIET);
-        let why = (lets_in || !quiet).then(|| self.words(world, edge.then, word));
+        let why = (lets_in || !quiet).then(|| self.words(world, edge.then, dependency));
         self.require(edge.first, why);
     }
 
@@ -213,7 +213,7 @@ impl Actions {
     }
 
     /// Replaces the migration with an ordinary stop and start.
-    fn give_up_migration(&mut self, start: Aid, why: Option<String>) {
+    fn give_up_migration(&mut self, start: Aid, why: Option<ActionReason>) {
         let Some(rid) = self.acts[start].rid else { return };
         for aid in self.of_rsc[rid].clone() {
             if self.acts[aid].migratable {

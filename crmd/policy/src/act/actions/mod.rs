@@ -6,13 +6,16 @@
 mod compared;
 pub(crate) mod edge;
 mod effects;
+mod reason;
 mod settle;
 mod words;
 
 use rota_cib::Text;
+use rota_ids::OpKind;
 use rustc_hash::FxHashMap;
 
 pub(crate) use self::compared::{Compared, Outdated};
+pub(crate) use self::reason::{ActionReason, Dependency};
 use crate::assign::Assignment;
 use crate::model::{Nid, Rid, Table, id};
 
@@ -52,22 +55,22 @@ pub(crate) enum Verb {
 impl Verb {
     pub fn name(self) -> &'static str {
         match self {
-            Self::Start => "start",
-            Self::Stop => "stop",
-            Self::Promote => "promote",
-            Self::Demote => "demote",
-            Self::Monitor => "monitor",
-            Self::MigrateTo => "migrate_to",
-            Self::MigrateFrom => "migrate_from",
-            Self::Reload => "reload-agent",
+            Self::Start => OpKind::Start.name(),
+            Self::Stop => OpKind::Stop.name(),
+            Self::Promote => OpKind::Promote.name(),
+            Self::Demote => OpKind::Demote.name(),
+            Self::Monitor => OpKind::Monitor.name(),
+            Self::MigrateTo => OpKind::MigrateTo.name(),
+            Self::MigrateFrom => OpKind::MigrateFrom.name(),
+            Self::Reload => OpKind::ReloadAgent.name(),
             Self::Running => "running",
             Self::Stopped => "stopped",
             Self::Promoted => "promoted",
             Self::Demoted => "demoted",
-            Self::Notify => "notify",
+            Self::Notify => OpKind::Notify.name(),
             Self::Notice | Self::Point => "",
-            Self::Cancel => "cancel",
-            Self::Delete => "delete",
+            Self::Cancel => OpKind::Cancel.name(),
+            Self::Delete => OpKind::Delete.name(),
             Self::ClearFailures => "clear_failcount",
             Self::LiftLock => "lrm_delete",
             Self::Shutdown => "do_shutdown",
@@ -97,12 +100,13 @@ impl Verb {
         }
     }
 
-    pub fn parse(name: &str) -> Option<Self> {
-        match name {
-            "start" => Some(Self::Start),
-            "stop" => Some(Self::Stop),
-            "promote" => Some(Self::Promote),
-            "demote" => Some(Self::Demote),
+    /// The verb for an action that an order constraint can name.
+    pub fn from_kind(kind: OpKind) -> Option<Self> {
+        match kind {
+            OpKind::Start => Some(Self::Start),
+            OpKind::Stop => Some(Self::Stop),
+            OpKind::Promote => Some(Self::Promote),
+            OpKind::Demote => Some(Self::Demote),
             _ => None,
         }
     }
@@ -166,8 +170,8 @@ pub(crate) struct Act {
     pub runnable: bool,
     /// Whether no agent runs: the action is a synchronization point or is implied by fencing.
     pub pseudo: bool,
-    /// Why the action is required or blocked, in `crm_simulate`'s wording.
-    pub reason: Option<String>,
+    /// Why the action is required or blocked.
+    pub reason: Option<ActionReason>,
     /// Members of a collective action.
     pub members: Vec<Aid>,
     /// How the action's flags derive from those of its members.

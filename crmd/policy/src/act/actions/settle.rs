@@ -1,6 +1,6 @@
 //! Propagates the required and unrunnable flags along orderings.
 
-use super::{Actions, Aid, Collect, Verb, edge};
+use super::{ActionReason, Actions, Aid, Collect, Verb, edge};
 use crate::assign::Assignment;
 
 impl Actions {
@@ -25,7 +25,7 @@ impl Actions {
     }
 
     /// Requires an action (and, of a collective one, its members).
-    pub fn require(&mut self, aid: Aid, reason: Option<String>) {
+    pub fn require(&mut self, aid: Aid, reason: Option<ActionReason>) {
         self.accuse(aid, false, self.acts[aid].optional);
         if !self.acts[aid].members.is_empty() {
             for member in self.acts[aid].members.clone() {
@@ -47,7 +47,7 @@ impl Actions {
     }
 
     /// Forbids an action (and, of a collective one, its members).
-    pub fn forbid(&mut self, aid: Aid, reason: Option<String>) {
+    pub fn forbid(&mut self, aid: Aid, reason: Option<ActionReason>) {
         self.accuse(aid, true, self.acts[aid].runnable);
         if !self.acts[aid].members.is_empty() {
             for member in self.acts[aid].members.clone() {

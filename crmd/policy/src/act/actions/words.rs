@@ -1,25 +1,25 @@
-//! Reason texts that name the action which caused another.
+//! Reasons that name the action which caused another.
 
-use super::{Act, Actions, Aid, Edge, Verb, edge};
+use super::{Act, ActionReason, Actions, Aid, Dependency, Edge, Verb, edge};
 use crate::assign::Assignment;
 use crate::model::Kind;
 
 impl Actions {
     /// The reason for giving up a migration, such as "unmigrateable web stop": a dependency stops or has yet to start.
-    pub(super) fn unmigrateable(&self, world: &Assignment<'_>, first: Aid) -> String {
+    pub(super) fn unmigrateable(&self, world: &Assignment<'_>, first: Aid) -> ActionReason {
         match self.acts[first].rid {
             Some(rid) => {
                 let rsc = &world.rscs[rid];
-                let what = if rsc.running_on.is_empty() { "start" } else { "stop" };
-                format!("unmigrateable {} {what}", rsc.id)
+                let verb = if rsc.running_on.is_empty() { Verb::Start } else { Verb::Stop };
+                ActionReason::ResourceAction(Dependency::Unmigratable, rsc.id.clone(), verb)
             }
-            None => self.words(world, first, "unmigrateable"),
+            None => self.words(world, first, Dependency::Unmigratable),
         }
     }
 
     /// The reason for blocking an edge's second action. If both resources are running, an order constraint first
     /// requires a restart, so the text says "required" instead of "unrunnable".
-    pub(super) fn why_not(&self, world: &Assignment<'_>, edge: Edge) -> String {
+    pub(super) fn why_not(&self, world: &Assignment<'_>, edge: Edge) -> ActionReason {
         let running = |aid: Aid| {
             self.acts[aid].rid.map(|r| &world.rscs[r]).filter(|r| !r.running_on.is_empty())
         };
@@ -31,12 +31,16 @@ impl Actions {
             && is_plain
             && running(edge.then).is_some()
             && self.spares_some(edge.then);
-        self.reason_of(world, edge, if restarts { "required" } else { "unrunnable" })
+        self.reason_of(
+            world,
+            edge,
+            if restarts { Dependency::Required } else { Dependency::Unrunnable },
+        )
     }
 
     /// Picks the most direct of several reasons for a start: unfencing of the node, or else the previous group member.
     pub fn name_the_nearest(&mut self, world: &Assignment<'_>) {
-        let is_called = |act: &Act| act.reason.as_ref().is_some_and(|r| r.starts_with("required"));
+        let is_called = |act: &Act| act.reason.as_ref().is_some_and(ActionReason::is_requirement);
         for group in
             world.rscs.iter().filter(|r| matches!(r.kind, Kind::Group { ordered: true, .. }))
         {
@@ -45,10 +49,12 @@ impl Actions {
             {
                 let start = |member| self.all(member, Verb::Start).first().copied();
                 let (Some(first), Some(then)) = (start(two[0]), start(two[1])) else { continue };
-                let for_a_stop =
-                    self.acts[then].reason.as_ref().is_some_and(|r| r.ends_with(" stop"));
+                let for_a_stop = matches!(
+                    self.acts[then].reason,
+                    Some(ActionReason::ResourceAction(_, _, Verb::Stop))
+                );
                 if !self.acts[first].optional && is_called(&self.acts[then]) && !for_a_stop {
-                    self.acts[then].reason = Some(self.words(world, first, "required"));
+                    self.acts[then].reason = Some(self.words(world, first, Dependency::Required));
                 }
             }
         }
@@ -56,17 +62,25 @@ impl Actions {
             let (first, then) = (&self.acts[e.first], &self.acts[e.then]);
             let lets_in = first.verb == Verb::Fence && !first.optional && !first.pseudo;
             if lets_in && then.verb == Verb::Start && is_called(then) {
-                self.acts[e.then].reason = Some(self.words(world, e.first, "required"));
+                self.acts[e.then].reason = Some(self.words(world, e.first, Dependency::Required));
             }
         }
     }
 
     /// Why the first of an edge acts on the second.
-    pub(super) fn reason_of(&self, world: &Assignment<'_>, edge: Edge, word: &str) -> String {
+    pub(super) fn reason_of(
+        &self,
+        world: &Assignment<'_>,
+        edge: Edge,
+        dependency: Dependency,
+    ) -> ActionReason {
         let first = &self.acts[edge.first];
         if edge.kind.has(edge::SAME_REASON)
             && let Some(own) = &first.reason
-            && (own.starts_with(word) || (first.why_blocked && word == "unrunnable"))
+            && match dependency {
+                Dependency::Unrunnable => first.why_blocked || own.dependency() == Some(dependency),
+                _ => own.is_requirement(),
+            }
         {
             return own.clone();
         }
@@ -80,22 +94,31 @@ impl Actions {
         };
         match first.rid {
             Some(rid) if world.rscs[rid].is_bundle() && of_instances(edge.then) => {
-                format!("{word} {} {}", world.rscs[rid].id, first.verb.begun().name())
+                ActionReason::ResourceAction(
+                    dependency,
+                    world.rscs[rid].id.clone(),
+                    first.verb.begun(),
+                )
             }
-            _ => self.words(world, edge.first, word),
+            _ => self.words(world, edge.first, dependency),
         }
     }
 
-    /// Formats a reason that refers to another action, such as "required web start".
-    pub fn words(&self, world: &Assignment<'_>, aid: Aid, word: &str) -> String {
+    /// A reason that refers to another action, such as "required web start".
+    pub fn words(&self, world: &Assignment<'_>, aid: Aid, dependency: Dependency) -> ActionReason {
         let act = &self.acts[aid];
         match act.rid {
+            Some(rid) if act.verb == Verb::Notice => ActionReason::NamedAction(
+                dependency,
+                format!("{} notified", world.rscs[rid].id).into(),
+            ),
             Some(rid) => {
-                let what = if act.verb == Verb::Notice { "notified" } else { act.verb.name() };
-                format!("{word} {} {what}", world.rscs[rid].id)
+                ActionReason::ResourceAction(dependency, world.rscs[rid].id.clone(), act.verb)
             }
-            None if act.verb == Verb::Fence => format!("{word} {}", act.verb.name()),
-            None => format!("{word} {}", act.name),
+            None if act.verb == Verb::Fence => {
+                ActionReason::NamedAction(dependency, act.verb.name().into())
+            }
+            None => ActionReason::NamedAction(dependency, act.name.clone()),
         }
     }
 }

@@ -1,5 +1,6 @@
 //! Pseudo-actions of groups and clones, which represent the actions of their members or instances.
 
+use rota_ids::OpKind;
 use rustc_hash::FxHashSet;
 
 use crate::act::actions::{Act, Actions, Aid, Collect, Edge, Verb, blank, edge};
@@ -215,7 +216,7 @@ pub(crate) fn least_points(world: &Assignment<'_>, acts: &mut Actions) {
     for order in &world.constraints.orders {
         let rid = order.first;
         let counts = order.kind == rota_cib::constraint::OrderKind::Mandatory;
-        if order.least == 0 || !counts || order.first_action != "start" {
+        if order.least == 0 || !counts || order.first_action != OpKind::Start {
             continue;
         }
         let stops = acts.all(rid, Verb::Stop).iter().any(|&a| !acts.acts[a].optional);

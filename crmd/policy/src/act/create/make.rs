@@ -1,6 +1,6 @@
 //! Creates one action of a primitive, and checks it against node state and quorum.
 
-use crate::act::actions::{Act, Actions, Aid, Verb, blank};
+use crate::act::actions::{Act, ActionReason, Actions, Aid, Verb, blank};
 use crate::assign::Assignment;
 use crate::model::{Nid, NoQuorum, NodeSort, Requires, Rid};
 
@@ -81,23 +81,23 @@ fn judge(world: &Assignment<'_>, act: &mut Act, rid: Rid) {
         && let Some(why) = without_quorum(world, act.verb, rid)
     {
         act.runnable = false;
-        act.reason = Some(why.into());
+        act.reason = Some(why);
         act.why_blocked = true;
     }
 }
 
 /// The reason why loss of quorum blocks an action, if it does.
-fn without_quorum(world: &Assignment<'_>, verb: Verb, rid: Rid) -> Option<&'static str> {
+fn without_quorum(world: &Assignment<'_>, verb: Verb, rid: Rid) -> Option<ActionReason> {
     let rsc = &world.rscs[rid];
     match world.opts.no_quorum {
-        NoQuorum::Stop | NoQuorum::Fence => Some("no quorum"),
+        NoQuorum::Stop | NoQuorum::Fence => Some(ActionReason::NoQuorum),
         NoQuorum::Freeze => {
             // Block new starts and promotions, but do not stop a running resource because its promotion is blocked.
             let more =
                 verb != Verb::Start && world.choice[rid].next_role.is_some_and(|r| r > rsc.role);
-            (rsc.running_on.is_empty() || more).then_some("quorum freeze")
+            (rsc.running_on.is_empty() || more).then_some(ActionReason::QuorumFreeze)
         }
-        NoQuorum::Demote if !(rsc.promotable && rsc.is_active()) => Some("no quorum"),
+        NoQuorum::Demote if !(rsc.promotable && rsc.is_active()) => Some(ActionReason::NoQuorum),
         NoQuorum::Ignore | NoQuorum::Demote => None,
     }
 }

@@ -3,7 +3,7 @@
 use rota_cib::constraint::Role;
 
 use super::make::act;
-use crate::act::actions::{Actions, Outdated, Verb, edge};
+use crate::act::actions::{ActionReason, Actions, Outdated, Verb, edge};
 use crate::act::changes::was_sent_as_another;
 use crate::asked::LiveRule;
 use crate::assign::Assignment;
@@ -79,7 +79,7 @@ pub(super) fn primitive(world: &Assignment<'_>, acts: &mut Actions, rid: Rid) {
 fn clean_up(world: &Assignment<'_>, acts: &mut Actions, rid: Rid) {
     for nid in world.rscs[rid].dangling.clone() {
         let stop = act(world, acts, rid, Verb::Stop, Some(nid), false);
-        acts.acts[stop].reason.get_or_insert_with(|| "dangling migration".into());
+        acts.acts[stop].reason.get_or_insert(ActionReason::DanglingMigration);
     }
 }
 
@@ -161,7 +161,7 @@ fn only_stray(
 ) {
     for &nid in places.iter().filter(|&&n| Some(n) != chosen) {
         let stop = act(world, acts, rid, Verb::Stop, Some(nid), false);
-        acts.acts[stop].reason = Some("being multiply active".into());
+        acts.acts[stop].reason = Some(ActionReason::MultiplyActive);
     }
     let start = act(world, acts, rid, Verb::Start, chosen, false);
     acts.acts[start].pseudo = true;
@@ -171,7 +171,7 @@ fn only_stray(
 fn name_strays(world: &Assignment<'_>, acts: &mut Actions, rid: Rid) {
     if world.rscs[rid].meta.multiple == Multiple::StopUnexpected {
         for stop in acts.all(rid, Verb::Stop) {
-            acts.acts[stop].reason = Some("being multiply active".into());
+            acts.acts[stop].reason = Some(ActionReason::MultiplyActive);
         }
     }
 }

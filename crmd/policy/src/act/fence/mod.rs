@@ -9,7 +9,7 @@ mod unproven;
 use rota_transition::FenceAction;
 use smol_str::format_smolstr;
 
-use crate::act::actions::{Actions, Aid, Extra, Verb, blank, edge};
+use crate::act::actions::{ActionReason, Actions, Aid, Extra, Verb, blank, edge};
 use crate::assign::Assignment;
 use crate::model::{Nid, NodeSort};
 
@@ -68,7 +68,8 @@ fn fence(world: &Assignment<'_>, acts: &mut Actions, nid: Nid) -> Aid {
     }
     let mut act = blank(None, Verb::Fence, Some(nid));
     act.optional = false;
-    act.reason = world.presence[nid].fence_reason.clone().or(Some("node is unclean".into()));
+    let reason = world.presence[nid].fence_reason.as_deref().unwrap_or("node is unclean");
+    act.reason = Some(ActionReason::Described(reason.into()));
     act.extra = Some(Box::new(Extra { fence: Some(fence_action(world)), ..Extra::default() }));
     let aid = acts.add(act);
     acts.fences.insert(nid, aid);
@@ -101,7 +102,7 @@ fn guests(world: &Assignment<'_>, acts: &mut Actions) {
         act.name = format_smolstr!("stonith-{name}-{}", action.as_str());
         act.pseudo = true;
         act.optional = false;
-        act.reason = Some(String::from("guest is unclean"));
+        act.reason = Some(ActionReason::Described("guest is unclean".into()));
         act.extra = Some(Box::new(Extra { fence: Some(action), ..Extra::default() }));
         let aid = acts.add(act);
         acts.fences.insert(nid, aid);

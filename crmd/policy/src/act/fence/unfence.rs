@@ -2,7 +2,7 @@
 
 use rota_transition::FenceAction;
 
-use crate::act::actions::{Actions, Aid, Extra, Verb, blank, edge};
+use crate::act::actions::{ActionReason, Actions, Aid, Dependency, Extra, Verb, blank, edge};
 use crate::assign::Assignment;
 use crate::model::{Nid, NodeSort, Requires, Rid};
 use crate::values::get;
@@ -34,7 +34,7 @@ pub(super) fn unfence(world: &Assignment<'_>, acts: &mut Actions) {
         let mut act = blank(None, Verb::Fence, Some(nid));
         // A node is first unfenced only when a probe or start there needs it.
         act.optional = !done || again.is_none();
-        act.reason = again.filter(|_| done).map(String::from);
+        act.reason = again.filter(|_| done).map(|why| ActionReason::Described(why.into()));
         act.extra = Some(Box::new(Extra { fence: Some(FenceAction::On), ..Extra::default() }));
         let aid = acts.add(act);
         acts.fences.insert(nid, aid);
@@ -68,7 +68,7 @@ fn before_all(world: &Assignment<'_>, acts: &mut Actions, nid: Nid, aid: Aid) {
         }
         let wanted = verb == Verb::Start || probes && !acts.acts[other].optional;
         if wanted && acts.acts[aid].optional {
-            let why = acts.words(world, other, "required by");
+            let why = acts.words(world, other, Dependency::RequiredBy);
             acts.acts[aid].optional = false;
             acts.acts[aid].reason = Some(why);
         }

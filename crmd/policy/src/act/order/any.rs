@@ -81,7 +81,7 @@ pub(super) fn any_of(world: &Assignment<'_>, acts: &mut Actions, set: &AnyOf) {
     acts.acts[point].needed = 1;
     let mut any = false;
     for &(rid, action) in &set.first {
-        let Some(verb) = Verb::parse(action) else { continue };
+        let Some(verb) = Verb::from_kind(action) else { continue };
         for a in firsts(world, acts, rid, verb, true) {
             any = true;
             acts.order(a, point, edge::ANY);
@@ -92,7 +92,7 @@ pub(super) fn any_of(world: &Assignment<'_>, acts: &mut Actions, set: &AnyOf) {
     }
     let mandatory = set.kind == OrderKind::Mandatory;
     for &(rid, action) in &set.then {
-        let Some(verb) = Verb::parse(action) else { continue };
+        let Some(verb) = Verb::from_kind(action) else { continue };
         for b in acts.all(rid, verb) {
             acts.order(
                 point,

@@ -1,6 +1,7 @@
 //! Resolves an order constraint to its actions and edge effects.
 
 use rota_cib::constraint::{OrderKind, Role};
+use rota_ids::OpKind;
 use smol_str::format_smolstr;
 
 use crate::act::actions::{Actions, Aid, Verb, blank, edge};
@@ -9,7 +10,7 @@ use crate::model::{OrderC, Rid};
 
 /// The strength of an order as edge bits.
 pub(super) fn strength(order: &OrderC) -> edge::Effects {
-    let starts = |action: &str| action == "start" || action == "promote";
+    let starts = |action: OpKind| action == OpKind::Start || action == OpKind::Promote;
     match order.kind {
         OrderKind::Optional => edge::ORDER | edge::USER,
         OrderKind::Serialize => edge::SERIAL | edge::USER,

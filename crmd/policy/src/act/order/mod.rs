@@ -7,7 +7,7 @@ mod space;
 
 use rustc_hash::FxHashSet;
 
-use crate::act::actions::{Actions, Aid, Verb, edge};
+use crate::act::actions::{ActionReason, Actions, Aid, Verb, edge};
 use crate::assign::Assignment;
 use crate::model::{OrderC, Rid};
 
@@ -33,7 +33,7 @@ pub(crate) fn run(world: &Assignment<'_>, acts: &mut Actions, alone: &FxHashSet<
 
 fn one(world: &Assignment<'_>, acts: &mut Actions, order: &OrderC, alone: &FxHashSet<Rid>) {
     let (Some(first), Some(then)) =
-        (Verb::parse(order.first_action), Verb::parse(order.then_action))
+        (Verb::from_kind(order.first_action), Verb::from_kind(order.then_action))
     else {
         return;
     };
@@ -68,7 +68,7 @@ fn one(world: &Assignment<'_>, acts: &mut Actions, order: &OrderC, alone: &FxHas
 
 impl Actions {
     /// Makes an action unrunnable before flags are propagated.
-    pub(crate) fn forbid_early(&mut self, aid: Aid, why: String) {
+    pub(crate) fn forbid_early(&mut self, aid: Aid, why: ActionReason) {
         for member in self.acts[aid].members.clone() {
             self.forbid_early(member, why.clone());
         }

@@ -1,9 +1,10 @@
 //! Orders between interleaved clones, which pair the instances on each node.
 
+use rota_ids::OpKind;
 use rustc_hash::FxHashSet;
 
 use super::ends::{firsts_done, strength};
-use crate::act::actions::{Actions, Aid, Verb, edge};
+use crate::act::actions::{ActionReason, Actions, Aid, Dependency, Verb, edge};
 use crate::assign::Assignment;
 use crate::model::{Nid, OrderC, Rid};
 
@@ -11,7 +12,7 @@ use crate::model::{Nid, OrderC, Rid};
 /// because their counterpart is in the same position.
 pub(crate) fn unpaired(world: &Assignment<'_>) -> FxHashSet<Rid> {
     let mut alone = FxHashSet::default();
-    let starts = |action: &str| action == "start";
+    let starts = |action: OpKind| action == OpKind::Start;
     let strict: Vec<&OrderC> = world
         .constraints
         .orders
@@ -80,9 +81,16 @@ fn place(world: &Assignment<'_>, instance: Rid, verb: Verb) -> Option<Nid> {
 }
 
 /// Blocks the `then` actions because a prerequisite action of `clone` is missing.
-fn forbid(world: &Assignment<'_>, acts: &mut Actions, clone: Rid, missing: &str, then: &[Aid]) {
+fn forbid(world: &Assignment<'_>, acts: &mut Actions, clone: Rid, missing: Verb, then: &[Aid]) {
     for &action in then {
-        acts.forbid_early(action, format!("unrunnable {} {missing}", world.rscs[clone].id));
+        acts.forbid_early(
+            action,
+            ActionReason::ResourceAction(
+                Dependency::Unrunnable,
+                world.rscs[clone].id.clone(),
+                missing,
+            ),
+        );
     }
 }
 
@@ -117,7 +125,7 @@ pub(super) fn interleaved(
         let then_acts = acts.all(instance, then);
         let Some(partner) = partner else {
             if must_wait {
-                let missing = first.done().map_or("", Verb::name);
+                let missing = first.done().unwrap_or(first);
                 forbid(world, acts, order.first, missing, &then_acts);
             }
             continue;
@@ -128,7 +136,7 @@ pub(super) fn interleaved(
             first.done().map(|d| acts.all(partner, d)).unwrap_or_default()
         };
         if first_acts.is_empty() && must_wait && first == Verb::Promote {
-            forbid(world, acts, order.first, first.name(), &then_acts);
+            forbid(world, acts, order.first, first, &then_acts);
             continue;
         }
         for &a in &first_acts {

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use rota_cib::resource::{Bundle, Primitive};
 use rota_cib::value::lenient_integer;
 use rota_cib::{Text, options};
+use rota_ids::OpKind;
 
 use super::engine::{container_params, control_port, promoted_count, replica_count};
 use crate::model::{
@@ -240,7 +241,7 @@ fn implicit(
     let mut options = Pairs::new();
     let context = crate::values::Context {
         agent: Some(("ocf", Some(provider), agent)),
-        operation: Some(("monitor", interval_ms)),
+        operation: Some((OpKind::Monitor.name(), interval_ms)),
         ..crate::values::Context::default()
     };
     let defaults: Vec<_> = world.cib.config.op_defaults.iter().collect();
@@ -252,7 +253,7 @@ fn implicit(
         params: Vec::new(),
         utilization: Vec::new(),
         ops: vec![OpConf {
-            name: "monitor".into(),
+            name: OpKind::Monitor.into(),
             interval_ms,
             role: None,
             enabled: true,

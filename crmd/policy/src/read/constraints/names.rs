@@ -2,6 +2,7 @@
 
 use rota_cib::Text;
 use rota_cib::constraint::{Constraint, OrderKind, ResourceSet, Role};
+use rota_ids::OpKind;
 
 use crate::model::{Rid, World};
 
@@ -66,7 +67,7 @@ pub(super) struct Set {
     /// The score among its members.
     pub score: Option<i32>,
     /// The action that the set applies to.
-    pub action: Option<&'static str>,
+    pub action: Option<OpKind>,
     /// Whether each depends on the next (`ordering=listed`), not on the one before.
     pub listed: bool,
     /// The kind of order among its members.
@@ -94,13 +95,7 @@ pub(super) fn spelled(world: &World<'_>, sets: &[ResourceSet]) -> Vec<Set> {
         .collect()
 }
 
-/// Parses an action name.
-pub(super) fn action(name: &str) -> Option<&'static str> {
-    match name {
-        "start" => Some("start"),
-        "stop" => Some("stop"),
-        "promote" => Some("promote"),
-        "demote" => Some("demote"),
-        _ => None,
-    }
+/// Parses the action of an order constraint: start, stop, promote or demote.
+pub(super) fn action(name: &str) -> Option<OpKind> {
+    Some(OpKind::from_name(name)).filter(|kind| kind.inverse().is_some())
 }

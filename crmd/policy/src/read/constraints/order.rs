@@ -1,6 +1,7 @@
 //! Unpacks order constraints, with or without resource sets, and adds their inverses.
 
-use rota_cib::constraint::{Order, OrderKind, opposite_action};
+use rota_cib::constraint::{Order, OrderKind};
+use rota_ids::OpKind;
 
 use super::names::{Set, action, expand, spelled};
 use crate::model::{AnyOf, OrderC, Rid, World};
@@ -35,7 +36,7 @@ pub(super) fn order(world: &mut World<'_>, c: &Order) {
 
 fn simple_order(world: &mut World<'_>, c: &Order, kind: OrderKind, symmetrical: bool) {
     let (Some(first), Some(then)) = (&c.first, &c.then) else { return };
-    let first_action = c.first_action.as_deref().and_then(action).unwrap_or("start");
+    let first_action = c.first_action.as_deref().and_then(action).unwrap_or(OpKind::Start);
     let then_action = c.then_action.as_deref().and_then(action).unwrap_or(first_action);
     let firsts = expand(world, first);
     let thens = expand(world, then);
@@ -48,7 +49,7 @@ fn simple_order(world: &mut World<'_>, c: &Order, kind: OrderKind, symmetrical: 
 }
 
 /// A resource and its action.
-type End = (Rid, &'static str);
+type End = (Rid, OpKind);
 
 /// How strict an order is.
 #[derive(Clone, Copy)]
@@ -96,9 +97,7 @@ fn push(
     // With `require-all=false`, a stopping instance does not force dependents to stop.
     let loose = !require_all && world.rscs[first].is_clone();
     let back = if loose { OrderKind::Optional } else { kind };
-    if let (Some(undo_first), Some(undo_then)) =
-        (opposite_action(first_action), opposite_action(then_action))
-    {
+    if let (Some(undo_first), Some(undo_then)) = (first_action.inverse(), then_action.inverse()) {
         world.constraints.orders.push(OrderC {
             id: c.id.clone(),
             first: then,
@@ -116,8 +115,8 @@ fn push(
 
 /// The action of a set. It defaults to the constraint's, not the previous set's ("Pacemaker Explained", "Resource
 /// Sets").
-fn action_of(c: &Order, set: &Set) -> &'static str {
-    set.action.or_else(|| action(c.first_action.as_deref()?)).unwrap_or("start")
+fn action_of(c: &Order, set: &Set) -> OpKind {
+    set.action.or_else(|| action(c.first_action.as_deref()?)).unwrap_or(OpKind::Start)
 }
 
 /// Orders each member of a set after the previous one. `Serialize` applies to all pairs, even in a non-sequential set.
@@ -169,8 +168,7 @@ fn between_sets(
 
 fn undo_sets(world: &mut World<'_>, c: &Order, before: &Set, after: &Set, kind: OrderKind) {
     let (first_action, then_action) = (action_of(c, before), action_of(c, after));
-    let (Some(undo_first), Some(undo_then)) =
-        (opposite_action(first_action), opposite_action(then_action))
+    let (Some(undo_first), Some(undo_then)) = (first_action.inverse(), then_action.inverse())
     else {
         return;
     };
