@@ -66,7 +66,7 @@ fn exit_word(rc: i32) -> &'static str {
         8 => "running promoted",
         9 => "failed while promoted",
         124 => "timeout",
-        189 | 190 => "degraded",
+        190 | 191 => "degraded",
         193 => "unknown",
         _ => "unexpected",
     }
@@ -101,4 +101,12 @@ pub(super) fn anywhere(world: &Assignment<'_>, rid: Rid) -> Option<Failure> {
 
 fn is_failure(op: &OperationRecord) -> bool {
     op.has_failed() && !(op.op_status == rota_cib::status::DONE && op.rc == 193)
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn the_degraded_exit_codes_are_190_and_191() {
+        assert_eq!([189, 190, 191].map(super::exit_word), ["unexpected", "degraded", "degraded"]);
+    }
 }
