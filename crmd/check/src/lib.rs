@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use rota_cib::resource::{AgentClass, Primitive, Resource};
-use rota_cib::status::{NodeState, OperationRecord};
+use rota_cib::status::{NodeState, OperationRecord, state_of_exit};
 use rota_cib::{Cib, Text};
 use rota_ids::OpKind;
 use rota_transition::{ActionId, FenceAction, Graph, ResourceOp, Task};
@@ -274,7 +274,7 @@ fn active(operations: &[OperationRecord]) -> bool {
         .collect();
     // A pending record without a call id sorts last.
     records.sort_by_key(|o| if o.call_id < 0 { i64::MAX } else { o.call_id });
-    records.iter().rev().find_map(|o| match (o.kind(), o.rc) {
+    records.iter().rev().find_map(|o| match (o.kind(), state_of_exit(o.rc)) {
         (OpKind::Start, _) if starting(o) => Some(true),
         (OpKind::Stop | OpKind::Monitor, 7) | (OpKind::Stop, 0) => Some(false),
         (OpKind::MigrateTo, 0) => Some(false),

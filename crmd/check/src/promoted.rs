@@ -1,7 +1,7 @@
 //! Checks that a transition respects `promoted-max`.
 
 use rota_cib::resource::{CloneChild, Resource};
-use rota_cib::status::{NodeState, OperationRecord};
+use rota_cib::status::{NodeState, OperationRecord, state_of_exit};
 use rota_cib::{Cib, Text};
 use rota_ids::{OpKind, leaf};
 use rota_transition::{FenceAction, Graph, Task};
@@ -12,8 +12,8 @@ use super::{Finding, ancestors, finds_nothing, there};
 fn is_promoted(operations: &[OperationRecord]) -> bool {
     let ended = operations.iter().filter(|o| o.interval_ms == 0);
     let last = ended.filter(|o| o.kind() != OpKind::Notify).max_by_key(|o| o.call_id);
-    last.is_some_and(|o| match (o.kind(), o.rc, o.op_status) {
-        (OpKind::Promote, 0, 0) | (OpKind::Monitor, 8 | 191, 0) => true,
+    last.is_some_and(|o| match (o.kind(), state_of_exit(o.rc), o.op_status) {
+        (OpKind::Promote, 0, 0) | (OpKind::Monitor, 8, 0) => true,
         // After a failed demote, the instance may still be promoted.
         (OpKind::Demote, rc, status) => o.has_failed() && (rc, status) != (7, 0),
         _ => false,

@@ -345,3 +345,17 @@ fn is_glad_to_be_promoted(cib: &mut Cib) {
         NvPair { name: Some("master-db".into()), value: Some("9".into()), ..NvPair::default() };
     cib.status.nodes[0].attributes.push(NvSet { pairs: vec![score], ..NvSet::default() });
 }
+
+#[test]
+fn checker_counts_a_degraded_resource_as_active() {
+    let stopped = record("a", "stop", 0, "");
+    let with_history_on_n2 =
+        |history: &str| cluster(NO_FENCING, &dummy("a", ""), "", [&stopped, history]);
+    let mut graph = plan(&with_history_on_n2(&stopped), NOW, &Options::default()).graph;
+    move_start(&mut graph, "a", "n1");
+    for rc in [190, 191] {
+        let cib = with_history_on_n2(&record("a", "monitor", rc, ""));
+        let findings = check(&cib, &graph, false);
+        assert!(matches!(findings[..], [Finding::MayBeActive { .. }]), "{rc}: {findings:?}");
+    }
+}
