@@ -170,25 +170,28 @@ impl<'a> Values<'a> {
 }
 
 /// Whether a value of one of these sets can depend on the node.
-pub(crate) fn depends_on_node(sets: &[&NvSet]) -> bool {
-    sets.iter().any(|set| set.rule.as_ref().is_some_and(rule_asks_node))
+pub(crate) fn depends_on_node<'a>(sets: &[&'a NvSet], index: &Index<'a>) -> bool {
+    sets.iter().filter_map(|set| index.set(set)?.rule.as_ref()).any(rule_asks_node)
 }
 
+/// References are not followed, because they can form cycles. Assuming that they match only costs time.
 fn rule_asks_node(rule: &rota_cib::rule::Rule) -> bool {
     use rota_cib::rule::Condition;
-    rule.conditions.iter().any(|condition| match condition {
-        Condition::Rule(inner) => rule_asks_node(inner),
-        Condition::Attribute(_) => true,
-        Condition::Date(_) | Condition::Resource { .. } | Condition::Operation { .. } => false,
-    })
+    rule.id_ref.is_some()
+        || rule.conditions.iter().any(|condition| match condition {
+            Condition::Rule(inner) => rule_asks_node(inner),
+            Condition::Attribute(_) => true,
+            Condition::Date(_) | Condition::Resource { .. } | Condition::Operation { .. } => false,
+        })
 }
 
-/// Whether a rule compares with parameters of the resource.
+/// Whether a rule may compare with parameters of the resource. Any referenced rule may.
 pub(crate) fn rule_uses_params(rule: &rota_cib::rule::Rule) -> bool {
     use rota_cib::rule::Condition;
-    rule.conditions.iter().any(|condition| match condition {
-        Condition::Rule(inner) => rule_uses_params(inner),
-        Condition::Attribute(test) => test.value_source.as_deref() == Some("param"),
-        Condition::Date(_) | Condition::Resource { .. } | Condition::Operation { .. } => false,
-    })
+    rule.id_ref.is_some()
+        || rule.conditions.iter().any(|condition| match condition {
+            Condition::Rule(inner) => rule_uses_params(inner),
+            Condition::Attribute(test) => test.value_source.as_deref() == Some("param"),
+            Condition::Date(_) | Condition::Resource { .. } | Condition::Operation { .. } => false,
+        })
 }

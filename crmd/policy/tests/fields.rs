@@ -359,3 +359,20 @@ fn checker_counts_a_degraded_resource_as_active() {
         assert!(matches!(findings[..], [Finding::MayBeActive { .. }]), "{rc}: {findings:?}");
     }
 }
+
+#[test]
+fn referenced_parameter_sets_and_rules_are_evaluated_for_the_node() {
+    let original = r##"<instance_attributes id="set"><rule id="rule" score="0">
+        <expression id="e" attribute="#uname" operation="defined"/></rule>
+        <nvpair id="p" name="state" value="x"/></instance_attributes>"##;
+    let by_set = r#"<instance_attributes id-ref="set"/>"#;
+    let by_rule = r#"<instance_attributes id="other"><rule id-ref="rule"/>
+        <nvpair id="q" name="state" value="x"/></instance_attributes>"#;
+    let resources = [dummy("a", original), dummy("b", by_set), dummy("c", by_rule)].concat();
+    let graph =
+        plan(&cluster(NO_FENCING, &resources, "", ["", ""]), NOW, &Options::default()).graph;
+    for id in ["a", "b", "c"] {
+        let params = &operation(&graph, id, "start").params;
+        assert!(params.contains(&("state".into(), "x".into())), "{id}: {params:?}");
+    }
+}

@@ -33,7 +33,8 @@ impl<'a> Maker<'_, 'a> {
         params.extend(&p.parameters);
         meta_util.extend(&p.utilization);
         let params: Vec<_> = once(params).chain(inherited.params.iter().cloned()).collect();
-        let params_by_node = params.iter().any(|level| depends_on_node(level));
+        let params_by_node =
+            params.iter().any(|level| depends_on_node(level, &self.world.values.index));
         let mut utilization = Pairs::new();
         self.world.values.collect(&meta_util, None, &Context::default(), &mut utilization);
         if class == "stonith" {
