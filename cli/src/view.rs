@@ -8,10 +8,10 @@ use rota_cib::options::{CLUSTER, find};
 use rota_cib::zone::Zone;
 use rota_cib::{Cib, Text};
 use rota_ids::{WallTime, leaf};
-use rota_node::report::{NodeCondition, StatusReport};
 use rota_policy::Options;
 use rota_policy::picture::{self, Picture, Sort};
 pub use rota_policy::picture::{Instance, Node, Shown};
+use rota_status::{NodeCondition, StatusReport};
 
 use crate::emulated::{BUILD, FEATURE_SET, VERSION};
 use crate::host::clock::now;

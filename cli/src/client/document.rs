@@ -3,8 +3,8 @@
 use rota_cib::change::{Change, Configure};
 use rota_cib::status::Status;
 use rota_cib::{Cib, xml};
-use rota_eyes::history::PlanId;
-use rota_node::report::{Restraint, StatusReport};
+use rota_status::history::PlanId;
+use rota_status::{Restraint, StatusReport};
 use rota_wire::admin::{CibReply, CibRequest, PlanInputRequest, StatusRequest};
 
 use super::{Client, Histories, report};

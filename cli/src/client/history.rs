@@ -2,7 +2,7 @@
 
 use std::ops::ControlFlow;
 
-use rota_eyes::history::{Place, Record};
+use rota_status::history::{Place, Record};
 use rota_wire::admin::HistoryRequest;
 
 use super::calls::{RETRIES_MAX, RETRY_DELAY};

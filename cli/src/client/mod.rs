@@ -19,8 +19,8 @@ use hyper_util::rt::TokioIo;
 use rota_cib::Version;
 use rota_cib::change::{Change, NewValue};
 use rota_fencing::reach::Reach;
-use rota_node::report::StatusReport;
 use rota_settings::AWAIT_FENCING_KEY;
+use rota_status::StatusReport;
 use rota_wire::admin::admin_client::AdminClient;
 use rota_wire::admin::alter_request::What;
 use rota_wire::admin::{
@@ -301,7 +301,7 @@ fn version(reply: ChangeReply) -> Result<Version, Error> {
     if reply.refused.contains(rota_cib::change::STALE) {
         return Err(Error::Stale(reply.refused));
     }
-    if reply.refused.contains(rota_node::NOT_WRITTEN_ALONE) {
+    if reply.refused.contains(rota_protocol::refusal::NOT_WRITTEN_ALONE) {
         return Err(Error::Alone(reply.refused));
     }
     if !reply.refused.is_empty() {

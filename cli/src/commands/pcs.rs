@@ -3,7 +3,7 @@
 
 use std::process::ExitCode;
 
-use rota_node::report::{NodeCondition, NodeReport, StatusReport};
+use rota_status::{NodeCondition, NodeReport, StatusReport};
 
 use crate::args::Words;
 use crate::client::Client;

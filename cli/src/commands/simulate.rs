@@ -7,9 +7,9 @@ use std::borrow::Cow;
 use std::fmt::Write;
 use std::process::ExitCode;
 
-use rota_eyes::history::PlanId;
 use rota_policy::explain::{Explained, Reason};
 use rota_policy::{Options, Plan, plan};
+use rota_status::history::PlanId;
 
 use crate::args::Command;
 use crate::args::Target;

@@ -1,6 +1,6 @@
 //! `crm_node`: membership queries.
 
-use rota_node::report::{NodeCondition, NodeReport, StatusReport};
+use rota_status::{NodeCondition, NodeReport, StatusReport};
 
 use super::args::{Args, Spec, Takes::Nothing, Takes::Value};
 use super::fail::{ERROR, Failure, NO_SUCH, Outcome, USAGE};

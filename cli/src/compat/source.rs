@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use rota_cib::change::{Change, Configure, Refused, apply, doubled};
 use rota_cib::{Cib, Text, Version, xml};
-use rota_node::report::StatusReport;
+use rota_status::StatusReport;
 
 use super::fail::{CONFIG, DATA, DISCONNECTED, Failure};
 use crate::client::{Client, Histories, socket_path};

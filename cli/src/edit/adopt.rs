@@ -14,7 +14,7 @@ use super::{idle, refs, resource};
 /// The configuration without its unsupported parts, and a message for each difference in behaviour.
 pub fn adopt(theirs: &Config, agents: &dyn AgentMetadata) -> (Config, Vec<String>) {
     let mut cib = Cib { config: theirs.clone(), ..Cib::default() };
-    rota_node::unreachable::leave_out_invalid(&mut cib);
+    rota_cib::unenrolled::leave_out_invalid(&mut cib);
     let mut kept = cib.config;
     kept.templates.retain(|template| !is_remote(template));
     let unsupported: BTreeSet<Text> = closed(&kept).into_iter().map(|found| found.id).collect();

@@ -8,8 +8,8 @@ use rota_cib::secret::VEIL;
 use rota_cib::status::PENDING;
 use rota_cib::{Cib, Config, Text};
 use rota_ids::{NodeName, WallTime};
-use rota_node::report::Restraint;
 use rota_policy::{Plan, simulate};
+use rota_status::Restraint;
 
 use super::find;
 use super::scores::MovedRole;

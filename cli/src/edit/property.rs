@@ -6,7 +6,7 @@ use rota_cib::Config;
 use rota_cib::change::Edit;
 use rota_cib::nvset::{NvPair, NvSet};
 use rota_cib::options::{CLUSTER, Known, find as find_option, suggest};
-use rota_node::watchdog;
+use rota_protocol::watchdog;
 
 use super::lost::{is_about_fencing, objection};
 use super::sets::{remove_value, set_in_first, value};

@@ -7,7 +7,7 @@ use rota_cib::acl::AclRole;
 use rota_cib::nvset::NvSet;
 use rota_cib::options::{CLUSTER, find};
 use rota_cib::validate::{Severity, validate};
-use rota_node::report::votes;
+use rota_status::votes;
 use serde_json::{Value, json};
 
 use super::resource::{operation_defaults, resource_defaults};
@@ -160,7 +160,11 @@ fn verify(work: &mut Work<'_>, _: &[&str]) -> Result<(), UserError> {
         validate(&work.config).into_iter().partition(|one| one.severity == Severity::Error);
     let odd = odd.iter().map(ToString::to_string);
     let zone = rota_settings::system_zone();
-    let odd = odd.chain(rota_node::fences::unmatched(&work.config, work.context.now, &zone));
+    let odd = odd.chain(rota_fencing::config::unmatched_target_warnings(
+        &work.config,
+        work.context.now,
+        &zone,
+    ));
     let odd: Vec<String> = odd.chain(super::pointless::all(&work.config)).collect();
     if let Some(warning) = unfenced(work.context.cib, work.context.now) {
         work.remark(format!("warning: {warning}"));
@@ -186,5 +190,5 @@ fn verify(work: &mut Work<'_>, _: &[&str]) -> Result<(), UserError> {
 pub fn unfenced(cib: &rota_cib::Cib, now: rota_ids::WallTime) -> Option<&'static str> {
     let has_services = !cib.config.resources.is_empty();
     (has_services && rota_policy::lacks_fencer(cib, now, &rota_settings::system_zone()))
-        .then_some(rota_node::report::NO_FENCER)
+        .then_some(rota_status::NO_FENCER)
 }

@@ -8,8 +8,8 @@ use rota_cib::validate::errors;
 use rota_cib::validate::ids::doubled;
 use rota_cib::{Cib, Config, Text};
 use rota_ids::{WallTime, leaf};
-use rota_node::report::Restraint;
 use rota_policy::Options;
+use rota_status::Restraint;
 
 use super::agents::AgentMetadata;
 use super::pointless;

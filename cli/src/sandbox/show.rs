@@ -5,7 +5,7 @@ use std::io::Write;
 use std::sync::mpsc;
 use std::time::Duration;
 
-use rota_node::report::{NodeCondition, StatusReport};
+use rota_status::{NodeCondition, StatusReport};
 
 use super::place::{Host, LINKS, Place, file};
 use super::processes::{Whose, find, state};

@@ -14,7 +14,7 @@ use std::time::Duration;
 pub use file::CibFile;
 use rota_cib::Cib;
 use rota_cib::change::{Author, Change, Configure, Edit, Place, diff};
-use rota_node::report::Restraint;
+use rota_status::Restraint;
 
 use crate::agents::HostAgents;
 use crate::args::Words;

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use rota_cib::constraint::Role;
 use rota_ids::NodeName;
-use rota_node::report::{NodeCondition, ResourceReport, StatusReport};
+use rota_status::{NodeCondition, ResourceReport, StatusReport};
 
 use crate::client::Client;
 use crate::edit::Restart;

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use rota_cib::constraint::Role;
 use rota_cib::{Cib, Text};
 use rota_ids::leaf;
-use rota_node::report::{FencingReport, Restraint, StatusReport};
+use rota_status::{FencingReport, Restraint, StatusReport};
 
 use crate::client::Client;
 use crate::edit::failed::Meant;

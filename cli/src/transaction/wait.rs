@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use rota_cib::change::{Author, Change, Configure, diff};
 use rota_cib::{Cib, Text};
 use rota_ids::{NodeName, leaf};
-use rota_node::report::{NodeCondition, ResourceReport, StatusReport};
+use rota_status::{NodeCondition, ResourceReport, StatusReport};
 use tokio::signal::unix::{SignalKind, signal};
 
 use crate::client::Client;

@@ -2,7 +2,7 @@
 
 use ratatui::style::{Color, Modifier, Style};
 use ratatui::text::Line;
-use rota_node::report::{NodeCondition, NodeReport, ResourceReport, Severity};
+use rota_status::{NodeCondition, NodeReport, ResourceReport, Severity};
 
 /// Whether there are colours.
 #[derive(Clone, Copy)]

@@ -4,7 +4,7 @@ use std::ops::Range;
 use std::time::Duration;
 
 use ratatui::text::Line;
-use rota_eyes::impact::Impact;
+use rota_status::impact::Impact;
 
 use super::look::Look;
 use super::screen::{Front, List, Screen, Stage, name_of};

@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 
 use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use rota_ids::Text;
-use rota_node::report::{NodeCondition, NodeReport, ResourceReport, StatusReport};
+use rota_status::{NodeCondition, NodeReport, ResourceReport, StatusReport};
 
 use super::verbs::{self, Verb};
 use crate::commands::status;

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
-use rota_node::report::{FencingNow, NodeCondition, StatusReport};
+use rota_status::{FencingNow, NodeCondition, StatusReport};
 use serde_json::{Value, json};
 
 use super::look::Look;

@@ -1,6 +1,6 @@
 //! The key bindings that run commands. Help, the footer and key handling all use this table.
 
-use rota_node::report::ResourceReport;
+use rota_status::ResourceReport;
 
 use super::screen::List;
 

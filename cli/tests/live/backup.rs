@@ -17,7 +17,7 @@ fn detection_time_is_set_in_rota_and_pcs_syntax() {
     assert!(cluster.good("cluster config --config etc").contains("token: 5000"));
     assert!(cluster.good("cluster config update totem token=1500").contains("1.5s"));
     assert!(cluster.good("cluster timing default").contains("400ms"));
-    let level = format!("is at feature level {}.", rota_node::level::LEVEL);
+    let level = format!("is at feature level {}.", rota_protocol::level::LEVEL);
     assert!(cluster.good("upgrade status").contains(&level));
 }
 

@@ -41,6 +41,7 @@ pub mod status;
 pub mod status_words;
 pub mod tag;
 mod typed;
+pub mod unenrolled;
 pub mod validate;
 pub mod value;
 pub mod walk;

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::nvset::NvSet;
 use crate::{Shared, Text};
-pub use marks::Mark;
+pub use marks::{Mark, last_role, may_be_promoted};
 
 /// The status section of a CIB.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

@@ -10,9 +10,9 @@ use rota_membership::ViewChange;
 use rota_node::entry::Entry;
 use rota_node::remotes::{RemoteEvent, Response};
 use rota_node::state::{ClusterState, News, RemoteChange};
+use rota_status::history::Operation;
 
 use crate::history::Passage;
-use crate::operation::Operation;
 use crate::watcher::{AttributeNews, Me};
 
 /// An event.

@@ -4,14 +4,13 @@
 //! ([`happening`]). [`alert`] selects the alert agents, and [`history`] produces the records.
 
 pub mod alert;
+mod compat;
 pub mod happening;
 pub mod history;
-pub mod impact;
-mod node_names;
-mod operation;
 mod watcher;
 
+pub use compat::with_node_names;
 pub use happening::Happening;
-pub use node_names::with_node_names;
-pub use operation::Operation;
+pub use rota_status::history::Operation;
+pub use rota_status::impact;
 pub use watcher::{AttributeNews, Before, Me, Seen, Step, Watcher};

@@ -26,3 +26,12 @@ impl Controller {
         self.doings(state).in_words()
     }
 }
+
+/// Whether the reporting node, a restarted sole voter, waits for this peer and knows that it has power.
+pub fn awaits_powered_peer(report: &rota_status::StatusReport, peer: &rota_ids::NodeName) -> bool {
+    rota_status::Conditions::from_text(report).powered_peer.as_ref() == Some(peer)
+}
+
+pub mod fences {
+    pub use rota_fencing::config::{devices as of, unmatched_target_warnings as unmatched};
+}

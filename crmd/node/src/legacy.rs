@@ -13,7 +13,7 @@ mod planning;
 mod recall;
 mod state;
 
-pub(crate) use book::{forget_history, has_settled, is_awaited, may_be_promoted};
+pub(crate) use book::{forget_history, has_settled, is_awaited};
 pub(crate) use execution::Execution;
 pub(crate) use minority::plan_alone;
 pub(crate) use planning::assume_success;

@@ -8,19 +8,19 @@ mod forecast;
 mod moves;
 mod refusal;
 pub(crate) mod relations;
-mod restraint;
-pub mod unreachable;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
 use rota_cib::status::ResourceHistory;
+pub use rota_cib::unenrolled as unreachable;
 use rota_cib::zone::Zone;
 use rota_cib::{Cib, Config};
 use rota_ids::{NodeId, NodeName, Term, Text, WallTime};
 pub use rota_policy::{Cancellation, Cancelled};
 use rota_policy::{Options, Plan, plan_since};
+pub use rota_status::Restraint;
 use rota_transition::executor::Limits;
 use rota_transition::{Action, FenceAction, Graph, OpKey, ResourceOp, Task};
 
@@ -32,7 +32,6 @@ use crate::table::Table;
 use failure_times::FailureTimes;
 pub use refusal::Refusal;
 use relations::Relations;
-pub use restraint::Restraint;
 use rota_executor::order::Order;
 
 /// Identifies a scheduler run.

@@ -16,6 +16,7 @@ mod facts;
 mod graph;
 mod held;
 mod history;
+pub mod left_running;
 mod model;
 pub mod observed;
 pub mod picture;

@@ -13,6 +13,7 @@
 
 pub mod agents;
 mod compat;
+pub mod config;
 mod device;
 mod executors;
 mod fencer;

@@ -85,7 +85,7 @@ fn message_pack_is_used_only_where_a_format_is_defined() {
         "crmd/daemon/src/peer/keys.rs",
         "crmd/daemon/src/plan_inputs.rs",
         "crmd/executor/src/remote/codec.rs",
-        "crmd/eyes/src/history/record.rs",
+        "crmd/status/src/history/record.rs",
         "crmd/node/src/",
         "crmd/protocol/src/",
         "crmd/settings/src/join_line.rs",

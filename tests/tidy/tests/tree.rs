@@ -39,7 +39,7 @@ const PURE: [(&str, &[&str]); 18] = [
     ("crmd/executor", &["rmp-serde", "serde"]),
     ("crmd/check", &[]),
     ("crmd/protocol", &["rmp-serde", "serde", "serde_bytes", "thiserror"]),
-    ("crmd/status", &["serde"]),
+    ("crmd/status", &["rmp-serde", "serde"]),
     ("crmd/policy", &["regex", "rustc-hash", "serde", "smol_str", "thiserror"]),
     (
         "crmd/replica",
@@ -48,7 +48,7 @@ const PURE: [(&str, &[&str]); 18] = [
     ),
     ("fencing/core", &["serde", "thiserror"]),
     ("crmd/node", &["md-5", "rmp-serde", "serde", "thiserror"]),
-    ("crmd/eyes", &["rmp-serde", "serde"]),
+    ("crmd/eyes", &[]),
     ("resource-agents/oslo-config", &[]),
     ("cli/topology", &["serde", "thiserror", "toml"]),
 ];
@@ -95,6 +95,33 @@ fn pure_crates_depend_on_pure_crates() {
         }
     }
     assert_eq!(wrong, Vec::<String>::new());
+}
+
+/// An edit in the second crate of each pair must not recompile the first.
+#[test]
+fn clients_and_codecs_do_not_depend_on_the_engine_or_the_scheduler() {
+    assert!(depends_on("cli", "rota-instance"), "indirect dependencies were not followed");
+    for (crate_dir, forbidden) in [
+        ("cli", "rota-node"),
+        ("crmd/status", "rota-node"),
+        ("crmd/remote", "rota-node"),
+        ("crmd/protocol", "rota-node"),
+        ("crmd/protocol", "rota-policy"),
+        ("crmd/executor", "rota-policy"),
+    ] {
+        assert!(!depends_on(crate_dir, forbidden), "{crate_dir} depends on {forbidden}");
+    }
+}
+
+/// Whether a crate's library depends on one of our packages, directly or indirectly.
+fn depends_on(crate_dir: &str, package: &str) -> bool {
+    let text = fs::read_to_string(top().join(crate_dir).join("Cargo.toml")).unwrap();
+    let manifest: toml::Table = text.parse().unwrap();
+    let dependencies = manifest.get("dependencies").and_then(toml::Value::as_table);
+    let names = dependencies.into_iter().flat_map(toml::Table::keys);
+    names
+        .filter(|name| name.starts_with("rota"))
+        .any(|name| name == package || depends_on(&manifest_of(name), package))
 }
 
 /// Where one of our crates is, by the workspace's manifest.
@@ -218,7 +245,6 @@ fn what_hosts_send_and_keep_is_as_it_is_written_down() {
         "crmd/protocol",
         "crmd/node",
         "crmd/status",
-        "crmd/eyes",
         "crmd/daemon",
     ];
     let mut now = String::new();

@@ -9,7 +9,7 @@ use std::net::SocketAddr;
 use std::path::Path;
 
 use rota_atomic_file::AtomicFile;
-use rota_node::common::LinkMode;
+use rota_protocol::common::LinkMode;
 use rota_settings::Roster;
 use rota_wire::admin::alter_request::What;
 use rota_wire::admin::{LinkChange, LinkPriority, NewTiming};

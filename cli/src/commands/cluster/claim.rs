@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use rota_cib::change::NewValue;
-use rota_node::report::{NodeReport, StatusReport};
+use rota_status::{NodeReport, StatusReport};
 
 use super::hosts;
 use crate::client::{Client, Histories};

@@ -6,8 +6,8 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-use rota_node::report::NodeCondition;
 use rota_settings::Directory;
+use rota_status::NodeCondition;
 
 use super::{boot, sibling};
 use crate::client::{Client, socket_path};

@@ -149,7 +149,7 @@ impl Former {
         self.settings
             .links
             .iter()
-            .filter(|link| **link != rota_node::links::NO_LINK)
+            .filter(|link| **link != rota_protocol::links::NO_LINK)
             .copied()
             .collect()
     }

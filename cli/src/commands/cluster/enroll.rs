@@ -3,8 +3,8 @@
 
 use std::net::{IpAddr, SocketAddr};
 
-use rota_node::report::{NodeCondition, StatusReport, said, votes};
 use rota_settings::DEFAULT_PORT;
+use rota_status::{NodeCondition, StatusReport, said, votes};
 
 use super::remote::Host;
 use super::{boot, hosts, keys, remote};

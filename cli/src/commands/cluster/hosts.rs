@@ -5,8 +5,8 @@ use std::time::{Duration, Instant};
 use rota_cib::change::{AttributeChange, AttributeKind, Change, Lifetime, NewValue};
 use rota_cib::status::NodeState;
 use rota_ids::NodeId;
-use rota_node::report::{NodeCondition, NodeReport};
 use rota_settings::{Directory, Member, Seen};
+use rota_status::{NodeCondition, NodeReport};
 
 use super::{away, claim, remote, stopped, unmanaged};
 use crate::args::Command;

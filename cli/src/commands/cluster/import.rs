@@ -41,7 +41,7 @@ pub fn run(words: &Words<'_>) -> Result<(), Error> {
     let corosync = conf.transpose()?.unwrap_or_default();
     let state = state::State::of(&theirs, is_in_maintenance(&theirs.config));
     let (config, remarks) = adopt(&theirs.config, &HostAgents::default());
-    let unmatched = rota_node::fences::unmatched(
+    let unmatched = rota_fencing::config::unmatched_target_warnings(
         &config,
         crate::host::clock::now(),
         &rota_settings::system_zone(),

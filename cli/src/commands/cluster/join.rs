@@ -7,10 +7,10 @@ use std::process::Command;
 use std::time::Duration;
 
 use rota_ids::NodeId;
-use rota_node::report::votes;
 use rota_settings::{
     ANY_MEMBER, Authority, DEFAULT_PORT, Identity, JoinLine, LinkKey, Member, Roster,
 };
+use rota_status::votes;
 use rota_wire::join::join_client::JoinClient;
 use rota_wire::join::{JoinReply, JoinRequest};
 use tonic::transport::{Certificate, ClientTlsConfig, Endpoint};

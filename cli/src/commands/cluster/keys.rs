@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use rota_node::report::KeysReport;
+use rota_status::KeysReport;
 use rota_wire::admin::NewKeys;
 use rota_wire::admin::alter_request::What;
 

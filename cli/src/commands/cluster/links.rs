@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, SocketAddr};
 
-use rota_node::common::LinkMode;
-use rota_node::report::LinkReport;
+use rota_protocol::common::LinkMode;
 use rota_settings::DEFAULT_PORT;
+use rota_status::LinkReport;
 use rota_wire::admin::alter_request::What;
 use rota_wire::admin::{LinkChange, LinkPriority};
 

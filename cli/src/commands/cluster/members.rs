@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::path::Path;
 
-use rota_node::links::NO_LINK;
+use rota_protocol::links::NO_LINK;
 use rota_settings::{Member, Roster};
 use rota_wire::admin::AgreedReply;
 

@@ -9,7 +9,7 @@ mod plugs;
 use rota_cib::Config;
 use rota_cib::node::Node;
 use rota_ids::NodeName;
-use rota_node::report::{NodeCondition, StatusReport, said};
+use rota_status::{NodeCondition, StatusReport, said};
 use rota_wire::admin::alter_request::What;
 
 use super::remote::{self, Host};

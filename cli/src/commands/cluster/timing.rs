@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use rota_node::common::LinkMode;
-use rota_node::report::LinkReport;
-use rota_node::timing::LOST_AFTER_MAX;
+use rota_protocol::common::LinkMode;
+use rota_protocol::timing::LOST_AFTER_MAX;
+use rota_status::LinkReport;
 use rota_wire::admin::alter_request::What;
 use rota_wire::admin::{AgreedReply, NewTiming};
 

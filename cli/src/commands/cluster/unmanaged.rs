@@ -1,7 +1,7 @@
 //! Unmanaged resources that keep running when their node leaves.
 
 use rota_ids::NodeName;
-use rota_node::report::{NodeCondition, ResourceReport, StatusReport};
+use rota_status::{NodeCondition, ResourceReport, StatusReport};
 
 /// Each unmanaged resource on a leaving node, with that node.
 pub(super) fn on(

@@ -1,10 +1,10 @@
 //! `rota availability`: uptime, outages and their causes.
 
 use rota_cib::Text;
-use rota_eyes::history::Record;
-use rota_eyes::history::availability::{Account, Outage};
 use rota_ids::NodeName;
-use rota_node::report::{NodeCondition, StatusReport};
+use rota_status::history::Record;
+use rota_status::history::availability::{Account, Outage};
+use rota_status::{NodeCondition, StatusReport};
 use serde_json::json;
 
 use super::{is_json, read, since};

@@ -6,7 +6,7 @@ pub mod undo;
 
 use std::ops::ControlFlow;
 
-use rota_eyes::history::{Place, Record, What};
+use rota_status::history::{Place, Record, What};
 use serde_json::{Value, json};
 
 use crate::args::Command;
@@ -255,7 +255,7 @@ pub fn diff(words: &Words<'_>) -> Result<(), Error> {
 mod tests {
     use rota_cib::change::{Author, Edit, diff};
     use rota_cib::{Config, xml};
-    use rota_eyes::history::Configured;
+    use rota_status::history::Configured;
 
     use super::*;
 

@@ -4,7 +4,7 @@ use std::collections::HashMap;
 
 use rota_cib::Text;
 use rota_cib::change::{Edit, List};
-use rota_eyes::history::{Configured, Place, Record, What};
+use rota_status::history::{Configured, Place, Record, What};
 
 use crate::client::steps::continued;
 

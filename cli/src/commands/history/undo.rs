@@ -6,8 +6,8 @@ use std::io::{IsTerminal, Write};
 use rota_cib::change::{Author, Change, Configure, apply};
 use rota_cib::node::{Node, NodeKind};
 use rota_cib::{Cib, Config, Text};
-use rota_eyes::history::{Configured, Place, What};
 use rota_ids::WallTime;
+use rota_status::history::{Configured, Place, What};
 
 use super::steps::command_of;
 use super::{place, read};

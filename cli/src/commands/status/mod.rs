@@ -8,8 +8,8 @@ mod words;
 
 use std::fmt::Write;
 
-use rota_node::report::trouble::{self, Trouble};
-use rota_node::report::{ResourceReport, StatusReport};
+use rota_status::trouble::{self, Trouble};
+use rota_status::{ResourceReport, StatusReport};
 
 pub use remotes::of_any_node;
 pub use words::{colour, counts, headline, of_node, of_resource};
@@ -20,7 +20,7 @@ use crate::error::Error;
 
 /// All problems, with times in the local time zone.
 pub fn troubles(report: &StatusReport) -> Vec<Trouble> {
-    let obstacles = rota_eyes::impact::fencing_obstacles(report).into_iter();
+    let obstacles = rota_status::impact::fencing_obstacles(report).into_iter();
     let obstacles = obstacles.map(|what| Trouble { what: what.into(), command: None });
     obstacles.chain(trouble::of(report, crate::host::clock::zone())).collect()
 }

@@ -2,7 +2,7 @@
 
 use rota_cib::near::nearest;
 use rota_ids::leaf;
-use rota_node::report::{ResourceReport, StatusReport};
+use rota_status::{ResourceReport, StatusReport};
 
 use crate::commands::stonith::node_named;
 use crate::error::Error;

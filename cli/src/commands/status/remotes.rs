@@ -4,9 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt::Write;
 
 use rota_ids::{Text, leaf};
-use rota_node::report::{
-    Health, NodeReport, RemoteKind, RemoteReport, ResourceReport, StatusReport,
-};
+use rota_status::{Health, NodeReport, RemoteKind, RemoteReport, ResourceReport, StatusReport};
 
 use super::of_node;
 

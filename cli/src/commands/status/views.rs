@@ -4,7 +4,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use rota_cib::value::parse_duration;
-use rota_node::report::{NodeCondition, NodeReport};
+use rota_status::{NodeCondition, NodeReport};
 
 use crate::args::Command;
 use crate::args::Words;

@@ -1,8 +1,8 @@
 //! State descriptions shared by `status` and `monitor`.
 
 use rota_ids::NodeName;
-use rota_node::report::trouble;
-use rota_node::report::{NodeCondition, NodeReport, ResourceReport, StatusReport};
+use rota_status::trouble;
+use rota_status::{NodeCondition, NodeReport, ResourceReport, StatusReport};
 
 use crate::output::Colour;
 
@@ -10,7 +10,7 @@ use crate::output::Colour;
 pub fn headline(report: &StatusReport) -> String {
     let dc = report.dc.as_ref().map_or("none", |name| name.as_str());
     let quorum = if report.quorum { "has quorum" } else { "WITHOUT quorum" };
-    let is_unfenced = report.warnings.iter().any(|one| one == rota_node::report::NO_FENCER);
+    let is_unfenced = report.warnings.iter().any(|one| one == rota_status::NO_FENCER);
     let unfenced = match is_unfenced && !report.resources.is_empty() {
         true => "; NO RECOVERY without a fence device or watchdogs",
         false => "",
@@ -107,7 +107,7 @@ pub fn colour(line: &str) -> Option<Colour> {
 
 #[cfg(test)]
 mod tests {
-    use rota_node::report::{NodeCondition, NodeReport, ResourceReport};
+    use rota_status::{NodeCondition, NodeReport, ResourceReport};
 
     use super::{colour, of_resource};
     use crate::output::Colour;

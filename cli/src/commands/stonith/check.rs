@@ -5,7 +5,7 @@ use std::io::IsTerminal as _;
 use std::process::ExitCode;
 
 use rota_fencing::reach::{Look, Reach};
-use rota_node::report::{NodeCondition, StatusReport};
+use rota_status::{NodeCondition, StatusReport};
 use serde::Serialize;
 
 use crate::args::Words;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use rota_fencing::Reply;
 use rota_fencing::reach::Look;
-use rota_node::report::{NodeCondition, StatusReport};
+use rota_status::{NodeCondition, StatusReport};
 
 use super::{PATIENCE, one_node};
 use crate::args::Words;
@@ -27,7 +27,7 @@ pub fn confirm(words: &Words<'_>) -> Result<(), Error> {
             let why = format!("{node} is not a node; 'rota status nodes' lists them");
             return Err(Error::Refused(why));
         };
-        if rota_node::report::awaits_powered_peer(&report, &node.into()) {
+        if rota_status::Conditions::from_text(&report).powered_peer == Some(node.into()) {
             return Err(Error::Refused(format!(
                 "cannot confirm fencing: {node} is powered on, and may be running resources. Either power the \
                  node off and confirm again, or let it rejoin with 'rota cluster start'. If you have verified \

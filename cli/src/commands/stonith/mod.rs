@@ -48,10 +48,7 @@ pub const COMMANDS: &[Command] = &[
 const PATIENCE: Duration = Duration::from_secs(120);
 
 /// The node that a name on the command line refers to.
-pub fn node_named<'a>(
-    report: &'a rota_node::report::StatusReport,
-    written: &str,
-) -> Option<&'a str> {
+pub fn node_named<'a>(report: &'a rota_status::StatusReport, written: &str) -> Option<&'a str> {
     rota_ids::NodeName::resolve(written, report.each_node().map(|node| node.name.as_str()))
 }
 

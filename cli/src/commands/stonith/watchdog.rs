@@ -4,8 +4,8 @@ use std::io::{IsTerminal as _, Write as _};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use rota_node::report::StatusReport;
 use rota_settings::{Settings, marks};
+use rota_status::StatusReport;
 
 use crate::args::{Command, Words};
 use crate::client::Client;

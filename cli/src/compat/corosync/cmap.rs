@@ -1,6 +1,6 @@
 //! `corosync-cmapctl` and a matching `corosync.conf`: the cluster's name and nodes.
 
-use rota_node::report::StatusReport;
+use rota_status::StatusReport;
 
 use super::super::args::{Args, Spec, Takes::Nothing, Takes::Value};
 use super::super::crm_node::is_member;

@@ -4,7 +4,7 @@ mod cmap;
 
 pub use cmap::{KEYS, cmapctl, configuration};
 
-use rota_node::report::{NodeCondition, NodeReport, StatusReport};
+use rota_status::{NodeCondition, NodeReport, StatusReport};
 
 use super::args::{Args, Spec, Takes::Nothing, Takes::Value};
 use super::crm_node::is_member;

@@ -5,7 +5,7 @@ use rota_cib::status::{NodeState, OperationRecord, ResourceHistory};
 use rota_cib::value::{parse_duration, parse_score};
 use rota_cib::{Score, Text};
 use rota_ids::leaf;
-use rota_node::report::{FencingReport, NodeCondition};
+use rota_status::{FencingReport, NodeCondition};
 
 pub use rota_cib::status_words::{rc_text, status_text};
 

@@ -44,7 +44,11 @@ pub fn installed() -> Vec<Text> {
 
 /// The configured devices, as the fencer resolves them.
 fn configured(cib: &Cib) -> Vec<Device> {
-    rota_node::fences::of(&cib.config, crate::host::clock::now(), &rota_settings::system_zone())
+    rota_fencing::config::devices(
+        &cib.config,
+        crate::host::clock::now(),
+        &rota_settings::system_zone(),
+    )
 }
 
 fn call(device: &Device) -> DeviceCall {

@@ -5,7 +5,7 @@ pub mod devices;
 use std::time::Duration;
 
 use rota_ids::WallTime;
-use rota_node::report::{FencingReport, StatusReport};
+use rota_status::{FencingReport, StatusReport};
 
 use super::args::{Args, Spec, Takes::Nothing, Takes::Refused, Takes::Value};
 use super::crm_mon::{history::what_was_done, iso, xml::fence_event};

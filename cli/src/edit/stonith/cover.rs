@@ -11,7 +11,7 @@ use super::super::work::Work;
 pub(in super::super) fn remark_cover(work: &mut Work<'_>, id: &str) {
     let nodes = node_names(work);
     let zone = rota_settings::system_zone();
-    let devices = rota_node::fences::of(&work.config, work.context.now, &zone);
+    let devices = rota_fencing::config::devices(&work.config, work.context.now, &zone);
     let Some(device) = devices.iter().find(|device| device.id.0 == *id) else { return };
     if nodes.is_empty() || device.only_permits() {
         return;
@@ -48,7 +48,7 @@ pub(super) fn warn_of_unfenced_peer(work: &mut Work<'_>) {
     let members: Vec<NodeName> = members.map(|node| node.uname.as_str().into()).collect();
     let [first, second] = members.as_slice() else { return };
     let zone = rota_settings::system_zone();
-    let devices = rota_node::fences::of(&work.config, work.context.now, &zone);
+    let devices = rota_fencing::config::devices(&work.config, work.context.now, &zone);
     // The targets of such a device are known only when it runs.
     if devices.iter().any(|device| matches!(device.targets, Targets::Listed(None))) {
         return;

@@ -100,7 +100,7 @@ pub(super) fn add(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserError> 
 fn remark_unused(work: &mut Work<'_>, level: &Level) {
     let LevelTarget::Node(node) = canonical(&level.target, &node_names(work)) else { return };
     let zone = rota_settings::system_zone();
-    let enabled = rota_node::fences::of(&work.config, work.context.now, &zone);
+    let enabled = rota_fencing::config::devices(&work.config, work.context.now, &zone);
     let ids: Vec<DeviceId> = level.devices.iter().cloned().map(DeviceId).collect();
     if let Some(why) = why_unused(&enabled, &node.as_str().into(), &ids) {
         work.remark(format!("warning: {why}"));

@@ -1,6 +1,11 @@
-//! Attributes that clusters below feature level 31 add to operation records.
+//! Attributes that clusters below feature level 31 add to operation records, and the roles that they
+//! infer from those records. Frozen: released log entries are applied with these rules.
 
-use super::OperationRecord;
+use rota_ids::leaf;
+
+use super::{OperationRecord, ResourceHistory, state_of_exit};
+use crate::Config;
+use crate::resource::Resource;
 
 /// What a record can say by an attribute of Rota's own.
 #[derive(Clone, Copy, Debug)]
@@ -48,5 +53,48 @@ impl OperationRecord {
     /// Whether it is a reload that was recorded as a start.
     pub fn stands_for_reload(&self) -> bool {
         self.is_marked(Mark::Reloaded)
+    }
+}
+
+/// The exit code of a monitor that finds a promoted instance.
+const PROMOTED: i32 = 8;
+/// The exit code for a promoted instance that has failed.
+const FAILED_PROMOTED: i32 = 9;
+
+/// Whether a possibly active instance may be promoted: its latest records say so, or its role is unknown.
+pub fn may_be_promoted(config: &Config, history: &ResourceHistory) -> bool {
+    let done = history.operations.iter().filter(|record| record.interval_ms == 0);
+    let is_by_deed =
+        done.max_by_key(|record| record.call_id).and_then(is_promoted_after) == Some(true);
+    let may_have_roles = || matches!(config.resource_holding(leaf(&history.id)), Some(Resource::Clone(clone)) if config.is_promotable(clone));
+    let doubts = || history.operations.iter().filter(|record| record.is_marked(Mark::Doubted));
+    let stands = |(last, is_promoted): &(&OperationRecord, bool)| {
+        *is_promoted || doubts().all(|doubt| doubt.call_id < last.call_id)
+    };
+    let told = last_role(history).filter(stands);
+    is_by_deed || told.map_or_else(may_have_roles, |(_, is_promoted)| is_promoted)
+}
+
+/// The last operation that shows an instance's role, and whether the instance may be promoted.
+pub fn last_role(history: &ResourceHistory) -> Option<(&OperationRecord, bool)> {
+    let telling =
+        history.operations.iter().filter_map(|record| Some((record, is_promoted_after(record)?)));
+    telling.max_by_key(|(record, _)| record.call_id)
+}
+
+/// Whether an instance may be promoted after this operation; none if it says nothing of that.
+fn is_promoted_after(record: &OperationRecord) -> Option<bool> {
+    let has_failed = record.has_failed();
+    let rc = if record.is_marked(Mark::Over) { record.expected_rc() } else { record.rc };
+    match record.operation.as_str() {
+        "promote" => Some(true),
+        "demote" => Some(has_failed),
+        "start" | "stop" if !has_failed => Some(false),
+        "monitor" => match state_of_exit(rc) {
+            PROMOTED | FAILED_PROMOTED => Some(true),
+            0 | 7 => Some(false),
+            _ => None,
+        },
+        _ => None,
     }
 }

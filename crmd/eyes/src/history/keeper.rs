@@ -13,12 +13,11 @@ use rota_node::PlanTold;
 use rota_node::entry::Entry;
 use rota_node::links::LinkWish;
 use rota_node::state::{ClusterState, News};
+use rota_status::history::Operation;
 
-use super::passwords;
-use super::record::{Configured, Passage, PlanId, Record, What};
 use super::services::{Services, Turn};
+use super::{Configured, Passage, PlanId, Record, What};
 use crate::happening::{Happening, passage};
-use crate::operation::Operation;
 use crate::watcher::{Before, Me, Seen, Step, epoch};
 
 /// How many transitions are kept, since the DC computes new ones during a slow stop.
@@ -294,7 +293,7 @@ fn configured(before: &Before, cib: &Cib, by: Author, several: bool) -> Option<W
         return None;
     }
     let (edits, back) = (diff(&before.config, &cib.config), diff(&cib.config, &before.config));
-    let other_passwords = Some(passwords::changed(&edits, &back));
+    let other_passwords = Some(rota_status::history::devices_with_changed_passwords(&edits, &back));
     let from = before.epoch;
     let change = Configured { by, from, to, edits, back, several, other_passwords };
     Some(What::Configured(Box::new(change)))

@@ -6,8 +6,7 @@ use rota_cib::resource::Resource;
 use rota_cib::status::{CANCELLED, DONE, NodeState, state_of_exit};
 use rota_cib::{Cib, Config};
 use rota_ids::{NodeName, Text, leaf};
-
-use crate::operation::Operation;
+use rota_status::history::Operation;
 
 /// Where instances are active, and whether they are promoted: by resource, then instance and node.
 #[derive(Clone, Debug, Default, PartialEq)]

@@ -9,8 +9,8 @@ use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::Registry;
 use rota_ids::leaf;
 use rota_node::consistency::ReplicaStatus;
-use rota_node::report::{LinkReport, NodeCondition, ResourceReport, StatusReport};
 use rota_node::sight::Sight;
+use rota_status::{LinkReport, NodeCondition, ResourceReport, StatusReport};
 
 use super::Labels;
 

@@ -8,8 +8,8 @@ pub use counters::Counters;
 
 use prometheus_client::encoding::text::{encode_eof, encode_registry};
 use prometheus_client::registry::Registry;
-use rota_node::report::StatusReport;
 use rota_node::sight::Sight;
+use rota_status::StatusReport;
 
 /// Names and values of a metric's labels.
 type Labels = Vec<(&'static str, String)>;

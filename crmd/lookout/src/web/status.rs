@@ -1,8 +1,8 @@
 //! The status document of the web UI.
 
-use rota_eyes::impact::Impact;
 use rota_ids::NodeName;
-use rota_node::report::{Health, Severity, StatusReport};
+use rota_status::impact::Impact;
+use rota_status::{Health, Severity, StatusReport};
 use serde::Serialize;
 
 #[derive(Serialize)]

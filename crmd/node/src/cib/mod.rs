@@ -1,7 +1,6 @@
 //! Queries on the CIB, and the changes that record events in it.
 
 mod keys;
-mod left_running;
 mod management;
 mod nodes;
 mod promotion;
@@ -19,7 +18,6 @@ use rota_ids::{NodeId, Text, WallTime};
 use rota_transition::executor::Limits;
 
 pub use keys::*;
-pub use left_running::*;
 pub use management::*;
 pub use nodes::*;
 pub use promotion::*;
@@ -31,6 +29,7 @@ pub use standby::*;
 
 pub use rota_cib::query::*;
 pub use rota_executor::record::FEATURE_SET;
+pub use rota_policy::left_running::*;
 
 const INFINITY: &str = "INFINITY";
 

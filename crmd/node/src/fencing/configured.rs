@@ -3,24 +3,22 @@
 use std::collections::BTreeSet;
 
 use rota_cib::constraint::Constraint;
-use rota_cib::evaluate::{RuleContext, resolve};
 use rota_cib::fencing::LevelTarget;
-use rota_cib::index::Index;
-use rota_cib::resource::{AgentClass, Primitive, Resource};
 use rota_cib::zone::Zone;
-use rota_cib::{Cib, Config, Score};
+use rota_cib::{Cib, Score};
+use rota_fencing::config::{devices_for_nodes, is_target, refers_to};
 use rota_fencing::{Device, DeviceId, Executor, Pause, Topology, Wish};
-use rota_ids::{NodeName, Text, WallTime};
+use rota_ids::{NodeName, WallTime};
 use rota_transition::FenceAction;
 
 use super::names;
-pub use super::names::unmatched;
+pub use crate::compat::fences::*;
 use crate::state::ClusterState;
 
 /// The cluster's devices with their dynamic host lists. Devices that fence several nodes are marked.
 pub fn devices(state: &ClusterState, now: WallTime, zone: &Zone) -> Vec<Device> {
     let nodes = names::of_cluster(state);
-    let mut devices = for_nodes(&state.cib.config, &nodes, now, zone);
+    let mut devices = devices_for_nodes(&state.cib.config, &nodes, now, zone);
     for device in &mut devices {
         if let Some(hosts) = state.listed.get(&device.id.0) {
             device.has_listed(&names::with_node_spellings(hosts, &nodes));
@@ -28,66 +26,6 @@ pub fn devices(state: &ClusterState, now: WallTime, zone: &Zone) -> Vec<Device> 
         device.is_for(state.hosts().map(|member| &member.name));
     }
     devices
-}
-
-/// The enabled devices of a configuration. `zone` applies to dates without a time zone in rules.
-pub fn of(config: &Config, now: WallTime, zone: &Zone) -> Vec<Device> {
-    for_nodes(config, &names::of_config(config), now, zone)
-}
-
-fn for_nodes(config: &Config, nodes: &[&str], now: WallTime, zone: &Zone) -> Vec<Device> {
-    let index = Index::new(config);
-    let context = RuleContext { zone, ..RuleContext::new(now, &index) };
-    let fences = primitives(config).filter(|primitive| {
-        let class = || template(config, primitive)?.class.as_ref();
-        primitive.class.as_ref().or_else(class) == Some(&AgentClass::Stonith)
-    });
-    let options = resolve(&config.properties, Some("cib-bootstrap-options"), &context);
-    let timeout = options.get("fencing-timeout").or_else(|| options.get(rota_fencing::TIMEOUT));
-    fences.filter_map(|p| device(config, p, timeout, nodes, &context)).collect()
-}
-
-fn template<'a>(config: &'a Config, primitive: &Primitive) -> Option<&'a Primitive> {
-    let wanted = primitive.template.as_ref()?;
-    config.templates.iter().find(|template| template.id == *wanted)
-}
-
-/// Resolves a device from its own attribute sets and its template's, with references and rules. The cluster's timeout
-/// is the default.
-fn device<'a>(
-    config: &'a Config,
-    primitive: &'a Primitive,
-    timeout: Option<&'a Text>,
-    nodes: &[&str],
-    context: &RuleContext<'a>,
-) -> Option<Device> {
-    let template = template(config, primitive);
-    let own_meta = resolve(&primitive.meta, None, context);
-    let theirs_meta = template.map(|template| resolve(&template.meta, None, context));
-    let role = own_meta.get("target-role").or_else(|| theirs_meta.as_ref()?.get("target-role"));
-    if role.is_some_and(|role| role.eq_ignore_ascii_case("stopped")) {
-        return None;
-    }
-    let agent = primitive.agent.clone().or_else(|| template?.agent.clone())?;
-    let own = resolve(&primitive.parameters, None, context).pairs;
-    let theirs = template.map(|template| resolve(&template.parameters, None, context).pairs);
-    let is_own = |name: &Text| own.iter().any(|(known, _)| *known == name);
-    let inherited = theirs.into_iter().flatten().filter(|(name, _)| !is_own(name));
-    let params = own.iter().copied().chain(inherited);
-    let params = params.map(|(name, value)| (name.as_str(), value.as_str()));
-    let params =
-        timeout.map(|time| (rota_fencing::TIMEOUT, time.as_str())).into_iter().chain(params);
-    // Findings were reported at configuration time; the device works without the invalid part.
-    let (mut device, _findings) =
-        Device::for_nodes(DeviceId(primitive.id.clone()), agent, params, nodes);
-    let provides = own_meta.get("provides").or_else(|| theirs_meta.as_ref()?.get("provides"));
-    device.unfences |= provides.is_some_and(|what| *what == "unfencing");
-    Some(device)
-}
-
-fn primitives(config: &Config) -> impl Iterator<Item = &Primitive> {
-    let outside = config.resources.iter().filter(|one| !matches!(one, Resource::Bundle(_)));
-    outside.flat_map(Resource::primitives)
 }
 
 /// The fencing topology, resolved for the current nodes.
@@ -99,8 +37,8 @@ pub fn topology(state: &ClusterState) -> Topology {
     let (config, nodes) = (&state.cib.config, names::of_cluster(state));
     for member in state.hosts().filter(|_| !config.fencing_topology.is_empty()) {
         let levels = config.fencing_topology.iter();
-        let levels = levels
-            .filter(|level| names::is_target(config, &nodes, &level.target, member.name.as_str()));
+        let levels =
+            levels.filter(|level| is_target(config, &nodes, &level.target, member.name.as_str()));
         let (mut chosen, others): (Vec<_>, Vec<_>) =
             levels.partition(|level| matches!(level.target, LevelTarget::Node(_)));
         if let Some(first) = others.first().filter(|_| chosen.is_empty()) {
@@ -158,7 +96,7 @@ fn barred(cib: &Cib, nodes: &[&str], node: &NodeName) -> BTreeSet<DeviceId> {
                     && location
                         .node
                         .as_ref()
-                        .is_some_and(|name| names::means(name, nodes, node.as_str())) =>
+                        .is_some_and(|name| refers_to(name, nodes, node.as_str())) =>
             {
                 location.rsc.clone().map(DeviceId)
             }
@@ -198,7 +136,7 @@ pub fn uses_arp_check(cib: &rota_cib::Cib, now: WallTime, zone: &Zone) -> bool {
 mod tests {
     use std::sync::Arc;
 
-    use rota_ids::NodeId;
+    use rota_ids::{NodeId, Text};
 
     use super::*;
     use crate::protocol::entry::Member;

@@ -53,7 +53,8 @@ pub(super) fn unprotected(sight: &Sight, fencing: bool, now: WallTime) -> Option
 /// Levels and devices that match no node, and devices that were found to switch the wrong host.
 pub(super) fn mistaken(sight: &Sight, now: WallTime) -> impl Iterator<Item = Text> {
     let known = strangers::known(&sight.state, now, &sight.zone);
-    let unmatched = configured::unmatched(&sight.state.cib.config, now, &sight.zone);
+    let unmatched =
+        rota_fencing::config::unmatched_target_warnings(&sight.state.cib.config, now, &sight.zone);
     unmatched.into_iter().map(Text::from).chain(known.into_iter().map(|known| {
         let (node, device) = (known.target, known.device.id);
         Text::from(format!(

@@ -99,7 +99,7 @@ fn left_running(state: &ClusterState) -> impl Iterator<Item = Text> {
 }
 
 fn resource(sight: &Sight, restraint: &Restraint, found: rota_policy::Running) -> ResourceReport {
-    let spared = restraint.blocks(&found);
+    let spared = super::restraint::spared_reason(restraint, &found);
     let is_spared = spared.is_some();
     let left = restraint.left_running(&found.id).filter(|_| found.nodes.is_empty());
     let why = spared.or(left).or_else(|| sight.stuck.get(&found.id).cloned());

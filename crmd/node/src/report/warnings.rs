@@ -5,32 +5,11 @@ use std::collections::BTreeMap;
 use rota_ids::{NodeName, Text};
 
 use crate::sight::Sight;
-use crate::story::{PEER_IS_ON, Story};
 
-use super::{NodeCondition, StatusReport, votes};
+use super::{NO_FENCER, NodeCondition, StatusReport, votes};
 
 pub(super) const NO_LOG: &str = "this node has no Raft log, and is waiting to resynchronise from the leader. If the \
      other nodes have quorum, check the links; otherwise run 'rota status' there for the next step";
-
-/// The warning when fencing is enabled without any device.
-pub const NO_FENCER: &str = "fencing is enabled, but there is no fence device: resources cannot be recovered from a \
-     lost node. Create one for each node with 'rota stonith create', or use watchdogs: 'rota property set \
-     stonith-watchdog-timeout=30s'";
-
-impl StatusReport {
-    /// Whether fencing is on, and there is neither a device nor a watchdog that is armed.
-    fn lacks_fencer(&self) -> bool {
-        self.fencing
-            && !self.resources.iter().any(|one| one.agent.starts_with("stonith:"))
-            && self.nodes.iter().all(|node| node.watchdog_s.is_none())
-    }
-}
-
-/// Whether the reporting node, a restarted sole voter, waits for this peer and knows that it has power.
-pub fn awaits_powered_peer(report: &StatusReport, peer: &NodeName) -> bool {
-    let warning = Story::AwaitsPeer { peer: peer.clone(), why: PEER_IS_ON.into() }.to_string();
-    report.warnings.iter().any(|known| known.ends_with(&warning))
-}
 
 fn no_quorum(sight: &Sight) -> Text {
     if let Some(awaited) = &sight.awaited_peer {
@@ -60,7 +39,7 @@ pub(super) fn warnings(sight: &Sight, report: &StatusReport, is_left_alone: bool
              devices with 'rota stonith create', then run 'rota property set stonith-enabled=true'"
                 .into(),
         );
-    } else if report.lacks_fencer() {
+    } else if lacks_fencer(report) {
         warnings.push(NO_FENCER.into());
     }
     warnings.extend((!report.quorum).then(|| no_quorum(sight)));
@@ -105,4 +84,11 @@ pub(super) fn warnings(sight: &Sight, report: &StatusReport, is_left_alone: bool
         );
     }
     warnings
+}
+
+/// Whether fencing is on, and there is neither a device nor a watchdog that is armed.
+fn lacks_fencer(report: &StatusReport) -> bool {
+    report.fencing
+        && !report.resources.iter().any(|one| one.agent.starts_with("stonith:"))
+        && report.nodes.iter().all(|node| node.watchdog_s.is_none())
 }

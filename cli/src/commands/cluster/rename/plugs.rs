@@ -51,8 +51,11 @@ fn devices(config: &Config, node: &str) -> BTreeMap<Text, Device> {
     let mut config = config.clone();
     config.nodes.push(rota_cib::node::Node { uname: node.into(), ..Default::default() });
     primitives(&mut config).for_each(|primitive| primitive.meta.clear());
-    let all =
-        rota_node::fences::of(&config, crate::host::clock::now(), &rota_settings::system_zone());
+    let all = rota_fencing::config::devices(
+        &config,
+        crate::host::clock::now(),
+        &rota_settings::system_zone(),
+    );
     all.into_iter().map(|device| (device.id.0.clone(), device)).collect()
 }
 

@@ -112,7 +112,7 @@ pub(super) fn failures(view: &View) -> Option<Element> {
 }
 
 /// A `fence_event` element.
-pub fn fence_event(event: &rota_node::report::FencingReport, via: &str) -> Element {
+pub fn fence_event(event: &rota_status::FencingReport, via: &str) -> Element {
     let status = if event.proven { "success" } else { "failed" };
     let mut shown = element("fence_event", &[("status", status)]);
     if !event.proven {
@@ -154,7 +154,7 @@ pub(super) fn fence_history(view: &View) -> Option<Element> {
 #[cfg(test)]
 mod tests {
     use rota_ids::WallTime;
-    use rota_node::report::FencingReport;
+    use rota_status::FencingReport;
 
     use super::fence_event;
 

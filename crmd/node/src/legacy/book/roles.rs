@@ -4,7 +4,8 @@
 
 use rota_cib::change::{Change, Recorded};
 use rota_cib::resource::Resource;
-use rota_cib::status::{self, Mark, OperationRecord, ResourceHistory, state_of_exit};
+use rota_cib::status::{self, Mark, OperationRecord, ResourceHistory};
+pub use rota_cib::status::{last_role, may_be_promoted};
 use rota_cib::{Cib, Config};
 use rota_ids::{NodeId, Text, leaf};
 
@@ -14,8 +15,6 @@ use super::{promoted_max, uuid};
 
 /// The exit code of a monitor that finds a promoted instance (OCF resource agent API 1.1).
 const PROMOTED: i32 = 8;
-/// The same of one that has failed.
-const FAILED_PROMOTED: i32 = 9;
 
 /// The action by which a resource takes up parameters while it runs (OCF resource agent API 1.1).
 pub(super) const RELOAD: &str = "reload-agent";
@@ -34,20 +33,6 @@ pub fn is_surplus(config: &Config, id: &str) -> bool {
         Some(_) => number.is_some(),
         None => false,
     }
-}
-
-/// Whether an instance that may run may be promoted: by anything that was done or seen last, or since nothing tells.
-/// (A host left with a primary that was degraded, or had failed to stop, and another one was promoted.)
-pub fn may_be_promoted(config: &Config, history: &ResourceHistory) -> bool {
-    let done = history.operations.iter().filter(|record| record.interval_ms == 0);
-    let is_by_deed = done.max_by_key(|record| record.call_id).and_then(role_told) == Some(true);
-    let may_have_roles = || has_roles(config, &history.id);
-    let doubts = || history.operations.iter().filter(|record| record.is_marked(Mark::Doubted));
-    let stands = |(last, is_promoted): &(&OperationRecord, bool)| {
-        *is_promoted || doubts().all(|doubt| doubt.call_id < last.call_id)
-    };
-    let told = last_role(history).filter(stands);
-    is_by_deed || told.map_or_else(may_have_roles, |(_, is_promoted)| is_promoted)
 }
 
 /// A history that says nothing but that an instance was found running, in the role that this one gives it.
@@ -200,29 +185,6 @@ fn has_recovered(history: &ResourceHistory) -> bool {
         matches!(op.operation.as_str(), "start" | "promote") || op.is_marked(Mark::Recovered)
     };
     well.into_iter().any(|op| op.call_id > failure && ends_it(op))
-}
-
-/// The last operation on record that tells of an instance's role, and whether it may be promoted.
-pub(super) fn last_role(history: &ResourceHistory) -> Option<(&OperationRecord, bool)> {
-    let telling = history.operations.iter().filter_map(|record| Some((record, role_told(record)?)));
-    telling.max_by_key(|(record, _)| record.call_id)
-}
-
-/// Whether an instance may be promoted after this operation; none if it says nothing of that.
-fn role_told(record: &OperationRecord) -> Option<bool> {
-    let has_failed = record.has_failed();
-    let rc = if record.is_marked(Mark::Over) { record.expected_rc() } else { record.rc };
-    match record.operation.as_str() {
-        "promote" => Some(true),
-        "demote" => Some(has_failed),
-        "start" | "stop" if !has_failed => Some(false),
-        "monitor" => match state_of_exit(rc) {
-            PROMOTED | FAILED_PROMOTED => Some(true),
-            0 | 7 => Some(false),
-            _ => None,
-        },
-        _ => None,
-    }
 }
 
 #[cfg(test)]

@@ -35,7 +35,7 @@ impl Configured {
 }
 
 /// The devices whose passwords a change replaces or removes.
-pub(super) fn changed(edits: &[Edit], back: &[Edit]) -> BTreeSet<Text> {
+pub fn devices_with_changed_passwords(edits: &[Edit], back: &[Edit]) -> BTreeSet<Text> {
     let after = passwords(edits);
     let before = passwords(back).into_iter();
     let changed = before.filter(|(spot, value)| after.get(spot) != Some(value));

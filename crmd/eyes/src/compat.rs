@@ -1,4 +1,4 @@
-//! Node names in fencing results.
+//! Compatibility with the Raft log, which stores the errors of fence devices as text with node IDs.
 
 use rota_ids::Text;
 use rota_node::state::ClusterState;

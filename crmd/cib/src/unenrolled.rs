@@ -3,11 +3,11 @@
 
 use std::collections::BTreeSet;
 
-use rota_cib::node::NodeKind;
-use rota_cib::nvset::NvPair;
-use rota_cib::resource::{CloneChild, Resource};
-use rota_cib::validate::closed::{closed, is_remote};
-use rota_cib::{Cib, Text, remote};
+use crate::node::NodeKind;
+use crate::nvset::NvPair;
+use crate::resource::{CloneChild, Resource};
+use crate::validate::closed::{closed, is_remote};
+use crate::{Cib, Text, remote};
 
 /// Removes these nodes from the scheduler's input, with the histories of their connections, so that a failed connection
 /// start causes no stop.
@@ -23,7 +23,7 @@ pub fn leave_out(cib: &mut Cib) {
 
 /// The same for a configuration that is imported: the nodes with a valid definition stay.
 pub fn leave_out_invalid(cib: &mut Cib) {
-    let valid = remote::definitions(&cib.config, rota_ids::WallTime(0), &rota_cib::zone::UTC);
+    let valid = remote::definitions(&cib.config, rota_ids::WallTime(0), &crate::zone::UTC);
     keep_only(cib, &valid.into_iter().map(|it| it.name.0).collect());
 }
 
@@ -32,7 +32,7 @@ fn keep_only(cib: &mut Cib, enrolled: &BTreeSet<Text>) {
     let config = &mut cib.config;
     let remote = config.templates.iter().filter(|primitive| is_remote(primitive));
     let templates: BTreeSet<Text> = remote.map(|primitive| primitive.id.clone()).collect();
-    let is_connection = |primitive: &rota_cib::resource::Primitive| {
+    let is_connection = |primitive: &crate::resource::Primitive| {
         is_remote(primitive)
             || primitive.template.as_ref().is_some_and(|template| templates.contains(template))
     };

@@ -3,7 +3,7 @@
 use rota_cib::status::{self, DONE, state_of_exit};
 use rota_cib::status_words::{rc_text, status_text};
 use rota_ids::{NodeName, Text, leaf};
-use rota_node::entry::Entry;
+use rota_protocol::entry::Entry;
 use serde::{Deserialize, Serialize};
 
 /// How an operation on a resource ended, with Pacemaker's numbers.
@@ -79,7 +79,7 @@ impl Operation {
     }
 
     /// Whether to send an alert. A probe with the expected result gets none.
-    pub(crate) fn is_worth_telling(&self) -> bool {
+    pub fn is_worth_telling(&self) -> bool {
         !self.is_probe || !self.went_well()
     }
 

@@ -4,8 +4,10 @@ use rota_cib::zone::Zone;
 use rota_ids::Text;
 use serde::{Deserialize, Serialize};
 
-use super::restraint::SPARED;
-use super::{FailureReport, NodeCondition, ResourceReport, StatusReport};
+pub use crate::compat::troubles as of;
+use crate::{
+    Conditions, FailureReport, NodeCondition, ResourceReport, Restraint, StatusReport, split_remedy,
+};
 
 /// Something that needs attention.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -28,12 +30,12 @@ impl Trouble {
 }
 
 /// All problems, with times in this zone.
-pub fn of(report: &StatusReport, zone: &Zone) -> Vec<Trouble> {
+pub fn list(report: &StatusReport, conditions: &Conditions, zone: &Zone) -> Vec<Trouble> {
     let mut found: Vec<Trouble> =
         report.warnings.iter().map(|warning| Trouble::new(warning.as_str())).collect();
-    found.extend(lost(report));
+    found.extend(lost(report, conditions));
     for resource in report.resources.iter().filter(|one| is_in_trouble(one)) {
-        let trouble = about(resource);
+        let trouble = about(resource, &report.restraint);
         // Instances of a clone have the same reasons.
         if !found.contains(&trouble) {
             found.push(trouble);
@@ -43,14 +45,10 @@ pub fn of(report: &StatusReport, zone: &Zone) -> Vec<Trouble> {
     found
 }
 
-fn lost(report: &StatusReport) -> impl Iterator<Item = Trouble> {
-    // Without quorum, the warnings already name them.
-    let is_known =
-        |name: &str| report.warnings.iter().any(|one| one.starts_with(&format!("{name} ")));
-    let lost = report
-        .nodes
-        .iter()
-        .filter(move |node| node.state == NodeCondition::Unclean && !is_known(node.name.as_str()));
+fn lost(report: &StatusReport, conditions: &Conditions) -> impl Iterator<Item = Trouble> {
+    let lost = report.nodes.iter().filter(move |node| {
+        node.state == NodeCondition::Unclean && !conditions.warned_nodes.contains(&node.name)
+    });
     lost.map(|node| {
         let name = &node.name;
         let fencing = report.fencing_now.iter().find(|now| now.target == *name);
@@ -78,7 +76,7 @@ pub fn is_in_trouble(resource: &ResourceReport) -> bool {
     resource.health(&[]).needs_attention()
 }
 
-fn about(resource: &ResourceReport) -> Trouble {
+fn about(resource: &ResourceReport, restraint: &Restraint) -> Trouble {
     let id = resource.id.split(':').next().unwrap_or_default();
     let state = match (resource.blocked, resource.failed) {
         (true, _) => "is blocked",
@@ -87,18 +85,14 @@ fn about(resource: &ResourceReport) -> Trouble {
     };
     let nodes: Vec<&str> = resource.nodes.iter().map(|node| node.as_str()).collect();
     let on = if nodes.is_empty() { String::new() } else { format!(" on {}", nodes.join(", ")) };
+    let is_spared =
+        resource.failed && restraint.spared_node(&resource.id, &resource.nodes).is_some();
     // Being disabled does not explain why it has not stopped.
-    let why = resource
-        .why
-        .as_deref()
-        .filter(|why| !is_disabled(resource) || why.starts_with(SPARED))
-        .unwrap_or_default();
-    let (why, command) = match why.split_once(" -> ") {
-        Some((why, command)) => (why.trim_end(), Some(command.into())),
-        None => (why, None),
-    };
+    let why =
+        resource.why.as_deref().filter(|_| !is_disabled(resource) || is_spared).unwrap_or_default();
+    let (why, command) = split_remedy(why);
     let why = if why.is_empty() { String::new() } else { format!(": {why}") };
-    Trouble { what: format!("{id} {state}{on}{why}").into(), command }
+    Trouble { what: format!("{id} {state}{on}{why}").into(), command: command.map(Text::from) }
 }
 
 fn failure(failure: &FailureReport, zone: &Zone) -> Trouble {
@@ -116,8 +110,8 @@ fn failure(failure: &FailureReport, zone: &Zone) -> Trouble {
 
 #[cfg(test)]
 mod tests {
-    use super::super::ResourceReport;
     use super::{Trouble, about, is_disabled, is_in_trouble};
+    use crate::{ResourceReport, Restraint};
 
     fn web(nodes: &[&str], why: &str) -> ResourceReport {
         ResourceReport {
@@ -143,10 +137,13 @@ mod tests {
         assert!(is_disabled(&stopped) && !is_in_trouble(&stopped));
         let stuck = ResourceReport { blocked: true, ..off(&["n1"]) };
         assert!(is_in_trouble(&stuck));
-        assert_eq!(about(&stuck), Trouble::new("web is blocked on n1"));
+        assert_eq!(about(&stuck, &Restraint::default()), Trouble::new("web is blocked on n1"));
         let waits = web(&[], "it has failed on n1   -> rota resource cleanup web");
         assert!(is_in_trouble(&waits));
         let told = Trouble::new("web is not running: it has failed on n1");
-        assert_eq!(about(&waits), told.mended_by("rota resource cleanup web"));
+        assert_eq!(
+            about(&waits, &Restraint::default()),
+            told.mended_by("rota resource cleanup web")
+        );
     }
 }

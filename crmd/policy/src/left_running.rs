@@ -5,15 +5,13 @@ use std::collections::BTreeMap;
 use rota_cib::Cib;
 use rota_cib::constraint::Constraint;
 use rota_cib::nvset::{NvPair, NvSet};
+use rota_cib::query::{is_in_maintenance, is_unique};
 use rota_cib::resource::Resource;
 use rota_cib::score::Score;
-use rota_cib::status::ResourceHistory;
+use rota_cib::status::{ResourceHistory, may_be_promoted};
 use rota_cib::zone::Zone;
 use rota_ids::{NodeName, Text, WallTime, leaf};
 use rota_transition::{Graph, ResourceOp, Task};
-
-use super::{LOST, is_in_maintenance, is_unique, set_words};
-use crate::legacy::may_be_promoted;
 
 /// Enables probes. The cluster deletes an uncertain history to have the resource probed, so
 /// `enable-startup-probes=false` would start it twice. `resource-discovery=never` applies only where its constraint
@@ -43,7 +41,7 @@ pub fn protect_left_running(
         return None;
     }
     // A second instance may have been started by hand, in which case the graph has no start.
-    let mut up = rota_policy::running(cib, now, zone);
+    let mut up = crate::running(cib, now, zone);
     up.retain(|one| one.managed && !one.nodes.is_empty());
     let comes_up = |left: &ResourceHistory| {
         let is_up = up.iter().any(|one| one.id == left.id) && is_unique(cib, &left.id);
@@ -83,7 +81,8 @@ fn is_one_too_many(cib: &Cib, op: &ResourceOp, left: &ResourceHistory) -> bool {
 fn write_left_behind(cib: &mut Cib, node: &NodeName, left: &[ResourceHistory]) {
     let state = cib.status.nodes.iter_mut().find(|state| state.uname == node.0);
     let Some(state) = state else { return };
-    set_words(state, LOST);
+    [state.in_ccm, state.crmd, state.join, state.expected] =
+        ["false", "offline", "down", "member"].map(|value| Some(value.into()));
     state.history.extend(left.iter().cloned());
 }
 

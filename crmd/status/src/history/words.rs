@@ -8,7 +8,7 @@ use rota_cib::nvset::NvSet;
 use rota_cib::secret::{VEIL, is_private};
 use rota_ids::Text;
 
-use rota_node::common::Common;
+use rota_protocol::common::Common;
 
 use super::record::{Configured, Passage, What};
 

@@ -4,9 +4,6 @@ use rota_ids::Text;
 
 use super::record::{Passage, Record, What};
 
-/// The cause recorded for the time before a resource was first enabled.
-const BEFORE: &str = "before";
-
 /// A period of unavailability.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Outage {
@@ -76,12 +73,7 @@ impl Account {
             }
             let at_ms = record.at_ms;
             // The resource was unavailable before its first record.
-            let before = || Outage {
-                from_ms: since_ms.min(at_ms),
-                to_ms: Some(at_ms),
-                why: BEFORE.into(),
-                wanted: true,
-            };
+            let before = || Outage::initial(since_ms.min(at_ms), at_ms);
             let begun =
                 || Outage { from_ms: at_ms, to_ms: None, why: why.clone(), wanted: *wanted };
             let open = outages.last_mut().filter(|outage| outage.to_ms.is_none());
@@ -141,7 +133,7 @@ impl Account {
     /// Excludes the time before the resource was first enabled.
     #[must_use]
     pub fn since_first_wanted(mut self) -> Self {
-        let first = self.outages.first().filter(|one| one.wanted && one.why == BEFORE);
+        let first = self.outages.first().filter(|one| one.is_initial());
         if let Some(to_ms) = first.and_then(|one| one.to_ms) {
             self.since_ms = to_ms;
         }

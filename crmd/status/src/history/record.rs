@@ -11,7 +11,7 @@ use rota_cib::change::{Author, Edit};
 use rota_ids::{NodeName, Text};
 use serde::{Deserialize, Serialize};
 
-use crate::operation::Operation;
+use super::operation::Operation;
 
 /// A record's position, by Raft log entry. An entry's first record has the same position on every node, so users can
 /// refer to a change by it.
@@ -127,7 +127,7 @@ pub enum What {
     /// Another cluster-wide daemon setting changed.
     Agreed {
         /// The setting.
-        common: rota_node::common::Common,
+        common: rota_protocol::common::Common,
     },
     /// Links, keys or the feature level were changed.
     Altered {

@@ -3,8 +3,10 @@
 use std::collections::BTreeMap;
 
 use rota_ids::{Text, leaf};
-use rota_node::report::{NodeCondition, NodeReport, ResourceReport, StatusReport};
 use serde::Serialize;
+
+pub use crate::compat::fencing_obstacles;
+use crate::{Conditions, NodeCondition, NodeReport, ResourceReport, StatusReport, split_remedy};
 
 /// What a failure affects, and what to do about it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -41,7 +43,7 @@ impl std::fmt::Display for Affected {
 
 impl Impact {
     /// The impact of the current failures; none if the cluster has quorum, no unclean node and no affected service.
-    pub fn of(report: &StatusReport) -> Option<Self> {
+    pub fn assess(report: &StatusReport, conditions: &Conditions) -> Option<Self> {
         let services = affected_services(report);
         let unclean = unclean_nodes(report);
         let mut causes = Vec::new();
@@ -50,7 +52,7 @@ impl Impact {
             count => format!("{} and {} more are lost and not fenced", node.name, count - 1),
         }));
         causes.extend((!report.quorum).then(|| "this node has no quorum".to_owned()));
-        causes.extend(fencing_obstacles(report));
+        causes.extend(fencing_blockers(report, conditions));
         let (next_step, command) = if !unclean.is_empty() {
             step_for_unclean(report, &unclean)
         } else if !report.quorum {
@@ -68,12 +70,12 @@ impl Impact {
 }
 
 /// Why the configuration may keep an unclean node from being fenced. Empty if no node is unclean.
-pub fn fencing_obstacles(report: &StatusReport) -> Vec<String> {
+pub fn fencing_blockers(report: &StatusReport, conditions: &Conditions) -> Vec<String> {
     if unclean_nodes(report).is_empty() {
         return Vec::new();
     }
     let mut obstacles = Vec::new();
-    if report.warnings.iter().any(|warning| warning.starts_with("maintenance mode:")) {
+    if conditions.maintenance_mode {
         obstacles.push("no node is fenced while the cluster is in maintenance mode".to_owned());
     }
     let withheld =
@@ -157,7 +159,7 @@ fn step_for_resource(
         );
     }
     let why = resource.why.as_deref().unwrap_or("it has failed");
-    let cause = why.split(" -> ").next().unwrap_or(why).trim_end();
+    let cause = split_remedy(why).0.trim_end();
     (
         format!("{id}: {cause}"),
         "find out what blocks the resource",

@@ -8,11 +8,16 @@ use rota_cib::Cib;
 use rota_cib::status::ResourceHistory;
 use rota_cib::zone::Zone;
 use rota_ids::{NodeName, Text, WallTime, leaf};
+use rota_policy::left_running::protect_left_running;
 use rota_policy::observed::Observations;
 use rota_policy::{Options, Semantics};
 use serde::{Deserialize, Serialize};
 
-use crate::cib;
+/// A node's view of the cluster, from which a [`Restraint`] can be derived.
+pub trait SchedulerContextSource {
+    /// The scheduler input outside the CIB, as this node knows it.
+    fn scheduler_context(&self) -> Restraint;
+}
 
 /// Limits on fencing, and other scheduler input outside the CIB.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -33,13 +38,26 @@ pub struct Restraint {
 }
 
 impl Restraint {
+    /// Derives it from a node's view.
+    pub fn of(source: &impl SchedulerContextSource) -> Self {
+        source.scheduler_context()
+    }
+
+    /// The one of `nodes` that is not fenced for this instance, because its failed stop has already caused a fencing.
+    pub fn spared_node(&self, instance: &str, nodes: &[NodeName]) -> Option<&NodeName> {
+        let is_match = |(resource, node): &&(Text, NodeName)| {
+            (resource == instance || resource == leaf(instance)) && nodes.contains(node)
+        };
+        self.spared.iter().find(is_match).map(|(_, node)| node)
+    }
+
     /// The CIB that the DC would schedule from, including the resources left running. Without them, `--dry-run` would
     /// show a start where the command causes a fencing.
     pub fn foreseen<'c>(&self, cib: &'c Cib, now: WallTime, zone: &Zone) -> Cow<'c, Cib> {
         let mut cib = Cow::Borrowed(cib);
         if !self.left_behind.is_empty() {
             let plan = rota_policy::plan(&cib, now, &self.clone().into_options(zone.clone()));
-            cib::protect_left_running(cib.to_mut(), &self.left_behind, &plan.graph, (now, zone));
+            protect_left_running(cib.to_mut(), &self.left_behind, &plan.graph, (now, zone));
         }
         cib
     }
