@@ -2,55 +2,55 @@
 //!
 //! [`ClusterState::apply`] is pure and deterministic. It makes no decisions about resources: it records decisions and
 //! observations, and reports what changed.
+//!
+//! The state consists of parts, one per module, and each field is changed only by its part. Where the fields are public,
+//! the part borrows them: its own mutably, and those that it consults immutably. `rules` routes each entry to the parts.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
+use rota_cib::change::Change;
+use rota_cib::status::ResourceHistory;
 use rota_cib::{Cib, Version};
 use rota_fencing::{History, Proof};
 use rota_ids::{Incarnation, NodeId, NodeName, Text, WallTime};
 use rota_membership::{View, ViewChange};
 use serde::{Deserialize, Serialize};
 
-mod changes;
-mod dampened;
+pub(crate) mod attributes;
+pub(crate) mod cib_store;
+pub(crate) mod credentials;
 mod deduplication;
 mod digest;
 mod error;
-mod fencing;
 mod fencing_cost;
-mod incarnations;
+mod fencing_history;
+pub(crate) mod host_lists;
 mod instances;
-mod keys;
-mod level;
-mod links;
-mod listed;
+pub(crate) mod lifecycle;
+pub(crate) mod links;
 mod node_records;
-mod nodes;
-mod notifications;
-mod private;
+pub(crate) mod notifications;
+mod preconditions;
+mod queries;
 mod recovery;
 mod remotes;
 mod roster;
-mod saved;
-mod settings;
-mod strangers;
-mod together;
+pub(crate) mod rules;
+pub(crate) mod settings;
 mod watchdogs;
-mod witnesses;
 
 pub use crate::legacy::{Migration, SideTables};
-pub(crate) use changes::news_of;
-pub use dampened::Dampened;
-use deduplication::Seen;
+pub use attributes::{Dampened, PrivateAttributes};
+pub use credentials::NO_SUCH_TOKEN;
+use deduplication::{Deduplication, Seen};
 pub use digest::DigestJob;
 pub(crate) use error::{ApplyError, LinkError, RemoteError};
-use fencing_cost::Cost;
-pub use private::PrivateAttributes;
+use fencing_cost::FencingCosts;
+use instances::{HostEvent, InstanceReader, Instances};
 pub use recovery::Gone;
 pub use remotes::{FIRST_REMOTE, Remote, RemoteChange};
-pub use roster::NO_SUCH_TOKEN;
 pub use rota_fencing::lifecycle::FenceAsked;
 pub use watchdogs::Watchdogs;
 
@@ -104,8 +104,8 @@ pub struct ClusterState {
     #[serde(default)]
     pub left_off: BTreeSet<NodeName>,
     /// The fencing that failed stops have caused, by resource.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    costs: BTreeMap<Text, Cost>,
+    #[serde(default, skip_serializing_if = "FencingCosts::is_empty")]
+    pub(crate) costs: FencingCosts,
     /// The same in the format of older releases.
     #[serde(default, skip_serializing)]
     costly: BTreeSet<Text>,
@@ -251,8 +251,8 @@ impl ClusterState {
     /// The state that a new cluster begins with, given its [`Entry::Found`].
     pub fn founded(entry: &Entry, at: WallTime) -> Self {
         let mut state = Self::default();
-        // This fails only for an existing cluster.
-        let _ = state.carry_out(entry, at, &mut Vec::new());
+        // A cluster is created at feature level 0. This fails only for an existing cluster.
+        let _ = state.legacy_apply(entry, at, &mut Vec::new());
         state
     }
 
@@ -275,18 +275,24 @@ impl ClusterState {
         proposal: &Proposal,
     ) -> (Applied, Option<ApplyError>) {
         let id = proposal.id;
-        if !self.is_new(proposal) {
+        if !Deduplication::new(self).record_if_new(proposal) {
             return (Applied { id, answer: None, news: Vec::new() }, None);
         }
         let mut news = Vec::new();
-        let (answer, error) =
-            match self.carry_out_as_written(&proposal.entry, proposal.at, &mut news) {
-                Ok(Some(member)) => (Answer::Admitted(member), None),
-                Ok(None) => (Answer::Done(self.cib.header.version), None),
-                Err(error) => (Answer::Refused(error.to_string().into()), Some(error)),
-            };
-        self.note_level();
-        self.project(proposal.at, &mut news);
+        let result = if self.instances.is_some() {
+            debug_assert!(self.reached >= crate::protocol::level::INSTANCES);
+            debug_assert!(self.legacy == SideTables::default() && self.unversioned.is_none());
+            rules::apply(self, &proposal.entry, proposal.at, &mut news)
+        } else {
+            self.legacy_apply(&proposal.entry, proposal.at, &mut news)
+        };
+        let (answer, error) = match result {
+            Ok(Some(member)) => (Answer::Admitted(member), None),
+            Ok(None) => (Answer::Done(self.cib.header.version), None),
+            Err(error) => (Answer::Refused(error.to_string().into()), Some(error)),
+        };
+        rules::operations::project_changes(self, proposal.at, &mut news);
+        debug_assert!(!self.table().is_some_and(Table::has_changes));
         (Applied { id, answer: Some(answer), news }, error)
     }
 
@@ -303,89 +309,94 @@ impl ClusterState {
     /// # Errors
     /// When the bytes are damaged or of a version that this one cannot read.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
-        rmp_serde::from_slice::<Self>(bytes)?.recall_what_it_cost().detect_unversioned(bytes)
+        let mut state: Self = rmp_serde::from_slice(bytes)?;
+        state.costs.import_old_format(&std::mem::take(&mut state.costly), &state.cib);
+        state.detect_unversioned(bytes)
     }
+}
 
-    pub(crate) fn carry_out(
-        &mut self,
-        entry: &Entry,
-        at: WallTime,
-        news: &mut Vec<News>,
-    ) -> Result<Option<Member>, ApplyError> {
-        match self.as_private(entry) {
-            Some((node, asked)) => self.write_private(node, &asked, at).map(|_| None),
-            None => self.apply_public(entry, at, news),
+/// Queries on instances, which the operation history answers until the instance table is active.
+impl ClusterState {
+    /// The services that may still run on nodes that have left the cluster.
+    pub fn left_running(&self) -> BTreeMap<NodeName, Vec<ResourceHistory>> {
+        match InstanceReader::new(self) {
+            Some(instances) => instances.left_running(),
+            None => self.legacy.left_running(),
         }
     }
 
-    fn apply_public(
-        &mut self,
-        entry: &Entry,
-        at: WallTime,
-        news: &mut Vec<News>,
-    ) -> Result<Option<Member>, ApplyError> {
-        match entry {
-            Entry::Found { cluster, member, life } => self.found(cluster, member, *life, at, news),
-            Entry::Change(change) if self.hold(change, at)? => Ok(None),
-            Entry::Change(change) => self.asked(change, at, news),
-            Entry::Private { node, name, value } => {
-                self.asked(&self.as_public(node, name, value)?, at, news)
+    /// The instances that may be active and are due a probe, whatever `resource-discovery` says.
+    pub fn doubted(&self) -> BTreeSet<(Text, NodeName)> {
+        match InstanceReader::new(self) {
+            Some(instances) => instances.due_probes(),
+            None => self.legacy_doubted(),
+        }
+    }
+
+    /// The instances that a migration may deliver to a node at any moment.
+    pub fn migrating_to(&self, node: &NodeName) -> BTreeSet<Text> {
+        match InstanceReader::new(self) {
+            Some(instances) => instances.migrating_to(node),
+            None => self.legacy_migrating_to(node).cloned().collect(),
+        }
+    }
+
+    /// The services that may be active on a node.
+    pub(crate) fn services_on(&self, node: NodeId) -> Vec<&Text> {
+        match (self.table(), self.name_of(node)) {
+            (Some(table), _) => table.services_on(node).map(|(key, _)| &key.name).collect(),
+            (None, Some(name)) => {
+                self.legacy_services_on(name).map(|history| &history.id).collect()
             }
-            Entry::Dampened(asked) => self.dampen(asked, at, news).map(|()| None),
-            Entry::Released { name } => self.release(name, at, news).map(|()| None),
-            Entry::Result(result) if self.instances.is_some() => {
-                self.late_result(result, at, news).map(|()| None)
+            (None, None) => Vec::new(),
+        }
+    }
+
+    /// Whether an instance is promoted, and a monitor has reported since.
+    pub(crate) fn is_promotion_confirmed(&self, node: &NodeName, name: &Text) -> bool {
+        match InstanceReader::new(self) {
+            Some(instances) => instances.is_promotion_confirmed(node, name),
+            None => legacy::has_settled(&self.cib, node, name),
+        }
+    }
+
+    fn blocks_takeover(&self, node: NodeId, resource: &str) -> bool {
+        match InstanceReader::new(self) {
+            Some(instances) => instances.blocks_takeover(node, resource),
+            None => legacy::is_awaited(&self.cib, node, resource),
+        }
+    }
+
+    fn affects_instances(&self, change: &Change) -> bool {
+        match InstanceReader::new(self) {
+            Some(instances) => !instances.rows_affected_by(change).is_empty(),
+            None => self.legacy_is_affected(change),
+        }
+    }
+}
+
+/// The steps of a recovery, which changes the state without log entries.
+impl ClusterState {
+    fn install_membership(&mut self, view: &View, at: WallTime) -> Result<(), ApplyError> {
+        match self.instances {
+            Some(_) => rules::membership::install(self, view, at, &mut Vec::new()).map(drop),
+            None => self.legacy_install(view, at, &mut Vec::new()).map(drop),
+        }
+    }
+
+    fn remove_node(&mut self, node: NodeId, at: WallTime) -> Result<(), ApplyError> {
+        match self.instances {
+            Some(_) => rules::node_list::remove_node(self, node, None, at, &mut Vec::new()),
+            None => self.legacy_remove(node, None, at, &mut Vec::new()),
+        }
+    }
+
+    fn assume_peers_off(&mut self, survivor: NodeId) {
+        for member in self.roster.clone().into_values() {
+            self.legacy.powered_off(&member.name);
+            if member.id != survivor {
+                Instances::new(self).on_host_event(member.id, HostEvent::PoweredOff);
             }
-            Entry::Result(result) => self.legacy_result(result, at, news),
-            Entry::Dispatch(request) => self.dispatch(request).map(|()| None),
-            Entry::Report(report) => self.report(report, at, news).map(|()| None),
-            Entry::Executor { node, event } => {
-                self.executor_event(*node, event, at, news).map(|()| None)
-            }
-            Entry::Cancelled { node, order, resource, operation, interval } => {
-                self.monitor_cancelled((node, *order), (resource, operation, *interval), at, news)
-            }
-            Entry::Migrating { resource, source, target, arrival } => {
-                let (resource, source) = (resource.clone(), source.clone());
-                self.legacy_migrating(
-                    Migration { resource, source, target: target.clone() },
-                    arrival.as_deref(),
-                );
-                Ok(None)
-            }
-            Entry::View(view) => self.regroup(&self.of_nodes(view), at, news),
-            Entry::Verdict(verdict) => self.verdict(verdict, at, news),
-            Entry::FencingNote(note) => {
-                self.record_fencing(note, at);
-                Ok(None)
-            }
-            Entry::FenceAsked { target, wish, by, life } => {
-                let request = FenceAsked { wish: *wish, by: by.clone(), life: *life };
-                self.request_fencing(target, request, at, news).map(|()| None)
-            }
-            Entry::FenceTakenBack { target, by } => {
-                self.cancel_fencing(target, by, at, news).map(|()| None)
-            }
-            Entry::Watchdog { node, boot, word } => {
-                self.watchdog_word(*node, *boot, word);
-                Ok(None)
-            }
-            Entry::Admitted { digest, name, links, witness } => {
-                let member = self.admit(digest, (name, *witness), links, at)?;
-                news.push(News::Roster);
-                Ok(Some(member))
-            }
-            Entry::Removed { node, keys } => self.remove(*node, keys.as_deref(), at, news),
-            Entry::Agreed(common) => self.agree(common, at, news).map(|()| None),
-            Entry::Remote(events) => self.remote_events(events, at, news).map(|()| None),
-            Entry::Rejected { why } => Err(ApplyError::Rejected(why.clone())),
-            Entry::Finalize { .. }
-            | Entry::TokenMade { .. }
-            | Entry::KeysMade(_)
-            | Entry::KeysFollowed { .. }
-            | Entry::LinksWanted(_)
-            | Entry::LinksTried { .. }
-            | Entry::LostAfter(_) => self.together(entry, news).map(|()| None),
         }
     }
 }

@@ -1,6 +1,8 @@
 //! How log entries change the operation history and its side tables.
 
 mod activation;
+mod entries;
+mod incarnations;
 mod left_behind;
 mod level_zero;
 mod looks;
@@ -15,9 +17,9 @@ use std::ops::{Deref, DerefMut};
 use rota_cib::change::{Change, OperationFilter};
 use rota_cib::status::ResourceHistory;
 use rota_ids::{NodeName, Text, WallTime};
-use rota_transition::ResourceOp;
 use serde::{Deserialize, Serialize};
 
+use crate::state::cib_store::CibStore;
 use crate::state::{ApplyError, ClusterState, News};
 pub(crate) use level_zero::Unversioned;
 pub use migrations::Migration;
@@ -86,13 +88,6 @@ impl SideTables {
 }
 
 impl ClusterState {
-    pub(crate) fn legacy_migrating(&mut self, migration: Migration, arrival: Option<&ResourceOp>) {
-        if self.instances.is_none() {
-            self.arrivals.extend(arrival.map(|op| (migration.resource.clone(), op.clone())));
-            self.migration_begins(migration);
-        }
-    }
-
     pub(crate) fn legacy_node_removed(&mut self, node: &NodeName) {
         self.migrations.retain(|open| open.source != *node && open.target != *node);
         self.nothing_migrates_on(node);
@@ -131,7 +126,7 @@ impl ClusterState {
     ) -> Result<bool, ApplyError> {
         self.outdate_looks(change);
         let known = self.known_before(change);
-        let changed = self.change_cib(change, at)?;
+        let changed = CibStore::new(self).apply(change, at)?;
         self.forget_what_is_only_watched(&known, at)?;
         self.keep_the_unseen(known, at)?;
         Ok(changed)

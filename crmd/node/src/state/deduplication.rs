@@ -1,14 +1,13 @@
 //! Tracks applied proposals, so that none is applied twice.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use rota_ids::Incarnation;
+use rota_ids::{Incarnation, NodeId};
 use serde::{Deserialize, Serialize};
 
+use super::ClusterState;
 use crate::limits::REMEMBERED_LIVES;
 use crate::protocol::entry::{Proposal, ProposalId};
-
-use super::ClusterState;
 
 /// The applied proposals of one incarnation.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -28,19 +27,30 @@ impl Seen {
             self.below = proposal.settled_below;
             self.numbers = self.numbers.split_off(&self.below);
         }
+        debug_assert!(self.numbers.first().is_none_or(|first| *first >= self.below));
         true
     }
 }
 
-impl ClusterState {
-    /// Whether a proposal has not been applied yet; notes that it will be.
-    pub(super) fn is_new(&mut self, proposal: &Proposal) -> bool {
+/// The applied proposals of all nodes.
+pub(crate) struct Deduplication<'a> {
+    latest: &'a mut BTreeMap<NodeId, Seen>,
+    earlier: &'a mut BTreeMap<NodeId, VecDeque<Seen>>,
+}
+
+impl<'a> Deduplication<'a> {
+    pub fn new(state: &'a mut ClusterState) -> Self {
+        Self { latest: &mut state.seen, earlier: &mut state.seen_before }
+    }
+
+    /// Records a proposal. Returns false if it was applied before.
+    pub fn record_if_new(&mut self, proposal: &Proposal) -> bool {
         let ProposalId { node, life, .. } = proposal.id;
-        let newest = self.seen.entry(node).or_default();
+        let newest = self.latest.entry(node).or_default();
         if newest.life == Some(life) {
             return newest.note(proposal);
         }
-        let before = self.seen_before.entry(node).or_default();
+        let before = self.earlier.entry(node).or_default();
         if let Some(older) = before.iter_mut().find(|seen| seen.life == Some(life)) {
             return older.note(proposal);
         }
@@ -50,5 +60,10 @@ impl ClusterState {
             before.pop_front();
         }
         newest.note(proposal)
+    }
+
+    pub fn remove_node(&mut self, node: NodeId) {
+        self.latest.remove(&node);
+        self.earlier.remove(&node);
     }
 }

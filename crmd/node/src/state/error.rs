@@ -119,6 +119,10 @@ pub(crate) enum ApplyError {
     OutdatedReport,
     #[error("ignored an operation result that was already recorded: the report is a duplicate")]
     DuplicateReport,
+    #[error("the result is from an unknown node")]
+    ResultFromUnknownNode,
+    #[error("ignored an operation result, because a later probe of the resource has superseded it")]
+    SupersededResult,
     #[error(
         "ignored a node's request to begin running resources: the node is not a cluster member, \
          or has already made that request"

@@ -1,68 +1,93 @@
-//! Applies log entries to the instance table, and projects it into the CIB.
+//! Applies log entries to the instance table.
 
-mod cleanup;
-mod orphans;
-mod queries;
+mod reader;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use rota_cib::change::{Change, OperationFilter, Recorded};
-use rota_cib::status::ResourceHistory;
-use rota_executor::order::OrderId;
+use rota_cib::Cib;
+use rota_cib::change::{Change, OperationFilter};
+use rota_cib::status::OperationRecord;
 use rota_executor::{Definition, Instance, OperationResult, Report};
-use rota_ids::{Incarnation, NodeId, NodeName, Text, WallTime, leaf};
-use rota_instance::{Op, ProbeCause, Refusal};
+use rota_ids::{BootId, Incarnation, NodeId, NodeName, Text, WallTime};
+use rota_instance::{Op, ProbeCause};
+use rota_membership::View;
 
-use super::{ApplyError, ClusterState, Ended, News};
-use crate::cib;
-use crate::protocol::entry::{ExecutorEvent, Member, Request};
+use super::roster::Directory;
+use super::{ApplyError, ClusterState, News};
+use crate::protocol::entry::Request;
 use crate::table::{Event, Key, Role, Table};
 
-impl ClusterState {
-    /// Changes the table, if it is active.
-    pub(crate) fn update_table<T>(&mut self, change: impl FnOnce(&mut Table) -> T) -> Option<T> {
-        self.instances.as_mut().map(Arc::make_mut).map(change)
+pub(crate) use reader::InstanceReader;
+
+/// A change of a node that affects all its instances.
+#[derive(Clone, Copy)]
+pub(crate) enum HostEvent {
+    Joined(BootId),
+    Lost,
+    Departed,
+    PoweredOff,
+}
+
+/// The instance table, if it is active.
+pub(crate) struct Instances<'a> {
+    table: &'a mut Option<Arc<Table>>,
+    cib: &'a Cib,
+    view: &'a View,
+    directory: Directory<'a>,
+}
+
+impl<'a> Instances<'a> {
+    pub fn new(state: &'a mut ClusterState) -> Self {
+        Self {
+            table: &mut state.instances,
+            cib: &state.cib,
+            view: &state.view,
+            directory: Directory::new(&state.roster, &state.remotes),
+        }
+    }
+
+    fn reader(&self) -> Result<InstanceReader<'_>, ApplyError> {
+        let table = self.table.as_deref().ok_or(ApplyError::TableInactive)?;
+        Ok(InstanceReader::from_parts(table, self.cib, self.view, self.directory))
     }
 
     fn table_mut(&mut self) -> Result<&mut Table, ApplyError> {
-        self.instances.as_mut().map(Arc::make_mut).ok_or(ApplyError::TableInactive)
+        self.table.as_mut().map(Arc::make_mut).ok_or(ApplyError::TableInactive)
     }
 
-    pub(super) fn dispatch(&mut self, request: &Request) -> Result<(), ApplyError> {
-        let Request { key, intent, limits } = request;
-        // A daemon that has not registered may be about to ask for probes.
-        let unregistered = self.unregistered().find(|node| limits.probed_on.contains(node));
-        let verdict = match (unregistered.filter(|_| intent.op.activates()), intent.op) {
-            (Some(node), _) => Err(Refusal::NotProbed(node)),
-            (_, Op::MigrateTo(target)) if self.is_lost(target) => Err(Refusal::WrongState(target)),
-            _ => self.table().ok_or(ApplyError::TableInactive)?.admit(key, intent.op, limits),
-        };
-        verdict.map_err(|refusal| self.describe(refusal))?;
-        self.table_mut()?.enqueue(key, intent.clone());
-        for alias in self.aliases_affected_by(request) {
+    pub fn on_host_event(&mut self, node: NodeId, event: HostEvent) {
+        let Ok(table) = self.table_mut() else { return };
+        match event {
+            HostEvent::Joined(boot) => table.joined(node, boot),
+            HostEvent::Lost => table.lost(node),
+            HostEvent::Departed => table.departed(node),
+            HostEvent::PoweredOff => table.powered_off(node),
+        }
+        debug_assert!(
+            !matches!(event, HostEvent::Departed | HostEvent::PoweredOff)
+                || !table.is_present(node)
+        );
+    }
+
+    /// Admits an intent. `is_target_lost` is about the target of a migration.
+    pub fn dispatch(&mut self, request: &Request, is_target_lost: bool) -> Result<(), ApplyError> {
+        self.reader()?.check_admission(request, is_target_lost)?;
+        self.table_mut()?.enqueue(&request.key, request.intent.clone());
+        for alias in self.reader()?.aliases_affected_by(request) {
             self.table_mut()?.step(&alias, Event::Invalidated(ProbeCause::Unknown));
         }
         Ok(())
     }
 
-    fn describe(&self, refusal: Refusal) -> ApplyError {
-        let name = |node| self.name_of(node).cloned();
-        match refusal {
-            Refusal::NotProbed(node) => ApplyError::NotProbed { node: name(node) },
-            Refusal::Held(role, node) => ApplyError::RoleHeld { role, node: name(node) },
-            Refusal::NotConfigured(role) => ApplyError::RoleNotConfigured { role },
-            Refusal::WrongState(node) => ApplyError::InstanceChanged { node: name(node) },
-        }
-    }
-
-    pub(super) fn report(
+    /// Applies an executor's report. Returns the instance if it has accepted a result.
+    pub fn apply_report(
         &mut self,
         report: &Report,
-        at: WallTime,
+
         news: &mut Vec<News>,
-    ) -> Result<(), ApplyError> {
-        let node = self.node_named(&report.node).ok_or(ApplyError::UnknownReporter)?.id;
+    ) -> Result<Option<Key>, ApplyError> {
+        let node = self.directory.node_named(&report.node).ok_or(ApplyError::UnknownReporter)?.id;
         let (key, id) = (Key { node, name: report.instance.clone() }, report.order.into());
         let table = self.table_mut()?;
         if !table.accepts(node, report.incarnation) {
@@ -70,7 +95,7 @@ impl ClusterState {
         }
         let Some(result) = &report.result else {
             table.step(&key, Event::Abandoned(id));
-            return Ok(());
+            return Ok(None);
         };
         let row = table.get(&key);
         let is_pending = row.is_some_and(|row| row.pending.iter().any(|intent| intent.id == id));
@@ -85,21 +110,48 @@ impl ClusterState {
             table.record(&key, op, None, result);
         } else if !table.complete(&key, id, result, &report.definitions) {
             self.suspect_delivery(result);
-            return Ok(());
+            return Ok(None);
         }
         // The transition may count on a monitor that a change of role has ended.
         news.extend((monitors(table.get(&key)) < monitors_before).then_some(News::Status));
-        self.count_result(&key, result, at, news)
+        Ok(Some(key))
+    }
+
+    /// Applies the result of an action that began before the table was activated. It can only add possible roles.
+    pub fn apply_late_result(
+        &mut self,
+        key: &Key,
+        result: &OperationResult,
+    ) -> Result<(), ApplyError> {
+        let (op, role) = match result.record.operation.as_str() {
+            "stop" => (Op::Stop, Role::Stopped),
+            "promote" => (Op::Promote, Role::Promoted),
+            "monitor" => (
+                Op::Probe { at_most: Role::Started },
+                result.code().role().unwrap_or(Role::Started),
+            ),
+            _ => (Op::Start, Role::Started),
+        };
+        let table = self.table_mut()?;
+        table.step(key, Event::Suspected(role, Vec::new()));
+        table.step(key, Event::Invalidated(ProbeCause::Unknown));
+        if result.is_failure() {
+            table.record(key, op, None, result);
+        }
+
+        self.suspect_delivery(result);
+        Ok(())
     }
 
     /// A `migrate_to` that the table did not wait for may have delivered its instance.
-    pub(crate) fn suspect_delivery(&mut self, result: &OperationResult) {
+    fn suspect_delivery(&mut self, result: &OperationResult) {
         let target = result
             .record
             .migrate_target
             .clone()
             .filter(|_| result.record.operation == "migrate_to");
-        let Some(node) = target.and_then(|it| self.node_named(&NodeName(it))).map(|it| it.id)
+        let Some(node) =
+            target.and_then(|it| self.directory.node_named(&NodeName(it))).map(|it| it.id)
         else {
             return;
         };
@@ -112,101 +164,37 @@ impl ClusterState {
         }
     }
 
-    /// What a result changes outside the table.
-    pub(crate) fn count_result(
+    pub fn cancel_monitor(
         &mut self,
-        key: &Key,
-        result: &OperationResult,
-        at: WallTime,
-        news: &mut Vec<News>,
+        node: &NodeName,
+        resource: &Text,
+        operation: &str,
+        interval: u32,
     ) -> Result<(), ApplyError> {
-        self.record_stop_result(result, at);
-        self.track_notifications(result);
-        self.listed.extend(result.listed.clone().map(|plugs| (key.name.clone(), plugs)));
-        let ended = if result.is_unexpected() { Ended::Unexpectedly } else { Ended::Well };
-        let operation = result.record.key.clone().unwrap_or_default();
-        news.push(News::Operation {
-            order: result.order,
-            node: result.node.clone(),
-            key: operation,
-            ended,
-        });
-        if let Some(since) = cib::shutdown_lock(&self.cib, key.node, result) {
-            self.project_row(key, Some(since), at);
+        if let Some(member) = self.directory.node_named(node) {
+            let key = Key { node: member.id, name: resource.clone() };
+            self.table_mut()?.cancel_monitor(&key, operation, interval);
         }
-        let changes = if result.is_failure() {
-            cib::count_failure(&self.cib, key.node, result).to_vec()
-        } else if result.record.operation == "promote" {
-            cib::forget_scores(&self.cib, leaf(&key.name), |id| self.incarnation_of(id).is_some())
-        } else {
-            Vec::new()
-        };
-        self.change_all(changes, at)
-    }
-
-    pub(super) fn monitor_cancelled(
-        &mut self,
-        (node, order): (&NodeName, OrderId),
-        monitor @ (resource, operation, interval): (&Text, &Text, u32),
-        at: WallTime,
-        news: &mut Vec<News>,
-    ) -> Result<Option<Member>, ApplyError> {
-        if let Some(node) = self.node_named(node).map(|member| member.id) {
-            let key = Key { node, name: resource.clone() };
-            if self.update_table(|table| table.cancel_monitor(&key, operation, interval)).is_none()
-            {
-                self.legacy_cancelled(node, monitor, at)?;
-            }
-        }
-        let (node, key) =
-            (node.clone(), format!("cancel {resource}_{operation}_{interval}").into());
-        news.push(News::Operation { order: Some(order), node, key, ended: Ended::Cancelled });
-        Ok(None)
-    }
-
-    pub(super) fn executor_event(
-        &mut self,
-        node: NodeId,
-        event: &ExecutorEvent,
-        at: WallTime,
-        news: &mut Vec<News>,
-    ) -> Result<(), ApplyError> {
-        match event {
-            ExecutorEvent::Registered { incarnation, reprobe, running } => {
-                if !self.is_member(node, *incarnation) || self.unregistered().all(|it| it != node) {
-                    return Err(ApplyError::OutdatedRegistration);
-                }
-                self.register((node, *incarnation), *reprobe, running, at)?;
-                if reprobe.is_none() {
-                    return Ok(());
-                }
-            }
-            ExecutorEvent::AssumedDown(incarnation)
-                if self.node_state(node).lost() == Some(*incarnation) =>
-            {
-                self.table_mut()?.abandon_intents(node);
-            }
-            ExecutorEvent::AssumedDown(_) => return Ok(()),
-            ExecutorEvent::HistoryDeleted(name) => {
-                self.change(&forget(node, name, OperationFilter::All), at)?;
-                let table = self.table_mut()?;
-                table.reset(&Key { node, name: name.clone() }, ProbeCause::Unknown);
-                // The CIB has lost the histories of its numbered instances too.
-                let others: Vec<Key> = table.rows_of(name).map(|(key, _)| key.clone()).collect();
-                others.iter().for_each(|key| self.project_row(key, None, at));
-            }
-        }
-        news.push(News::Status);
         Ok(())
     }
 
-    /// Lets a daemon run the node's intents. See [`ExecutorEvent::Registered`].
-    pub(super) fn register(
+    pub fn abandon_intents(&mut self, node: NodeId) -> Result<(), ApplyError> {
+        self.table_mut().map(|table| table.abandon_intents(node))
+    }
+
+    /// Deletes the records of an instance. Returns all rows of its resource.
+    pub fn delete_history(&mut self, key: &Key) -> Result<Vec<Key>, ApplyError> {
+        let table = self.table_mut()?;
+        table.reset(key, ProbeCause::Unknown);
+        Ok(table.rows_of(&key.name).map(|(key, _)| key.clone()).collect())
+    }
+
+    /// Lets a daemon run the node's intents, and suspects the instances that it reports as running.
+    pub fn register_executor(
         &mut self,
-        (node, daemon): (NodeId, Incarnation),
-        reprobe: Option<ProbeCause>,
+        node: NodeId,
+        daemon: Incarnation,
         running: &BTreeMap<Text, Vec<Arc<Definition>>>,
-        at: WallTime,
     ) -> Result<(), ApplyError> {
         let table = self.table_mut()?;
         table.register(node, daemon);
@@ -217,68 +205,63 @@ impl ClusterState {
             }
             table.step(&key, Event::Suspected(Role::Started, definitions.clone()));
         }
-        let Some(cause) = reprobe else { return Ok(()) };
-        for key in table.keys_on(node) {
-            self.table_mut()?.step(&key, Event::Invalidated(cause));
-            // As after a departure that was committed.
-            if cause == ProbeCause::Refresh {
-                self.table_mut()?.reset(&key, cause);
-                self.change(&forget(node, &key.name, OperationFilter::Failures), at)?;
-            }
+        Ok(())
+    }
+
+    pub fn request_probe(&mut self, key: &Key, cause: ProbeCause) -> Result<(), ApplyError> {
+        let table = self.table_mut()?;
+        table.step(key, Event::Invalidated(cause));
+        // As after a departure that was committed.
+        if cause == ProbeCause::Refresh {
+            table.reset(key, cause);
         }
         Ok(())
     }
 
-    /// Brings the CIB's operation history up to date with the rows that an entry has changed.
-    pub(crate) fn project(&mut self, at: WallTime, news: &mut Vec<News>) {
-        if !self.table().is_some_and(Table::has_changes) {
-            return;
+    /// Clients clean up and refresh by editing the status section. Their edits become requests for probes.
+    pub fn apply_status_edit(
+        &mut self,
+        key: &Key,
+        change: &Change,
+        at: WallTime,
+    ) -> Result<(), ApplyError> {
+        let is_refresh =
+            matches!(change, Change::ForgetOperations { filter: OperationFilter::All, .. });
+        if is_refresh && self.reader()?.is_unmanaged_orphan(key, at) {
+            self.table_mut()?.remove(key);
+        } else {
+            edit_row(self.table_mut()?, key, change);
         }
-        self.end_stopped_guests(at, news);
-        let changed = self.update_table(Table::take_changes).unwrap_or_default();
-        changed.iter().for_each(|key| self.project_row(key, None, at));
-        let lacks_probe = |row: &Instance| {
-            row.probe_due.is_some()
-                && row.may_be_active()
-                && row.pending.iter().all(|it| it.is_stale)
-        };
-        // First, so that the DC dispatches nothing more from a transition that does not know.
-        if changed.iter().filter_map(|key| self.table()?.get(key)).any(lacks_probe) {
-            news.insert(0, News::Doubt);
-        }
-        news.push(News::Instances(changed));
+        Ok(())
     }
 
-    fn project_row(&mut self, key: &Key, new_lock: Option<i64>, at: WallTime) {
-        let Some(table) = self.table() else { return };
-        let (operations, identity, node) =
-            (table.history(key), table.identity(key), cib::uuid(key.node));
-        let is_stopped = table.get(key).is_none_or(|row| row.presumed == Role::Stopped);
-        let Some(place) = self.cib.status.position(&node) else { return };
-        let cib = Arc::make_mut(&mut self.cib);
-        let shown = cib.status.nodes[place].history_of(&key.name);
-        let shutdown_lock =
-            new_lock.or(shown.as_ref().and_then(|it| it.shutdown_lock).filter(|_| is_stopped));
-        let history = ResourceHistory { operations, shutdown_lock, ..identity };
-        match (shown, history.operations.first()) {
-            (None, None) => return,
-            (Some(_), None) if shutdown_lock.is_some() => return,
-            (Some(shown), _) if *shown == history => return,
-            (Some(_), None) => cib.status.nodes[place].history.retain(|it| it.id != key.name),
-            (Some(shown), Some(_)) => *shown = history,
-            (None, Some(record)) => {
-                let recorded = Recorded { node, record: record.clone(), resource: history };
-                // The change creates the history, which is then filled in.
-                if self.change_cib(&Change::RecordOperation(Box::new(recorded)), at).is_ok() {
-                    self.project_row(key, new_lock, at);
-                }
-                return;
-            }
-        }
-        cib.header.version.num_updates = cib.header.version.num_updates.saturating_add(1);
+    /// Takes the rows that the entry has changed.
+    pub fn take_changes(&mut self) -> Vec<Key> {
+        self.table_mut().map(Table::take_changes).unwrap_or_default()
     }
 }
 
-fn forget(node: NodeId, resource: &Text, filter: OperationFilter) -> Change {
-    Change::ForgetOperations { resource: resource.clone(), node: Some(cib::uuid(node)), filter }
+fn edit_row(table: &mut Table, key: &Key, change: &Change) {
+    // The edit has touched the projection, which has to be written again in any case.
+    table.records_mut(key);
+    match change {
+        Change::RecordOperation(recorded) => {
+            table.inject(key, &recorded.resource, &recorded.record)
+        }
+        Change::ForgetOperations { filter, .. } => match filter {
+            OperationFilter::All | OperationFilter::Failed => table.reset(key, ProbeCause::Refresh),
+            // This is how the scheduler expires failures, so no new definition is adopted.
+            OperationFilter::Failures => table.clear_failures(key, ProbeCause::Unknown, |_| true),
+            OperationFilter::FailuresOf { operation, interval_ms } => {
+                table.clear_failures(key, ProbeCause::Refresh, |record: &OperationRecord| {
+                    record.operation == *operation
+                        && interval_ms.is_none_or(|it| it == record.interval_ms)
+                });
+            }
+            OperationFilter::Repeated { operation, interval_ms } => {
+                table.cancel_monitor(key, operation, *interval_ms)
+            }
+        },
+        _ => table.reset(key, ProbeCause::Refresh),
+    }
 }

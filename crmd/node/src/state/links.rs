@@ -3,93 +3,143 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 
-use rota_ids::{NodeId, NodeName, Text};
-use rota_membership::LINKS_MAX;
+use rota_ids::{LinkId, NodeId, NodeName, Text};
+use rota_membership::{LINKS_MAX, View};
 
-use crate::protocol::entry::Member;
+use super::roster::Directory;
+use super::{ClusterState, LinkError};
+use crate::protocol::entry::Roster;
 use crate::protocol::links::{LinkOutcome, LinkTrial, LinkWish, NO_LINK, on};
 
-use super::{ApplyError, ClusterState, LinkError, News};
+/// The link change under test, and the link priorities.
+pub(crate) struct Links<'a> {
+    trial: &'a mut Option<LinkTrial>,
+    priorities: &'a mut BTreeMap<LinkId, u8>,
+    roster: &'a Roster,
+    view: &'a View,
+    directory: Directory<'a>,
+}
 
-impl ClusterState {
+impl<'a> Links<'a> {
+    pub fn new(state: &'a mut ClusterState) -> Self {
+        Self {
+            trial: &mut state.links,
+            priorities: &mut state.link_priorities,
+            roster: &state.roster,
+            view: &state.view,
+            directory: Directory::new(&state.roster, &state.remotes),
+        }
+    }
+
     /// Starts the test of a requested link change.
-    pub(super) fn links_wanted(&mut self, wish: &LinkWish) -> Result<(), LinkError> {
-        if self.links.as_ref().is_some_and(|trial| trial.outcome.is_none()) {
+    pub fn start_trial(&mut self, request: &LinkWish) -> Result<(), LinkError> {
+        if self.trial.as_ref().is_some_and(|trial| trial.outcome.is_none()) {
             return Err(LinkError::ChangeInProgress);
         }
-        let (link, addresses) = match wish {
-            LinkWish::Add(addresses) => (self.free_link()?, self.addresses(addresses)?),
+        let (link, addresses) = match request {
+            LinkWish::Add(addresses) => {
+                (self.first_unused_link()?, self.resolve_addresses(addresses)?)
+            }
             LinkWish::Remove(link) => (*link, BTreeMap::new()),
-            LinkWish::Update(link, addresses) => (*link, self.addresses(addresses)?),
+            LinkWish::Update(link, addresses) => (*link, self.resolve_addresses(addresses)?),
         };
         let missing = self
             .roster
             .values()
             .find(|member| !addresses.contains_key(&member.id))
             .map(|m| &m.name);
-        match (wish, missing) {
+        match (request, missing) {
             (LinkWish::Add(_), Some(name)) => {
                 return Err(LinkError::AddressMissing { name: name.clone() });
             }
-            (LinkWish::Remove(_) | LinkWish::Update(..), _) => self.may_do_without(link)?,
+            (LinkWish::Remove(_) | LinkWish::Update(..), _) => self.check_redundant(link)?,
             (LinkWish::Add(_), None) => {}
         }
-        let number = self.links.as_ref().map_or(1, |trial| trial.number + 1);
+        let number = self.trial.as_ref().map_or(1, |trial| trial.number + 1);
         let (agreed, outcome) = (BTreeSet::new(), None);
-        self.links = Some(LinkTrial { number, link, addresses, agreed, outcome });
+        *self.trial = Some(LinkTrial { number, link, addresses, agreed, outcome });
         Ok(())
     }
 
-    /// Why addresses cannot change now. An offline node knows only the old ones, and could never reach its peers once
-    /// all of them had changed.
-    pub(crate) fn why_no_update(&self, wish: &LinkWish) -> Option<ApplyError> {
-        let LinkWish::Update(_, addresses) = wish else { return None };
-        let is_away = |member: &&Member| !self.view.members.contains_key(&member.id);
-        let away = &self.roster.values().find(is_away)?.name;
-        let moved = addresses.keys().cloned().collect();
-        Some(LinkError::PeerOffline { peer: away.clone(), moved }.into())
+    /// Records a member's test result. Returns the change if it has now passed.
+    pub fn record_test(
+        &mut self,
+        node: NodeId,
+        number: u64,
+        failure: Option<&Text>,
+    ) -> Option<LinkTrial> {
+        let trial = self.trial.as_mut().filter(|it| it.outcome.is_none() && it.number == number)?;
+        if let Some(reason) = failure {
+            trial.outcome = Some(LinkOutcome::Refused(reason.clone()));
+            return None;
+        }
+        trial.agreed.insert(node);
+        self.finish_if_agreed()
     }
 
-    /// Why a new node cannot use these addresses. It would be the same host as another node, and be fenced in its
-    /// place.
-    pub(crate) fn why_not_at(&self, name: &NodeName, links: &[SocketAddr]) -> Option<ApplyError> {
-        // A duplicate name is rejected when the entry is applied.
-        let others = self.roster.values().filter(|member| member.name != *name);
-        let mut known = others.flat_map(|member| member.links.iter().map(|at| (&member.name, at)));
-        let (user, address) = known.find(|(_, at)| **at != NO_LINK && links.contains(at))?;
-        Some(LinkError::JoinAddressInUse { address: *address, owner: user.clone() }.into())
+    /// Stops waiting for lost members. The change fails if one of them was to get a new address.
+    /// Returns the change if it has now passed.
+    pub fn on_membership(&mut self) -> Option<LinkTrial> {
+        let trial = self.trial.as_mut().filter(|trial| trial.outcome.is_none())?;
+        if let Some(offline) = trial.addresses.keys().find(|it| !self.view.members.contains_key(it))
+        {
+            let name = self
+                .directory
+                .name_of(*offline)
+                .map_or_else(|| offline.to_string(), ToString::to_string);
+            let reason = format!("{name} went offline during the change; nothing was changed");
+            trial.outcome = Some(LinkOutcome::Refused(reason.into()));
+            return None;
+        }
+        self.finish_if_agreed()
     }
 
-    fn free_link(&self) -> Result<u8, LinkError> {
+    fn finish_if_agreed(&mut self) -> Option<LinkTrial> {
+        let trial = self.trial.as_mut()?;
+        debug_assert_eq!(trial.outcome, None);
+        if !self.view.members.keys().all(|node| trial.agreed.contains(node)) {
+            return None;
+        }
+        trial.outcome = Some(LinkOutcome::Done);
+        if trial.addresses.is_empty() {
+            // The next link with this number is another network.
+            self.priorities.remove(&LinkId(trial.link));
+        }
+        Some(trial.clone())
+    }
+
+    pub fn set_priority(&mut self, link: u8, priority: u8) -> Result<(), LinkError> {
+        self.check_exists(link)?;
+        self.priorities.insert(LinkId(link), priority);
+        self.priorities.retain(|_, priority| *priority > 0);
+        Ok(())
+    }
+
+    /// Assigns a new node's addresses to the existing link numbers.
+    pub fn assign_addresses(&self, addresses: &[SocketAddr]) -> Result<Vec<SocketAddr>, LinkError> {
+        let known = link_numbers(self.roster);
+        if addresses.len() != known.len() {
+            return Err(LinkError::LinkCountMismatch {
+                expected: known.len(),
+                given: addresses.len(),
+            });
+        }
+        let mut links = vec![NO_LINK; known.last().map_or(0, |last| usize::from(*last) + 1)];
+        for (link, address) in known.into_iter().zip(addresses) {
+            links[usize::from(link)] = *address;
+        }
+        Ok(links)
+    }
+
+    fn first_unused_link(&self) -> Result<u8, LinkError> {
         let is_free = |link: &u8| {
             self.roster.values().all(|member| on(&member.links, usize::from(*link)).is_none())
         };
         (0..).take(LINKS_MAX).find(is_free).ok_or(LinkError::TooManyLinks)
     }
 
-    /// The numbers of the existing links.
-    pub fn link_numbers(&self) -> Vec<u8> {
-        let is_there = |link: &u8| {
-            self.roster.values().any(|member| on(&member.links, usize::from(*link)).is_some())
-        };
-        (0..).take(LINKS_MAX).filter(is_there).collect()
-    }
-
-    /// Assigns a new node's addresses to the existing link numbers.
-    pub(super) fn placed(&self, given: &[SocketAddr]) -> Result<Vec<SocketAddr>, LinkError> {
-        let known = self.link_numbers();
-        if given.len() != known.len() {
-            return Err(LinkError::LinkCountMismatch { expected: known.len(), given: given.len() });
-        }
-        let mut links = vec![NO_LINK; known.last().map_or(0, |last| usize::from(*last) + 1)];
-        for (link, address) in known.into_iter().zip(given) {
-            links[usize::from(link)] = *address;
-        }
-        Ok(links)
-    }
-
-    pub(crate) fn has_link(&self, link: u8) -> Result<(), LinkError> {
-        let known = self.link_numbers();
+    fn check_exists(&self, link: u8) -> Result<(), LinkError> {
+        let known = link_numbers(self.roster);
         if known.contains(&link) {
             return Ok(());
         }
@@ -97,9 +147,9 @@ impl ClusterState {
         Err(LinkError::UnknownLink { link, existing: known })
     }
 
-    fn may_do_without(&self, link: u8) -> Result<(), LinkError> {
-        self.has_link(link)?;
-        if self.link_numbers().len() == 1 {
+    fn check_redundant(&self, link: u8) -> Result<(), LinkError> {
+        self.check_exists(link)?;
+        if link_numbers(self.roster).len() == 1 {
             return Err(LinkError::OnlyLink { link });
         }
         Ok(())
@@ -107,13 +157,13 @@ impl ClusterState {
 
     /// Resolves and checks the addresses. An offline node cannot test its address, and might be unreachable when it
     /// returns.
-    fn addresses(
+    fn resolve_addresses(
         &self,
-        wanted: &BTreeMap<NodeName, SocketAddr>,
+        by_name: &BTreeMap<NodeName, SocketAddr>,
     ) -> Result<BTreeMap<NodeId, SocketAddr>, LinkError> {
         let mut addresses = BTreeMap::new();
-        for (name, address) in wanted {
-            let Some(member) = self.node_named(name) else {
+        for (name, address) in by_name {
+            let Some(member) = self.directory.node_named(name) else {
                 return Err(LinkError::UnknownNode { name: name.clone() });
             };
             if !self.view.members.contains_key(&member.id) {
@@ -134,72 +184,11 @@ impl ClusterState {
         }
         Ok(addresses)
     }
+}
 
-    /// Records a member's test result.
-    pub(super) fn links_tried(
-        &mut self,
-        node: NodeId,
-        number: u64,
-        refused: Option<&Text>,
-        news: &mut Vec<News>,
-    ) {
-        let Some(trial) = self.links.as_mut().filter(|trial| trial.outcome.is_none()) else {
-            return;
-        };
-        if trial.number != number {
-            return;
-        }
-        match refused {
-            Some(why) => trial.outcome = Some(LinkOutcome::Refused(why.clone())),
-            None => {
-                trial.agreed.insert(node);
-                self.go_on_with_links(news);
-            }
-        }
-    }
-
-    /// Stops waiting for lost members. The change fails if one of them was to get a new address.
-    pub(super) fn links_in_new_view(&mut self, news: &mut Vec<News>) {
-        let Some(trial) = self.links.as_ref().filter(|trial| trial.outcome.is_none()) else {
-            return;
-        };
-        let is_away = |node: &&NodeId| !self.view.members.contains_key(*node);
-        if let Some(away) = trial.addresses.keys().find(is_away) {
-            let name = self.name_of(*away).map_or_else(|| away.to_string(), ToString::to_string);
-            let why = format!("{name} went offline during the change; nothing was changed").into();
-            self.links.as_mut().into_iter().for_each(|trial| {
-                trial.outcome = Some(LinkOutcome::Refused(Text::clone(&why)));
-            });
-            return;
-        }
-        self.go_on_with_links(news);
-    }
-
-    fn go_on_with_links(&mut self, news: &mut Vec<News>) {
-        let Some(trial) = &mut self.links else { return };
-        if !self.view.members.keys().all(|node| trial.agreed.contains(node)) {
-            return;
-        }
-        trial.outcome = Some(LinkOutcome::Done);
-        let place = usize::from(trial.link);
-        if trial.addresses.is_empty() {
-            // The next link with this number is another network.
-            self.link_priorities.remove(&rota_ids::LinkId(trial.link));
-        }
-        for member in self.roster.values_mut() {
-            let new = match trial.addresses.get(&member.id) {
-                Some(new) => *new,
-                None if trial.addresses.is_empty() => NO_LINK,
-                None => continue,
-            };
-            if member.links.len() <= place {
-                member.links.resize(place + 1, NO_LINK);
-            }
-            member.links[place] = new;
-            while member.links.last() == Some(&NO_LINK) {
-                member.links.pop();
-            }
-        }
-        news.push(News::Roster);
-    }
+/// The numbers of the existing links.
+pub(super) fn link_numbers(roster: &Roster) -> Vec<u8> {
+    let exists =
+        |link: &u8| roster.values().any(|member| on(&member.links, usize::from(*link)).is_some());
+    (0..).take(LINKS_MAX).filter(exists).collect()
 }

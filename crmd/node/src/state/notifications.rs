@@ -1,56 +1,60 @@
 //! The post-notifications that clone instances have not received yet.
 
+use rota_executor::OperationResult;
+use rota_executor::notices::Notices;
 use rota_ids::{NodeName, leaf};
-use rota_transition::{ResourceOp, is_told_if_it_fails};
+use rota_transition::ResourceOp;
 
 use super::ClusterState;
-use crate::protocol::entry::OperationResult;
-use crate::protocol::level::{DISPLACED, ROLES, TRIED};
+use crate::protocol::level::TRIED;
 
-impl ClusterState {
-    /// Adds the post-notifications of a clone operation, or removes one that was delivered.
-    pub(crate) fn track_notifications(&mut self, result: &OperationResult) {
-        let (what, resource) = (&result.record.operation, &result.resource);
-        let is_here =
+/// The pending post-notifications.
+pub(crate) struct Notifications<'a> {
+    pending: &'a mut Vec<Notices>,
+    feature_level: u32,
+}
+
+impl<'a> Notifications<'a> {
+    pub fn new(state: &'a mut ClusterState) -> Self {
+        Self { feature_level: state.level(), pending: &mut state.unheard }
+    }
+
+    /// Adds the post-notifications of a clone operation, or removes one that was delivered. `deliverable` is the
+    /// part of the result's notifications whose recipients can still receive them.
+    pub fn record_result(&mut self, result: &OperationResult, deliverable: Option<Notices>) {
+        let (operation, resource) = (&result.record.operation, &result.resource);
+        let is_reporter =
             |node: &NodeName, op: &ResourceOp| *node == result.node && op.resource == *resource;
         if !result.recorded {
             // The exit code of a notification does not matter.
-            return self.forget_notices(|node, op| is_here(node, op) && op.key.operation == *what);
+            return self.remove_matching(|node, op| {
+                is_reporter(node, op) && op.key.operation == *operation
+            });
         }
-        if result.is_unexpected() && !(is_told_if_it_fails(what) && self.level() >= TRIED) {
+        let notifies_on_failure = matches!(operation.as_str(), "start" | "promote" | "demote");
+        if result.is_unexpected() && !(notifies_on_failure && self.feature_level >= TRIED) {
             return;
         }
-        if what == "stop" {
-            self.forget_notices(is_here);
+        if operation == "stop" {
+            self.remove_matching(is_reporter);
         }
         let Some(next) = &result.afterwards else { return };
         // The clone's next operation supersedes the notifications of the previous one.
-        self.unheard.retain_mut(|notices| {
+        self.pending.retain_mut(|notices| {
             notices.unit == next.unit || notices.keep(|_, op| op.leaf() != leaf(resource))
         });
-        // Skip incarnations that have ended; their successors need no notification.
-        let mut next = (**next).clone();
-        let counts_all = self.level() < DISPLACED;
-        let is_member = |node: &NodeName| {
-            let member = self.node_named(node);
-            let is_there = |id: &rota_ids::NodeId| {
-                let may_return = self.level() >= ROLES && self.is_lost(*id);
-                self.incarnation_of(*id).is_some() || may_return
-            };
-            counts_all || member.is_some_and(|member| is_there(&member.id))
-        };
-        let is_known = self.unheard.iter().any(|notices| notices.unit == next.unit);
-        if !is_known && next.keep(|node, _| is_member(node)) {
-            self.unheard.push(next);
+        if self.pending.iter().all(|notices| notices.unit != next.unit) {
+            debug_assert!(deliverable.as_ref().is_none_or(|notices| notices.unit == next.unit));
+            self.pending.extend(deliverable);
         }
     }
 
     /// Drops the notifications for a node that is gone.
-    pub(super) fn drop_notifications_for(&mut self, gone: &NodeName) {
-        self.forget_notices(|node, _| node == gone);
+    pub fn remove_node(&mut self, name: &NodeName) {
+        self.remove_matching(|node, _| node == name);
     }
 
-    fn forget_notices(&mut self, is_meant: impl Fn(&NodeName, &ResourceOp) -> bool) {
-        self.unheard.retain_mut(|notices| notices.keep(|node, op| !is_meant(node, op)));
+    fn remove_matching(&mut self, matches: impl Fn(&NodeName, &ResourceOp) -> bool) {
+        self.pending.retain_mut(|notices| notices.keep(|node, op| !matches(node, op)));
     }
 }

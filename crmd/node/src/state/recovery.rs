@@ -1,14 +1,20 @@
-//! Recovers a cluster from one node, after an administrator has declared all others permanently lost.
+//! Recovers a cluster from the Raft log of one node, or from the state that is saved outside the log.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
+use rota_cib::Cib;
 use rota_cib::node::Node as NodeEntry;
-use rota_ids::{NodeId, WallTime};
+use rota_ids::{Incarnation, NodeId, Text, ViewId, WallTime};
 
+use super::cib_store::CibStore;
+use super::credentials::Credentials;
+use super::lifecycle::Lifecycle;
+use super::rules::changes::change_cib_all;
+use super::rules::operations;
+use super::{ClusterState, Watchdogs};
 use crate::cib;
 use crate::protocol::entry::{CodecError, Member, Proposal};
-
-use super::ClusterState;
 
 /// A node that the recovery removed.
 #[derive(Clone, Debug, PartialEq)]
@@ -44,19 +50,9 @@ impl ClusterState {
         at: WallTime,
     ) -> Result<(Self, Vec<Gone>), CodecError> {
         let mut state = Self::of_log(snapshot, entries)?;
-        let own = state.view.members.get(&me).copied().or_else(|| state.node_state(me).lost());
-        let members = own.map(|life| (me, life)).into_iter().collect();
-        state.view = state.view.next(members, &BTreeMap::new());
-        state.view.left.clear();
-        // Also for this node, which the others may have fenced.
-        state.forget_incarnations();
-        for member in state.roster.clone().into_values() {
-            state.legacy.powered_off(&member.name);
-            if member.id != me {
-                state.update_table(|table| table.powered_off(member.id));
-            }
-        }
-        state.watchdogs = super::Watchdogs::default();
+        Lifecycle::new(&mut state).reset_to_survivor(me);
+        state.assume_peers_off(me);
+        state.watchdogs = Watchdogs::default();
         let others = state.roster.values().filter(|member| member.id != me).cloned();
         let with_entry = |member: Member| {
             let id = cib::uuid(member.id);
@@ -66,12 +62,66 @@ impl ClusterState {
         let gone: Vec<Gone> = others.map(with_entry).collect();
         for one in &gone {
             // This fails only for online or unclean nodes.
-            let _ = state.remove(one.member.id, None, at, &mut Vec::new());
+            let _ = state.remove_node(one.member.id, at);
         }
         // The removed nodes are a majority in their own logs. With the old keys this node can tell them that they were
         // removed; after a rotation they would re-form the old cluster.
-        state.left_with_keys = None;
-        state.project(at, &mut Vec::new());
+        Credentials::new(&mut state).waive_rotation();
+        operations::project_changes(&mut state, at, &mut Vec::new());
         Ok((state, gone))
+    }
+
+    /// What administrators have configured: resources, nodes, keys and links. Whatever the cluster has
+    /// observed is left out, because it would be outdated by the time of a restore.
+    #[must_use]
+    pub fn without_status(&self) -> Self {
+        let mut header = self.cib.header.clone();
+        (header.version.num_updates, header.dc_uuid) = (0, None);
+        let cib = Cib { header, config: self.cib.config.clone(), status: Default::default() };
+        Self {
+            name: self.name.clone(),
+            cib: Arc::new(cib),
+            roster: self.roster.clone(),
+            highest_id: self.highest_id,
+            witnesses: self.witnesses.clone(),
+            remotes: Arc::new(self.remotes.without_sessions(1)),
+            instances: self.instances.as_ref().map(|_| Arc::default()),
+            keys: self.keys.clone(),
+            left_with_keys: self.left_with_keys.clone(),
+            links: self.links.clone(),
+            lost_after: self.lost_after,
+            link_priorities: self.link_priorities.clone(),
+            link_mode: self.link_mode,
+            reached: self.reached,
+            ..Self::default()
+        }
+    }
+
+    /// Turns a [`Self::without_status`] into a state in which these members have just joined.
+    /// Memberships and sessions are numbered from `serial`, which must exceed all earlier numbers.
+    ///
+    /// Remote nodes may be running resources, and cannot be probed until they have reconnected. A
+    /// cluster that has any therefore resumes in maintenance mode.
+    ///
+    /// # Errors
+    /// When the configuration contradicts the list of nodes.
+    pub fn resumed(
+        mut self,
+        members: BTreeMap<NodeId, Incarnation>,
+        serial: u64,
+        at: WallTime,
+    ) -> Result<Self, Text> {
+        self.view.id = ViewId(serial);
+        if self.remotes().len() > 0 {
+            self.remotes = Arc::new(self.remotes.without_sessions(serial));
+            let remotes: Vec<_> =
+                self.remotes().map(|it| (it.node.id, it.node.name.clone())).collect();
+            let changes = cib::remotes_enrolled(&self.cib, &remotes);
+            change_cib_all(&mut self, changes, at)?;
+            CibStore::new(&mut self).set_maintenance_mode();
+        }
+        self.install_membership(&self.view.next(members, &BTreeMap::new()), at)?;
+        operations::project_changes(&mut self, at, &mut Vec::new());
+        Ok(self)
     }
 }

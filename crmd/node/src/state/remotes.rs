@@ -3,20 +3,16 @@
 //! They have node records and rows in the instance table as members do. A session takes the place of
 //! the membership view.
 
-mod events;
-
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 
-use rota_cib::remote::{self, Definition, Kind};
-use rota_cib::{Config, zone};
-use rota_fencing::lifecycle::NodeState;
-use rota_ids::{Incarnation, NodeId, NodeName, Text, WallTime};
+use rota_cib::remote::Kind;
+use rota_executor::remote::Hello;
+use rota_ids::{NodeId, NodeName, Text, WallTime};
 use serde::{Deserialize, Serialize};
 
-use super::{ClusterState, RemoteError};
+use super::{ApplyError, RemoteError};
 use crate::protocol::entry::Member;
-use crate::protocol::level::REMOTES;
 use crate::protocol::remote::{Digest, Loss, Response};
 
 /// The ids of remote nodes begin here, so that those of members stay small and consecutive.
@@ -80,6 +76,126 @@ impl Remotes {
     pub fn is_unused(&self) -> bool {
         self.count == 0
     }
+
+    pub fn iter(&self) -> impl ExactSizeIterator<Item = &Remote> {
+        self.by_id.values()
+    }
+
+    pub fn get(&self, node: NodeId) -> Option<&Remote> {
+        self.by_id.get(&node)
+    }
+
+    pub fn by_name(&self, name: &NodeName) -> Option<&Remote> {
+        self.get(*self.ids.get(name)?)
+    }
+
+    pub fn guest_in(&self, resource: &str) -> Option<NodeId> {
+        self.guests.get(resource).copied()
+    }
+
+    pub fn has_guests(&self) -> bool {
+        !self.guests.is_empty()
+    }
+
+    fn get_mut(&mut self, node: NodeId) -> Result<&mut Remote, RemoteError> {
+        self.by_id.get_mut(&node).ok_or(RemoteError::UnknownNode)
+    }
+
+    pub fn add(&mut self, name: &NodeName, kind: &Kind) -> NodeId {
+        let id = NodeId(FIRST_REMOTE.0 + self.count);
+        let remote = Remote {
+            node: Member { id, name: name.clone(), links: Vec::new() },
+            kind: kind.clone(),
+            key: None,
+            token: None,
+            epoch: 0,
+            gateway: None,
+            address: None,
+            version: Text::default(),
+            loss: None,
+            networks: BTreeMap::new(),
+        };
+        self.count += 1;
+        self.by_id.insert(id, remote);
+        self.ids.insert(name.clone(), id);
+        self.guests.extend(kind.parent().map(|parent| (parent.clone(), id)));
+        debug_assert_eq!(self.ids.len(), self.by_id.len());
+        id
+    }
+
+    pub fn remove(&mut self, node: NodeId) {
+        let Some(remote) = self.by_id.remove(&node) else { return };
+        self.ids.remove(&remote.node.name);
+        self.guests.retain(|_, guest| *guest != node);
+        debug_assert_eq!(self.ids.len(), self.by_id.len());
+    }
+
+    pub fn set_token(
+        &mut self,
+        node: NodeId,
+        digest: Digest,
+        expires: WallTime,
+    ) -> Result<(), RemoteError> {
+        self.get_mut(node).map(|remote| remote.token = Some((digest, expires)))
+    }
+
+    /// Accepts a node's public key in exchange for its join token.
+    pub fn redeem_token(
+        &mut self,
+        node: NodeId,
+        digest: &Digest,
+        key: Digest,
+        at: WallTime,
+    ) -> Result<(), ApplyError> {
+        let remote = self.get_mut(node)?;
+        let token = remote.token.take_if(|(known, expires)| known == digest && *expires > at);
+        remote.key = token.map(|_| Some(key)).ok_or(ApplyError::InvalidToken)?;
+        Ok(())
+    }
+
+    pub fn open_session(
+        &mut self,
+        node: NodeId,
+        gateway: NodeId,
+        address: Option<IpAddr>,
+        hello: &Hello,
+    ) -> Result<(), RemoteError> {
+        let remote = self.get_mut(node)?;
+        debug_assert_eq!(remote.epoch, hello.epoch);
+        (remote.gateway, remote.address, remote.loss) = (Some(gateway), address, None);
+        remote.version.clone_from(&hello.version);
+        remote.epoch += 1;
+        Ok(())
+    }
+
+    /// Records the failure of a session, and returns the node's name.
+    pub fn record_loss(
+        &mut self,
+        node: NodeId,
+        epoch: u64,
+        loss: Loss,
+    ) -> Result<NodeName, RemoteError> {
+        let remote = self.get_mut(node)?;
+        if remote.epoch != epoch || remote.is_given_up() {
+            return Err(RemoteError::Outdated);
+        }
+        remote.loss = Some(loss);
+        Ok(remote.node.name.clone())
+    }
+
+    pub fn set_network(
+        &mut self,
+        node: NodeId,
+        name: &Text,
+        is_up: bool,
+    ) -> Result<(), RemoteError> {
+        self.get_mut(node)?.networks.insert(name.clone(), is_up);
+        Ok(())
+    }
+
+    pub fn clear_networks(&mut self, node: NodeId) -> Result<(), RemoteError> {
+        self.get_mut(node).map(|remote| remote.networks.clear())
+    }
 }
 
 /// What an entry has changed about a remote node.
@@ -105,84 +221,4 @@ pub enum RemoteChange {
     Stopped,
     /// One of its networks has gone up or down.
     Network,
-}
-
-impl ClusterState {
-    /// The remote and guest nodes, by id.
-    pub fn remotes(&self) -> impl ExactSizeIterator<Item = &Remote> {
-        self.remotes.by_id.values()
-    }
-
-    /// The remote or guest node with this id.
-    pub fn remote(&self, node: NodeId) -> Option<&Remote> {
-        self.remotes.by_id.get(&node)
-    }
-
-    /// The remote or guest node with this name.
-    pub fn remote_named(&self, name: &NodeName) -> Option<&Remote> {
-        self.remote(*self.remotes.ids.get(name)?)
-    }
-
-    /// Members first, then remote and guest nodes.
-    pub fn all_nodes(&self) -> impl Iterator<Item = &Member> {
-        self.roster.values().chain(self.remotes().map(|remote| &remote.node))
-    }
-
-    /// The nodes that a fence device can power off: members and remote hosts.
-    pub fn hosts(&self) -> impl Iterator<Item = &Member> {
-        let remote_hosts = self.remotes().filter(|remote| remote.kind == Kind::Host);
-        self.roster.values().chain(remote_hosts.map(|remote| &remote.node))
-    }
-
-    /// The incarnation with which a node is in the membership, or has a session.
-    pub fn incarnation_of(&self, node: NodeId) -> Option<Incarnation> {
-        match self.node_state(node) {
-            _ if node < FIRST_REMOTE => self.view.members.get(&node).copied(),
-            NodeState::Member(incarnation) => Some(incarnation),
-            _ => None,
-        }
-    }
-
-    /// Whether a node can be given actions.
-    pub fn is_online(&self, node: NodeId) -> bool {
-        self.incarnation_of(node).is_some() && !self.is_lost(node)
-    }
-
-    /// The remote and guest nodes that are unreachable and not fenced.
-    pub fn lost_remotes(&self) -> impl Iterator<Item = (&Remote, Incarnation)> {
-        let lost = self.remote_records().filter_map(|(id, it)| Some((*id, it.state.lost()?)));
-        lost.filter_map(|(id, incarnation)| Some((self.remote(id)?, incarnation)))
-    }
-
-    /// Whether the resource that a guest runs in may be active. True for a remote host.
-    pub fn may_have_power(&self, remote: &Remote) -> bool {
-        let Some((parent, table)) = remote.kind.parent().zip(self.table()) else { return true };
-        table.rows_of(parent).any(|(_, row)| row.may_be_active())
-    }
-
-    /// The guest that runs in a resource.
-    pub fn guest_in(&self, resource: &str) -> Option<NodeId> {
-        self.remotes.guests.get(resource).copied()
-    }
-}
-
-impl ClusterState {
-    /// Why the remote nodes of an edited configuration cannot be used in this cluster.
-    pub(crate) fn why_not_these_remotes(
-        &self,
-        after: &Config,
-        at: WallTime,
-    ) -> Option<RemoteError> {
-        let after = remote::definitions(after, at, &zone::UTC);
-        if self.reached < REMOTES {
-            let before = remote::definitions(&self.cib.config, at, &zone::UTC);
-            let new = after.iter().find(|new| before.iter().all(|old| old.name != new.name))?;
-            return Some(RemoteError::DefinitionNeedsUpgrade { name: new.name.clone() });
-        }
-        after.iter().find_map(|Definition { name, kind, .. }| {
-            let is_taken = self.node_named(name).is_some();
-            (is_taken && self.remote_named(name).is_none_or(|known| known.kind != *kind))
-                .then(|| RemoteError::NameInUse { name: name.clone() })
-        })
-    }
 }

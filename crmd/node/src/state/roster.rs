@@ -1,152 +1,98 @@
-//! The node list: creating the cluster, and adding and removing nodes.
+//! The list of full nodes, and the lookup of all nodes.
+//!
+//! Witnesses vote and never run resources, so the loss of one needs no fencing and delays no start. A node can become a
+//! witness only when it joins, because it might otherwise still run its earlier resources.
 
-use crate::cib;
-use crate::limits::TOKENS_MAX;
-use crate::protocol::entry::Member;
-use crate::protocol::keys::KeySet;
-use rota_ids::{Incarnation, NodeId, NodeName, Text, WallTime};
-use rota_transition::AbortReason;
-use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::collections::BTreeSet;
 
-use super::{ApplyError, ClusterState, News};
+use rota_ids::{NodeId, NodeName};
 
-/// The refusal of an invalid join token.
-pub const NO_SUCH_TOKEN: &str = "the join token has expired or was already used; create a new one with 'rota cluster \
-     token' on a member";
+use super::remotes::Remotes;
+use super::{ApplyError, ClusterState};
+use crate::protocol::entry::{Member, Roster};
+use crate::protocol::links::{LinkOutcome, LinkTrial, NO_LINK};
 
-impl ClusterState {
-    /// The member, remote node or guest of this name.
-    pub fn node_named(&self, name: &NodeName) -> Option<&Member> {
+/// Finds members, remote nodes and guests by name or ID.
+#[derive(Clone, Copy)]
+pub(super) struct Directory<'a> {
+    roster: &'a Roster,
+    remotes: &'a Remotes,
+}
+
+impl<'a> Directory<'a> {
+    pub fn new(roster: &'a Roster, remotes: &'a Remotes) -> Self {
+        Self { roster, remotes }
+    }
+
+    pub fn node_named(self, name: &NodeName) -> Option<&'a Member> {
         let member = self.roster.values().find(|member| member.name == *name);
-        member.or_else(|| self.remote_named(name).map(|remote| &remote.node))
+        member.or_else(|| self.remotes.by_name(name).map(|remote| &remote.node))
     }
 
-    /// The name of the member, remote node or guest with this id.
-    pub fn name_of(&self, node: NodeId) -> Option<&NodeName> {
-        self.roster.get(&node).or_else(|| Some(&self.remote(node)?.node)).map(|it| &it.name)
+    pub fn name_of(self, node: NodeId) -> Option<&'a NodeName> {
+        self.roster.get(&node).or_else(|| Some(&self.remotes.get(node)?.node)).map(|it| &it.name)
     }
+}
 
-    /// The cause of a transition, with a node's name in place of its ID.
-    pub fn describe_cause(&self, cause: &AbortReason) -> String {
-        let AbortReason::Fenced(node) = cause else { return cause.to_string() };
-        self.name_of(*node).map_or_else(|| cause.to_string(), |name| format!("{name} was fenced"))
-    }
+/// The full nodes, with their IDs and addresses.
+pub(crate) struct Enrollment<'a> {
+    roster: &'a mut Roster,
+    highest_id: &'a mut u32,
+    witnesses: &'a mut BTreeSet<NodeId>,
+    remotes: &'a Remotes,
+}
 
-    /// Whether this incarnation of the node is in the current membership.
-    pub fn is_member(&self, node: NodeId, life: Incarnation) -> bool {
-        self.view.members.get(&node) == Some(&life)
-    }
-
-    /// Whether this is the ID of a removed node. IDs are never reused.
-    pub fn was_removed(&self, node: NodeId) -> bool {
-        !self.roster.is_empty() && !self.roster.contains_key(&node) && node.0 <= self.highest_id
-    }
-
-    /// Whether this join token exists and is unused. It may have expired.
-    pub fn knows_token(&self, digest: &[u8; 32]) -> bool {
-        self.tokens.iter().any(|(known, _)| known == digest)
-    }
-
-    pub(crate) fn keep_token(&mut self, digest: [u8; 32], expires: WallTime) {
-        self.tokens.push_back((digest, expires));
-        while self.tokens.len() > TOKENS_MAX {
-            self.tokens.pop_front();
+impl<'a> Enrollment<'a> {
+    pub fn new(state: &'a mut ClusterState) -> Self {
+        Self {
+            roster: &mut state.roster,
+            highest_id: &mut state.highest_id,
+            witnesses: &mut state.witnesses,
+            remotes: &state.remotes,
         }
     }
 
-    pub(super) fn found(
-        &mut self,
-        cluster: &Text,
-        member: &Member,
-        life: Incarnation,
-        at: WallTime,
-        news: &mut Vec<News>,
-    ) -> Result<Option<Member>, ApplyError> {
-        if !self.roster.is_empty() {
-            return Err(ApplyError::ClusterExists);
-        }
-        self.name = cluster.clone();
-        self.cib = Arc::new(cib::first_cib(cluster));
-        self.enroll(member.clone(), at)?;
-        let view = self.view.next(BTreeMap::from([(member.id, life)]), &BTreeMap::new());
-        news.push(News::Roster);
-        self.install(&view, at, news)
-    }
-
-    pub(super) fn admit(
-        &mut self,
-        digest: &[u8; 32],
-        (name, is_witness): (&NodeName, bool),
-        links: &[std::net::SocketAddr],
-        at: WallTime,
-    ) -> Result<Member, ApplyError> {
-        self.tokens.retain(|(_, expires)| *expires > at);
-        let Some(place) = self.tokens.iter().position(|(known, _)| known == digest) else {
-            return Err(ApplyError::InvalidToken);
-        };
-        let links = self.placed(links)?;
-        if let Err(why) = name.check() {
-            return Err(ApplyError::InvalidNodeName { cause: why });
-        }
-        if let Some(known) = self.node_named(name) {
+    /// Checks the name of a new node, and allocates its ID.
+    pub fn allocate_id(&mut self, name: &NodeName, is_witness: bool) -> Result<NodeId, ApplyError> {
+        name.check().map_err(|cause| ApplyError::InvalidNodeName { cause })?;
+        if let Some(known) = Directory::new(self.roster, self.remotes).node_named(name) {
             return Err(ApplyError::NodeExists { name: name.clone(), id: known.id });
         }
-        self.tokens.remove(place);
-        let id = NodeId(self.highest_id + 1);
-        let member = Member { id, name: name.clone(), links };
+        *self.highest_id += 1;
+        let id = NodeId(*self.highest_id);
         // In the same entry, or a clone instance would start there at once.
         self.witnesses.extend(is_witness.then_some(id));
-        self.enroll(member.clone(), at)?;
+        Ok(id)
+    }
+
+    pub fn insert(&mut self, member: Member) {
+        debug_assert!(member.id.0 <= *self.highest_id, "the ID was not allocated");
+        self.roster.insert(member.id, member);
+    }
+
+    pub fn remove(&mut self, node: NodeId) -> Result<Member, ApplyError> {
+        let member = self.roster.remove(&node).ok_or(ApplyError::UnknownNodeId)?;
+        self.witnesses.remove(&node);
         Ok(member)
     }
 
-    pub(super) fn enroll(&mut self, member: Member, at: WallTime) -> Result<(), ApplyError> {
-        self.highest_id = self.highest_id.max(member.id.0);
-        let is_witness = self.is_witness(member.id);
-        self.change_all(cib::node_enrolled(member.id, &member.name, is_witness), at)?;
-        self.roster.insert(member.id, member);
-        Ok(())
-    }
-
-    pub(super) fn remove(
-        &mut self,
-        node: NodeId,
-        keys: Option<&KeySet>,
-        at: WallTime,
-        news: &mut Vec<News>,
-    ) -> Result<Option<Member>, ApplyError> {
-        if keys.is_some() {
-            self.may_begin_keys()?;
+    /// Adopts the addresses of a link change that has passed its test.
+    pub fn set_link_addresses(&mut self, trial: &LinkTrial) {
+        debug_assert_eq!(trial.outcome, Some(LinkOutcome::Done));
+        let index = usize::from(trial.link);
+        for member in self.roster.values_mut() {
+            let new = match trial.addresses.get(&member.id) {
+                Some(new) => *new,
+                None if trial.addresses.is_empty() => NO_LINK,
+                None => continue,
+            };
+            if member.links.len() <= index {
+                member.links.resize(index + 1, NO_LINK);
+            }
+            member.links[index] = new;
+            while member.links.last() == Some(&NO_LINK) {
+                member.links.pop();
+            }
         }
-        let may_run = self.is_lost(node) && !self.runs_nothing(node);
-        if self.view.members.contains_key(&node) || may_run {
-            return Err(ApplyError::NodeNotDown);
-        }
-        if let Some(left) = self.name_of(node).and_then(|name| self.left_running().remove(name)) {
-            // The cluster would forget these resources and start them a second time.
-            let resources = left.into_iter().map(|history| history.id).collect();
-            return Err(ApplyError::ResourcesLeftRunning { resources });
-        }
-        self.forget_node(node);
-        let Some(member) = self.roster.remove(&node) else {
-            return Err(ApplyError::UnknownNodeId);
-        };
-        self.witnesses.remove(&node);
-        self.watchdogs.armed.remove(&node);
-        self.private.remove(&member.name);
-        self.dampened.values_mut().for_each(|known| drop(known.waiting.remove(&node)));
-        self.legacy_node_removed(&member.name);
-        self.update_table(|table| table.powered_off(node));
-        self.seen.remove(&node);
-        self.seen_before.remove(&node);
-        self.change_all(cib::node_removed(member.id), at)?;
-        self.left_with_keys.get_or_insert_with(|| (member.name.clone(), at));
-        match keys {
-            Some(keys) => self.begin_keys(keys),
-            None => self.go_on_with_keys(),
-        }
-        news.push(News::Roster);
-        Ok(None)
     }
 }

@@ -2,70 +2,67 @@
 
 use std::time::Duration;
 
+use rota_cib::Config;
 use rota_cib::change::{Change, Configure, Edit};
-use rota_ids::{LinkId, NodeName, Text, WallTime};
-use rota_membership::Timing;
+use rota_ids::{NodeName, Text};
 
-use super::{ApplyError, ClusterState, News};
-use crate::protocol::common::Common;
+use super::{ApplyError, ClusterState};
+use crate::protocol::common::LinkMode;
 use crate::protocol::timing::{LOST_AFTER_MAX, LOST_AFTER_MIN};
 
 /// The property by which rules and agents know the cluster's name.
 const NAME_PROPERTY: &str = "cluster-name";
 
-impl ClusterState {
-    /// Applies a cluster-wide setting.
-    pub(crate) fn agree(
-        &mut self,
-        common: &Common,
-        at: WallTime,
-        news: &mut Vec<News>,
-    ) -> Result<(), ApplyError> {
-        match common {
-            Common::Name(name) => self.rename(name, at, news),
-            Common::LinkPriority { link, priority } => {
-                self.has_link(*link)?;
-                self.link_priorities.insert(LinkId(*link), *priority);
-                self.link_priorities.retain(|_, priority| *priority > 0);
-                Ok(())
-            }
-            Common::LinkMode(mode) => {
-                self.link_mode = *mode;
-                Ok(())
-            }
+/// The cluster-wide settings outside the CIB.
+pub(crate) struct Settings<'a> {
+    cluster_name: &'a mut Text,
+    detection_time: &'a mut Option<Duration>,
+    link_mode: &'a mut LinkMode,
+    feature_level: &'a mut u32,
+}
+
+impl<'a> Settings<'a> {
+    pub fn new(state: &'a mut ClusterState) -> Self {
+        Self {
+            cluster_name: &mut state.name,
+            detection_time: &mut state.lost_after,
+            link_mode: &mut state.link_mode,
+            feature_level: &mut state.reached,
         }
     }
 
-    fn rename(
-        &mut self,
-        name: &Text,
-        at: WallTime,
-        news: &mut Vec<News>,
-    ) -> Result<(), ApplyError> {
-        NodeName(name.clone())
-            .check()
-            .map_err(|_| ApplyError::InvalidClusterName { name: name.clone() })?;
-        let naming =
-            self.cib.config.properties.iter().filter(|set| set.get(NAME_PROPERTY).is_some());
-        let values = vec![(NAME_PROPERTY.into(), name.clone())];
-        let edit = |set| Edit::SetProperties { set, values: values.clone() };
-        let edits = naming.filter_map(|set| set.id.clone()).map(edit).collect();
-        self.asked(&Change::Configure(Configure { edits, ..Configure::default() }), at, news)?;
-        self.name = name.clone();
-        Ok(())
+    /// Call it once the CIB has accepted the [`rename_change`].
+    pub fn set_cluster_name(&mut self, name: &Text) {
+        debug_assert!(NodeName(name.clone()).check().is_ok());
+        self.cluster_name.clone_from(name);
+    }
+
+    pub fn set_link_mode(&mut self, mode: LinkMode) {
+        *self.link_mode = mode;
+    }
+
+    pub fn raise_feature_level(&mut self, level: u32) {
+        *self.feature_level = level.max(*self.feature_level);
     }
 
     /// Sets the failure detection time; none selects each host's setting.
-    pub(crate) fn retime(&mut self, lost_after: Option<Duration>) -> Result<(), ApplyError> {
-        if lost_after.is_some_and(|time| !(LOST_AFTER_MIN..=LOST_AFTER_MAX).contains(&time)) {
+    pub fn set_detection_time(&mut self, time: Option<Duration>) -> Result<(), ApplyError> {
+        if time.is_some_and(|time| !(LOST_AFTER_MIN..=LOST_AFTER_MAX).contains(&time)) {
             return Err(ApplyError::DetectionTimeOutOfRange);
         }
-        self.lost_after = lost_after;
+        *self.detection_time = time;
         Ok(())
     }
+}
 
-    /// How much the detection time exceeds the default, which all limits assume.
-    pub(crate) fn more_patience(&self) -> Duration {
-        self.lost_after.unwrap_or_default().saturating_sub(Timing::default().silence)
-    }
+/// Checks a new cluster name, and returns the change that writes it into the CIB.
+pub(crate) fn rename_change(config: &Config, name: &Text) -> Result<Change, ApplyError> {
+    NodeName(name.clone())
+        .check()
+        .map_err(|_| ApplyError::InvalidClusterName { name: name.clone() })?;
+    let sets = config.properties.iter().filter(|set| set.get(NAME_PROPERTY).is_some());
+    let values = vec![(NAME_PROPERTY.into(), name.clone())];
+    let edit = |set| Edit::SetProperties { set, values: values.clone() };
+    let edits = sets.filter_map(|set| set.id.clone()).map(edit).collect();
+    Ok(Change::Configure(Configure { edits, ..Configure::default() }))
 }

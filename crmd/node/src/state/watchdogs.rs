@@ -2,11 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use rota_fencing::lifecycle::NodeState;
 use rota_fencing::{Proof, Verdict};
-use rota_ids::{BootId, NodeId, NodeName, Text};
+use rota_ids::{BootId, Incarnation, NodeId, Text, ViewId};
+use rota_membership::View;
 use serde::{Deserialize, Serialize};
 
-use super::{ApplyError, ClusterState};
+use super::ApplyError;
 use crate::protocol::watchdog::{Armed, Word};
 
 /// The reported state of all watchdogs.
@@ -28,36 +30,18 @@ impl Watchdogs {
     pub fn of(&self, node: NodeId, boot: BootId) -> Option<Armed> {
         self.armed.get(&node).copied().filter(|armed| armed.boot == boot)
     }
-}
 
-impl ClusterState {
-    /// The armed watchdog of the node of this name.
-    pub fn watchdog_of(&self, name: &NodeName) -> Option<Armed> {
-        self.watchdogs.armed.get(&self.node_named(name)?.id).copied()
-    }
-
-    /// Whether this boot of a node may feed its watchdog now.
-    pub(crate) fn may_feed(&self, node: NodeId, boot: BootId) -> bool {
-        self.view.members.get(&node).is_some_and(|life| life.boot == boot)
-            && !self.has_ended(node, boot)
-            && !self.watchdogs.of(node, boot).is_some_and(|armed| armed.is_doomed)
-    }
-
-    /// Applies a watchdog change. A node that gets no leases cannot change it, because others are waiting for its
-    /// timeout.
-    pub(super) fn watchdog_word(&mut self, node: NodeId, boot: BootId, word: &Word) {
-        if !self.may_feed(node, boot) {
-            return;
-        }
-        let Watchdogs { armed, unusable } = &mut self.watchdogs;
+    /// Applies a watchdog change that was committed in this membership.
+    pub(super) fn apply(&mut self, node: NodeId, boot: BootId, change: &Word, view: ViewId) {
+        let Self { armed, unusable } = self;
         let before = armed.remove(&node);
         unusable.remove(&node);
-        let new = match word {
+        let new = match change {
             Word::Armed(timeout_s) => {
                 Some(Armed { boot, timeout_s: *timeout_s, starves_since: None, is_doomed: false })
             }
             Word::Doomed => {
-                let starves_since = Some(self.view.id);
+                let starves_since = Some(view);
                 before.map(|armed| Armed { starves_since, is_doomed: true, ..armed })
             }
             Word::Unusable(why) => {
@@ -67,14 +51,14 @@ impl ClusterState {
             Word::Off => None,
         };
         armed.extend(new.map(|new| (node, new)));
+        debug_assert!(!(armed.contains_key(&node) && unusable.contains_key(&node)));
     }
 
     /// Updates the watchdogs for a new membership. Lost nodes get no leases, returned ones do, and a node that has left
     /// or rebooted must report its watchdog again.
-    pub(super) fn note_who_starves(&mut self) {
-        let (view, unclean) = (&self.view, BTreeMap::from_iter(self.lost_nodes()));
-        self.watchdogs.unusable.retain(|node, _| view.members.contains_key(node));
-        self.watchdogs.armed.retain(|node, armed| {
+    pub(crate) fn on_membership(&mut self, view: &View, unclean: &BTreeMap<NodeId, Incarnation>) {
+        self.unusable.retain(|node, _| view.members.contains_key(node));
+        self.armed.retain(|node, armed| {
             let member = view.members.get(node);
             if member.is_none() {
                 armed.starves_since.get_or_insert(view.id);
@@ -85,11 +69,20 @@ impl ClusterState {
         });
     }
 
+    pub(super) fn remove_node(&mut self, node: NodeId) {
+        self.armed.remove(&node);
+    }
+
     /// Checks a watchdog verdict: the node must be lost, and must have had no lease during the whole wait.
-    pub(super) fn check_wait(&self, node: NodeId, verdict: &Verdict) -> Result<(), ApplyError> {
+    pub(crate) fn check_verdict(
+        &self,
+        node: NodeId,
+        node_state: NodeState,
+        verdict: &Verdict,
+    ) -> Result<(), ApplyError> {
         let Proof::Watchdog { since, .. } = verdict.proof else { return Ok(()) };
-        let lost = self.node_state(node).lost().filter(|life| Some(*life) == verdict.incarnation);
-        let armed = lost.and_then(|life| self.watchdogs.of(node, life.boot));
+        let lost = node_state.lost().filter(|life| Some(*life) == verdict.incarnation);
+        let armed = lost.and_then(|life| self.of(node, life.boot));
         match armed.and_then(|armed| armed.starves_since) == Some(since) {
             true => Ok(()),
             false => Err(ApplyError::WatchdogWaitInterrupted),

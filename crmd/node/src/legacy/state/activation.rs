@@ -6,15 +6,13 @@
 use std::sync::Arc;
 
 use rota_cib::status::{Mark, OperationRecord, ResourceHistory};
-use rota_executor::OperationResult;
-use rota_ids::WallTime;
-use rota_instance::{OcfCode, Op, ProbeCause};
+use rota_instance::OcfCode;
 
 use super::SideTables;
 use crate::legacy::book;
 use crate::protocol::entry::Member;
 use crate::protocol::level::INSTANCES;
-use crate::state::{ApplyError, ClusterState, News};
+use crate::state::ClusterState;
 use crate::table::{Event, Key, Records, Role, Table};
 
 impl ClusterState {
@@ -62,50 +60,6 @@ impl ClusterState {
         if present.is_none() {
             table.departed(*node);
         }
-    }
-
-    /// The result of an action that began before the activation. It can only add possible roles.
-    pub(crate) fn late_result(
-        &mut self,
-        result: &OperationResult,
-        at: WallTime,
-        news: &mut Vec<News>,
-    ) -> Result<(), ApplyError> {
-        let node = self
-            .node_named(&result.node)
-            .ok_or_else(|| ApplyError::FrozenRule("the result is from an unknown node".into()))?
-            .id;
-        let is_current = self.table().is_some_and(|table| table.is_present(node))
-            && self
-                .view
-                .members
-                .get(&node)
-                .or(self.unclean.get(&node))
-                .is_some_and(|it| it.boot == result.life.boot);
-        if !is_current || result.record.interval_ms > 0 {
-            return Err(ApplyError::FrozenRule("ignored an operation result, because a later probe of the resource has superseded it".into()));
-        }
-        let key = Key { node, name: result.resource.clone() };
-        let (op, role) = match result.record.operation.as_str() {
-            _ if !result.recorded => return self.count_result(&key, result, at, news),
-            "stop" => (Op::Stop, Role::Stopped),
-            "promote" => (Op::Promote, Role::Promoted),
-            "monitor" => (
-                Op::Probe { at_most: Role::Started },
-                result.code().role().unwrap_or(Role::Started),
-            ),
-            _ => (Op::Start, Role::Started),
-        };
-        self.update_table(|table| {
-            table.step(&key, Event::Suspected(role, Vec::new()));
-            table.step(&key, Event::Invalidated(ProbeCause::Unknown));
-            if result.is_failure() {
-                table.record(&key, op, None, result);
-            }
-        });
-        self.suspect_delivery(result);
-        news.push(News::Doubt);
-        self.count_result(&key, result, at, news)
     }
 }
 

@@ -11,6 +11,7 @@ use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
 
 use crate::protocol::entry::{CodecError, Dampening, Entry, Member};
+use crate::state::attributes::AttributeReader;
 use crate::state::{ApplyError, ClusterState, News};
 
 /// Present in the state of a cluster that follows the rules of bbe5289.
@@ -74,7 +75,7 @@ impl ClusterState {
         let change = match entry {
             Entry::Private { node, name, value }
             | Entry::Dampened(Dampening { name, write: Some((node, value)), .. }) => {
-                self.as_public(node, name, value).ok()?
+                AttributeReader::new(self).cib_change(node, name, value).ok()?
             }
             Entry::Change(Change::ForgetOperations { resource, node, .. }) => {
                 let (resource, node) = (resource.clone(), node.clone());

@@ -4,8 +4,11 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use rota_cib::Cib;
+use rota_cib::evaluate::{RuleContext, resolve};
+use rota_cib::index::Index;
 use rota_cib::status::ResourceHistory;
-use rota_cib::zone;
+use rota_cib::value::parse_bool;
 use rota_ids::{NodeName, Text, WallTime, leaf};
 use rota_transition::ResourceOp;
 use serde::{Deserialize, Serialize};
@@ -215,10 +218,9 @@ impl ClusterState {
         at: WallTime,
         news: &mut Vec<News>,
     ) -> Result<(), ApplyError> {
-        // Every node must come to the same result, wherever its clocks are: hence UTC.
         if self.level() < RECOVERIES
             || self.legacy.migrations.is_empty()
-            || rota_policy::fences(&self.cib, at, &zone::UTC)
+            || is_fencing_enabled(&self.cib, at)
         {
             return Ok(());
         }
@@ -288,4 +290,15 @@ impl ClusterState {
     fn is_deleted(&self, resource: &Text) -> bool {
         self.level() >= SIGHTINGS && self.cib.config.resource_holding(leaf(resource)).is_none()
     }
+}
+
+/// `stonith-enabled`, as the scheduler of these feature levels read it. Dates are in UTC, so that all replicas agree.
+fn is_fencing_enabled(cib: &Cib, at: WallTime) -> bool {
+    let index = Index::for_properties(&cib.config);
+    let unset = |_: &str| None;
+    let context =
+        RuleContext { parameter: Some(&unset), meta: Some(&unset), ..RuleContext::new(at, &index) };
+    let properties = resolve(&cib.config.properties, Some("cib-bootstrap-options"), &context);
+    let value = properties.get("fencing-enabled").or_else(|| properties.get("stonith-enabled"));
+    value.and_then(|value| parse_bool(value)).unwrap_or(true)
 }

@@ -1,63 +1,15 @@
 //! The six tables that held node and power state. From feature level 31 on they are a projection of the
 //! node records, kept because they were released as public fields.
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use rota_fencing::lifecycle::{FenceAsked, NodeEvent, NodeRecord, NodeState, PowerState};
+use rota_fencing::lifecycle::{FenceAsked, NodeEvent};
 use rota_fencing::{HistoryEntry, Outcome, Proof, Verdict, Wish};
-use rota_ids::{Incarnation, NodeId, NodeName, WallTime};
+use rota_ids::{NodeId, NodeName, WallTime};
 
 use crate::protocol::level;
 use crate::state::ClusterState;
 
 /// Reading the tables.
 impl ClusterState {
-    pub(crate) fn legacy_node_state(&self, node: NodeId) -> NodeState {
-        if let Some(lost) = self.unclean.get(&node) {
-            return NodeState::Lost(*lost);
-        }
-        let has_left = |ended: Incarnation| {
-            let left = self.view.left.get(&node);
-            left.is_some_and(|left| left.boot == ended.boot && left.start >= ended.start)
-        };
-        match (self.view.members.get(&node), self.legacy_ended(node)) {
-            (Some(member), Some(ended)) if member.boot == ended.boot => NodeState::Fenced(ended),
-            (Some(member), _) => NodeState::Member(*member),
-            (None, Some(ended)) if has_left(ended) => NodeState::Left(ended),
-            (None, Some(ended)) => NodeState::Fenced(ended),
-            (None, None) => NodeState::Unknown,
-        }
-    }
-
-    pub(crate) fn legacy_ended(&self, node: NodeId) -> Option<Incarnation> {
-        self.ended.get(&node).copied()
-    }
-
-    pub(crate) fn legacy_power(&self, name: &NodeName) -> PowerState {
-        if self.left_off.contains(name) {
-            PowerState::HeldOff
-        } else if self.owes_on.contains(name) {
-            PowerState::OnOwed
-        } else {
-            self.switched_on.get(name).copied().map_or(PowerState::On, PowerState::Booting)
-        }
-    }
-
-    pub(crate) fn legacy_request(&self, name: &NodeName) -> Option<&FenceAsked> {
-        self.fence_asked.get(name)
-    }
-
-    /// The record of a node that has had no event since the feature level was raised.
-    pub(crate) fn legacy_record(&self, node: NodeId) -> NodeRecord {
-        let (state, name) = (self.legacy_node_state(node), self.name_of(node));
-        NodeRecord {
-            state,
-            previous: state.live().and(self.legacy_ended(node)),
-            power: name.map(|name| self.legacy_power(name)).unwrap_or_default(),
-            request: name.and_then(|name| self.legacy_request(name)).cloned(),
-        }
-    }
-
     /// The nodes that were powered off for a reboot, and that the DC has to power on.
     pub fn owed_on(&self) -> impl Iterator<Item = &NodeName> {
         self.owes_on.difference(&self.left_off)
@@ -66,22 +18,6 @@ impl ClusterState {
 
 /// Writing the tables.
 impl ClusterState {
-    pub(crate) fn project_record(&mut self, node: NodeId, record: &NodeRecord) {
-        set(&mut self.unclean, &node, record.state.lost());
-        set(&mut self.ended, &node, record.ended());
-        let Some(name) = self.name_of(node).cloned() else { return };
-        set(&mut self.fence_asked, &name, record.request.clone());
-        let since = if let PowerState::Booting(at) = record.power { Some(at) } else { None };
-        set(&mut self.switched_on, &name, since);
-        include(&mut self.owes_on, &name, record.power == PowerState::OnOwed);
-        include(&mut self.left_off, &name, record.power == PowerState::HeldOff);
-    }
-
-    pub(crate) fn legacy_forget_incarnations(&mut self) {
-        self.unclean.clear();
-        self.ended.clear();
-    }
-
     pub(crate) fn legacy_node_event(&mut self, node: NodeId, event: NodeEvent<'_>, at: WallTime) {
         match event {
             NodeEvent::Joined(new) => {
@@ -191,14 +127,4 @@ impl ClusterState {
             _ => {}
         }
     }
-}
-
-fn set<K: Ord + Clone, V>(table: &mut BTreeMap<K, V>, key: &K, value: Option<V>) {
-    table.remove(key);
-    table.extend(value.map(|value| (key.clone(), value)));
-}
-
-fn include(table: &mut BTreeSet<NodeName>, name: &NodeName, is_included: bool) {
-    table.remove(name);
-    table.extend(is_included.then(|| name.clone()));
 }

@@ -41,7 +41,7 @@ impl ClusterState {
         self.refuse_overtaken_probe(node, result, at)?;
         let result = &*self.as_it_was_sent(result);
         let ended = if result.is_unexpected() { Ended::Unexpectedly } else { Ended::Well };
-        self.record_stop_result(result, at);
+        self.costs.record_stop_result(result, at);
         self.track_notifications(result);
         if let Some(plugs) = &result.listed {
             self.listed.insert(result.resource.clone(), plugs.clone());

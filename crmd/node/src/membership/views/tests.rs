@@ -22,7 +22,7 @@ fn is_whole(first: Incarnation, second: Incarnation, is_vouched_for: bool) -> bo
     if is_vouched_for {
         let fenced = rota_fencing::lifecycle::NodeState::Fenced(on(2, 1));
         let record = rota_fencing::lifecycle::NodeRecord { state: fenced, ..Default::default() };
-        state.project_record(NodeId(2), &record);
+        crate::state::lifecycle::Lifecycle::new(&mut state).project_record(NodeId(2), &record);
     }
     let lives = [(NodeId(1), first), (NodeId(2), second)];
     let row = |(node, life): (NodeId, Incarnation)| {

@@ -17,6 +17,8 @@ use rota_membership::View;
 
 use crate::legacy::book;
 use crate::protocol::entry::{Entry, Member, OperationResult};
+use crate::state::credentials::Credentials;
+use crate::state::rules::changes::classify_change;
 use crate::state::{ApplyError, ClusterState, Ended, FenceAsked, Migration, News};
 
 /// Applies one entry; returns the new member if it admits one.
@@ -51,7 +53,7 @@ pub(super) fn apply(
             step.state.fence_asked.insert(target.clone(), request);
             step.news.push(News::FenceAsked(target.clone()));
         }
-        Entry::TokenMade { digest, expires } => step.state.keep_token(*digest, *expires),
+        Entry::TokenMade { digest, expires } => Credentials::new(step.state).add_token(*digest, *expires),
         Entry::Admitted { digest, name, links, .. } => {
             return step.add_node(digest, name, links).map(Some);
         }
@@ -89,7 +91,7 @@ impl Step<'_> {
         if let Change::ForgetOperations { resource, filter: OperationFilter::All, .. } = change {
             self.probe_migration_targets(|open| open.resource == *resource)?;
         }
-        self.news.extend(crate::state::news_of(&self.state.cib, change));
+        self.news.extend(classify_change(&self.state.cib, change));
         Ok(())
     }
 

@@ -14,8 +14,8 @@ use crate::protocol::entry::Roster;
 
 /// Matches an edited configuration's nodes to the roster by name. It corrects their IDs, drops unknown nodes, and
 /// restores missing ones from `before`. Remote nodes are unchanged. Returns the dropped names.
-pub(super) fn leave_out(cib: &mut Cib, before: &[NodeEntry], roster: &Roster) -> Vec<Text> {
-    let mut strangers = Vec::new();
+pub(super) fn reconcile_members(cib: &mut Cib, before: &[NodeEntry], roster: &Roster) -> Vec<Text> {
+    let mut unknown = Vec::new();
     let mut known = BTreeSet::new();
     let mut remote = BTreeSet::new();
     cib.config.nodes.retain_mut(|entry| {
@@ -29,7 +29,7 @@ pub(super) fn leave_out(cib: &mut Cib, before: &[NodeEntry], roster: &Roster) ->
                 known.insert(member.id)
             }
             None => {
-                strangers.push(entry.uname.clone());
+                unknown.push(entry.uname.clone());
                 false
             }
         }
@@ -48,11 +48,15 @@ pub(super) fn leave_out(cib: &mut Cib, before: &[NodeEntry], roster: &Roster) ->
             || state.other.iter().any(|(name, value)| name == "remote_node" && value == "true");
         is_remote || roster.values().any(|member| member.name.0 == state.uname)
     });
-    strangers
+    unknown
 }
 
 /// Gives the entries of enrolled remote nodes their ids and kind, and restores those that are missing.
-pub(super) fn keep_remotes(cib: &mut Cib, before: &[NodeEntry], remotes: &BTreeMap<Text, NodeId>) {
+pub(super) fn reconcile_remotes(
+    cib: &mut Cib,
+    before: &[NodeEntry],
+    remotes: &BTreeMap<Text, NodeId>,
+) {
     let mut known = BTreeSet::new();
     cib.config.nodes.retain_mut(|entry| {
         let Some(id) = remotes.get(&entry.uname) else { return true };

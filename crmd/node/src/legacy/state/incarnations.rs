@@ -1,14 +1,17 @@
-//! Applies memberships and fencing verdicts.
+//! Applies memberships, fencing requests and verdicts.
+
+use rota_fencing::lifecycle::{FenceAsked, NodeEvent};
+use rota_fencing::{HistoryEntry, Outcome, Proof, Verdict};
+use rota_ids::{Incarnation, NodeId, NodeName, Text, WallTime};
+use rota_membership::View;
 
 use crate::cib;
 use crate::protocol::entry::Member;
-use crate::protocol::level::{DISPLACED, LEFT_RUNNING, ROLES, VERDICTS};
-use rota_fencing::lifecycle::{NodeEvent, NodeState};
-use rota_fencing::{HistoryEntry, Proof, Verdict};
-use rota_ids::{Incarnation, NodeId, WallTime};
-use rota_membership::View;
-
-use super::{ApplyError, ClusterState, FenceAsked, News};
+use crate::protocol::level::{DISPLACED, INSTANCES, LEFT_RUNNING, ROLES, VERDICTS};
+use crate::state::lifecycle::Lifecycle;
+use crate::state::notifications::Notifications;
+use crate::state::rules::{fencing, membership};
+use crate::state::{ApplyError, ClusterState, News};
 
 impl ClusterState {
     /// Drops from a proposed membership the nodes that were removed meanwhile, which later memberships would wait for,
@@ -25,7 +28,7 @@ impl ClusterState {
 
     /// Installs a membership. A new node starts with an empty history, a lost one is unclean, and a new boot proves
     /// that the previous incarnation has ended.
-    pub(super) fn install(
+    pub(crate) fn legacy_install(
         &mut self,
         view: &View,
         at: WallTime,
@@ -48,23 +51,20 @@ impl ClusterState {
             // A node that returns in the same incarnation needs the notifications that it missed, or a replica would
             // keep following the old primary.
             if is_proven || self.level() < ROLES {
-                self.drop_notifications_for(&name);
+                Notifications::new(self).remove_node(&name);
             }
             // A lost witness needs no fencing.
             let is_idle = is_proven || self.runs_nothing(*node);
             self.change_all(cib::node_lost(*node, &name, is_idle), at)?;
             if is_idle {
-                self.update_table(|table| table.departed(*node));
                 self.legacy_end_migrations_from(&name, at, news)?;
             }
         }
         for (node, life) in &change.left {
             let Some(name) = self.name_of(*node).cloned() else { continue };
             self.node_event(*node, NodeEvent::Left(*life), at);
-            self.drop_notifications_for(&name);
-            if self.update_table(|table| table.departed(*node)).is_none() {
-                self.legacy_keep_left_running(&name);
-            }
+            Notifications::new(self).remove_node(&name);
+            self.legacy_keep_left_running(&name);
             self.change_all(cib::node_ended(*node, &name), at)?;
             self.legacy_end_migrations_from(&name, at, news)?;
         }
@@ -72,13 +72,13 @@ impl ClusterState {
             self.joined(*node, *life, at, news)?;
         }
         for (node, life) in &change.restarted {
-            self.update_table(|table| table.joined(*node, life.boot));
             let Some(name) = self.name_of(*node).cloned() else { continue };
             self.node_event(*node, NodeEvent::Restarted(*life), at);
             self.change_all(cib::node_joined(*node, &name, true), at)?;
         }
         self.legacy_abandon_lost_sources(at, news)?;
-        self.note_who_starves();
+        let unclean = self.lost_nodes().collect();
+        self.watchdogs.on_membership(view, &unclean);
         news.push(News::View(change));
         Ok(None)
     }
@@ -100,34 +100,19 @@ impl ClusterState {
         self.node_event(node, NodeEvent::Joined(life), at);
         if !returned {
             self.legacy.rejoined(&name);
-            self.drop_notifications_for(&name);
+            Notifications::new(self).remove_node(&name);
         }
         if lost.is_some() && !returned {
-            self.note_what_it_cost(&name, at);
+            fencing::record_cost(self, &name, at);
             let proof = Proof::NewBoot { seen: life };
             news.push(News::Ended { node: name.clone(), proof });
         }
         self.change_all(cib::node_joined(node, &name, returned), at)?;
-        self.update_table(|table| table.joined(node, life.boot));
         self.legacy_restore_left_running(node, at)?;
         if !returned {
             self.legacy_end_migrations_from(&name, at, news)?;
         }
         Ok(())
-    }
-
-    /// Whether this incarnation runs on a different machine than the lost, unfenced one. It is then a copy, and the
-    /// original may resume with all its resources.
-    pub(crate) fn is_copy(&self, node: NodeId, life: Incarnation) -> bool {
-        let lost = self.node_state(node).lost().or_else(|| self.life_left_behind(node));
-        lost.is_some_and(|lost| life.boot.is_elsewhere(lost.boot))
-    }
-
-    /// The member incarnation that this one, from another machine, would replace. Without quorum its loss is not
-    /// recorded, and it may be frozen or partitioned.
-    pub(crate) fn displaced_by(&self, node: NodeId, life: Incarnation) -> Option<Incarnation> {
-        let old = *self.view.members.get(&node)?;
-        (life.boot.is_elsewhere(old.boot) && !self.has_ended(node, old.boot)).then_some(old)
     }
 
     pub(super) fn verdict(
@@ -140,7 +125,7 @@ impl ClusterState {
         let Some(node) = self.node_named(target).map(|member| member.id) else {
             return Err(ApplyError::UnknownFenceTarget { target: target.clone() });
         };
-        self.check_wait(node, verdict)?;
+        self.watchdogs.check_verdict(node, self.node_state(node), verdict)?;
         let present = self.incarnation_of(node);
         let Some(life) = verdict.incarnation else {
             return self.no_life_ended(node, verdict, at, news);
@@ -166,12 +151,11 @@ impl ClusterState {
         }
         // The end of an old boot does not affect a node that has rejoined in a new one.
         if present.is_none_or(|now| now.boot == life.boot) {
-            self.note_what_it_cost(target, at);
-            self.drop_notifications_for(target);
+            fencing::record_cost(self, target, at);
+            Notifications::new(self).remove_node(target);
             self.node_event(node, NodeEvent::Fenced(life), at);
             self.legacy.powered_off(target);
-            self.update_table(|table| table.powered_off(node));
-            self.record_end(node, target, at)?;
+            membership::mark_down(self, node, target, at)?;
             self.legacy_end_migrations_from(target, at, news)?;
         } else {
             self.node_event(node, NodeEvent::Fenced(life), at);
@@ -222,24 +206,68 @@ impl ClusterState {
         }
         Ok(None)
     }
-}
 
-impl ClusterState {
-    /// The incarnation with which a node left, if it left resources running.
-    pub fn life_left_behind(&self, node: NodeId) -> Option<Incarnation> {
-        let life = self.last_ended(node)?;
-        let has_left_some = match self.table() {
-            Some(table) => table.has_departed(node) && table.services_on(node).next().is_some(),
-            None => self.left_running().contains_key(self.name_of(node)?),
-        };
-        has_left_some.then_some(life)
+    /// Records the result of a fencing job.
+    pub(super) fn record_fencing(&mut self, job: &HistoryEntry, at: WallTime) {
+        self.named_event(&job.target, NodeEvent::Reported(job), at);
+        let is_known = self.last_of_fencing(&job.target).is_some_and(HistoryEntry::is_taken_back);
+        if !(is_known && job.outcome == Outcome::Withdrawn) {
+            self.fencing.push(at, job.clone());
+        }
     }
 
-    /// Whether the cluster considers this boot of a node fenced.
-    pub(crate) fn is_fenced(&self, node: NodeId, boot: rota_ids::BootId) -> bool {
-        match self.node_state(node) {
-            NodeState::Left(_) => false,
-            _ => self.has_ended(node, boot),
+    pub(super) fn request_fencing(
+        &mut self,
+        target: &NodeName,
+        mut request: FenceAsked,
+        at: WallTime,
+        news: &mut Vec<News>,
+    ) -> Result<(), ApplyError> {
+        if self.node_named(target).is_none() {
+            return Err(ApplyError::UnknownNode { node: target.clone() });
+        }
+        // A node that has just started does not know the target's incarnation yet.
+        request.life = request.life.or_else(|| self.member_incarnation(target));
+        self.named_event(target, NodeEvent::Requested(&request), at);
+        news.push(News::FenceAsked(target.clone()));
+        Ok(())
+    }
+
+    /// Cancels a manual request. Fencing that the scheduler needs continues.
+    pub(super) fn cancel_fencing(
+        &mut self,
+        target: &NodeName,
+        by: &Text,
+        at: WallTime,
+        news: &mut Vec<News>,
+    ) -> Result<(), ApplyError> {
+        if self.watchdog_of(target).is_some_and(|armed| armed.is_doomed) {
+            return Err(ApplyError::WatchdogResetPending { target: target.clone() });
+        }
+        let Some(request) = self.fence_request(target).cloned() else {
+            return Err(ApplyError::NoFenceRequest { target: target.clone() });
+        };
+        self.named_event(target, NodeEvent::Cancelled, at);
+        let note = HistoryEntry::taken_back(target.clone(), request.life, request.wish, by.clone());
+        self.fencing.push(at, note);
+        news.push(News::FenceTakenBack);
+        Ok(())
+    }
+
+    /// Applies an event to a node's record.
+    fn node_event(&mut self, node: NodeId, event: NodeEvent<'_>, at: WallTime) {
+        if self.reached < INSTANCES {
+            return self.legacy_node_event(node, event, at);
+        }
+        Lifecycle::new(self).apply(node, event, at);
+    }
+
+    /// The same by name. An event for an unknown node is ignored.
+    fn named_event(&mut self, name: &NodeName, event: NodeEvent<'_>, at: WallTime) {
+        match self.node_named(name).map(|node| node.id) {
+            Some(node) => self.node_event(node, event, at),
+            None if self.reached < INSTANCES => self.legacy_named_event(name, event, at),
+            None => {}
         }
     }
 }

@@ -1,0 +1,66 @@
+//! The hosts that fence devices have listed. A list is discarded when its device's definition changes.
+
+use std::collections::BTreeMap;
+
+use rota_cib::Config;
+use rota_cib::nvset::NvSet;
+use rota_cib::resource::Primitive;
+use rota_executor::{OperationResult, Plugs};
+use rota_ids::Text;
+
+use super::ClusterState;
+use crate::protocol::level::LISTS_END;
+
+/// What the hosts of a device depend on: agents and parameters, its own and those of its template.
+#[derive(PartialEq)]
+pub(crate) struct DeviceDefinition(Vec<(Option<Text>, Vec<NvSet>)>);
+
+impl DeviceDefinition {
+    fn from_config(config: &Config, id: &Text) -> Option<Self> {
+        let device = config.all_primitives().find(|primitive| primitive.id == *id)?;
+        let templates = config.templates.iter();
+        let template = templates.filter(|known| Some(&known.id) == device.template.as_ref());
+        let part = |one: &Primitive| (one.agent.clone(), one.parameters.clone());
+        Some(Self(std::iter::once(device).chain(template).map(part).collect()))
+    }
+}
+
+/// The dynamic host lists of fence devices.
+pub(crate) struct HostLists<'a> {
+    by_device: &'a mut BTreeMap<Text, Plugs>,
+    config: &'a Config,
+    feature_level: u32,
+}
+
+impl<'a> HostLists<'a> {
+    pub fn new(state: &'a mut ClusterState) -> Self {
+        Self {
+            feature_level: state.level(),
+            by_device: &mut state.listed,
+            config: &state.cib.config,
+        }
+    }
+
+    pub fn record_result(&mut self, device: &Text, result: &OperationResult) {
+        self.by_device.extend(result.listed.clone().map(|hosts| (device.clone(), hosts)));
+    }
+
+    /// The devices that have listed hosts, as they are configured.
+    pub fn device_definitions(&self) -> Vec<(Text, Option<DeviceDefinition>)> {
+        // Replicas below this level would keep the lists, and their state would differ.
+        if self.by_device.is_empty() || self.feature_level < LISTS_END {
+            return Vec::new();
+        }
+        let ids = self.by_device.keys();
+        ids.map(|id| (id.clone(), DeviceDefinition::from_config(self.config, id))).collect()
+    }
+
+    /// Discards the host lists of changed devices. Their next start or monitor lists the hosts again.
+    pub fn discard_outdated(&mut self, before: Vec<(Text, Option<DeviceDefinition>)>) {
+        for (id, before) in before {
+            if before.is_none() || DeviceDefinition::from_config(self.config, &id) != before {
+                self.by_device.remove(&id);
+            }
+        }
+    }
+}

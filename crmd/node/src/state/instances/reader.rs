@@ -1,0 +1,196 @@
+//! Queries on the instance table.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use rota_cib::change::{Change, OperationFilter};
+use rota_cib::resource::Resource;
+use rota_cib::status::ResourceHistory;
+use rota_cib::value::parse_bool;
+use rota_cib::{Cib, zone};
+use rota_ids::{NodeId, NodeName, Text, WallTime, leaf};
+use rota_instance::{Limits, Op, Refusal, RoleSet};
+use rota_membership::View;
+
+use crate::cib;
+use crate::protocol::entry::Request;
+use crate::state::roster::Directory;
+use crate::state::{ApplyError, ClusterState};
+use crate::table::{Key, Role, Table};
+
+/// Read access to an active instance table.
+#[derive(Clone, Copy)]
+pub(crate) struct InstanceReader<'a> {
+    table: &'a Table,
+    cib: &'a Cib,
+    view: &'a View,
+    directory: Directory<'a>,
+}
+
+impl<'a> InstanceReader<'a> {
+    /// None below feature level 31.
+    pub fn new(state: &'a ClusterState) -> Option<Self> {
+        Some(Self::from_parts(state.table()?, &state.cib, &state.view, state.directory()))
+    }
+
+    pub(super) fn from_parts(
+        table: &'a Table,
+        cib: &'a Cib,
+        view: &'a View,
+        directory: Directory<'a>,
+    ) -> Self {
+        Self { table, cib, view, directory }
+    }
+
+    pub(super) fn check_admission(
+        &self,
+        request: &Request,
+        is_target_lost: bool,
+    ) -> Result<(), ApplyError> {
+        let Request { key, intent, limits } = request;
+        // A daemon that has not registered may be about to ask for probes.
+        let unregistered = self.unregistered_members().find(|node| limits.probed_on.contains(node));
+        let verdict = match (unregistered.filter(|_| intent.op.activates()), intent.op) {
+            (Some(node), _) => Err(Refusal::NotProbed(node)),
+            (_, Op::MigrateTo(target)) if is_target_lost => Err(Refusal::WrongState(target)),
+            _ => self.table.admit(key, intent.op, limits),
+        };
+        let name = |node| self.directory.name_of(node).cloned();
+        verdict.map_err(|refusal| match refusal {
+            Refusal::NotProbed(node) => ApplyError::NotProbed { node: name(node) },
+            Refusal::Held(role, node) => ApplyError::RoleHeld { role, node: name(node) },
+            Refusal::NotConfigured(role) => ApplyError::RoleNotConfigured { role },
+            Refusal::WrongState(node) => ApplyError::InstanceChanged { node: name(node) },
+        })
+    }
+
+    pub fn unregistered_members(self) -> impl Iterator<Item = NodeId> {
+        self.view.members.iter().filter_map(move |(&node, &daemon)| {
+            (self.table.accepts(node, daemon) && !self.table.is_registered(node, daemon))
+                .then_some(node)
+        })
+    }
+
+    pub fn due_probes(&self) -> BTreeSet<(Text, NodeName)> {
+        let due =
+            self.table.rows().filter(|(_, row)| row.probe_due.is_some() && row.may_be_active());
+        due.filter_map(|(key, _)| {
+            Some((key.name.clone(), self.directory.name_of(key.node)?.clone()))
+        })
+        .collect()
+    }
+
+    /// Whether an instance may be active and is due a probe that has not been dispatched.
+    pub fn lacks_probe(&self, key: &Key) -> bool {
+        self.table.get(key).is_some_and(|row| {
+            row.probe_due.is_some()
+                && row.may_be_active()
+                && row.pending.iter().all(|it| it.is_stale)
+        })
+    }
+
+    pub fn migrating_to(&self, node: &NodeName) -> BTreeSet<Text> {
+        let rows =
+            self.directory.node_named(node).into_iter().flat_map(|it| self.table.rows_on(it.id));
+        rows.filter(|(_, row)| row.is_receiving()).map(|(key, _)| key.name.clone()).collect()
+    }
+
+    /// The services that may still run on nodes that have left the cluster.
+    pub fn left_running(&self) -> BTreeMap<NodeName, Vec<ResourceHistory>> {
+        let table = self.table;
+        let on = |node| {
+            let left: Vec<_> =
+                table.services_on(node).map(|(key, row)| table.at_worst(key, row)).collect();
+            Some((self.directory.name_of(node).filter(|_| !left.is_empty())?.clone(), left))
+        };
+        table.departed_nodes().filter_map(on).collect()
+    }
+
+    /// Whether an instance is promoted, and a monitor has reported since.
+    pub fn is_promotion_confirmed(&self, node: &NodeName, name: &Text) -> bool {
+        let table = self.table;
+        let Some(member) = self.directory.node_named(node) else { return false };
+        let key = Key { node: member.id, name: name.clone() };
+        table.get(&key).is_some_and(|row| row.possible() == RoleSet::only(Role::Promoted))
+            && !table.records(&key).awaits_promoted_monitor
+    }
+
+    /// Whether the promoted instance on this node keeps a healthy replica from taking over.
+    pub fn blocks_takeover(&self, node: NodeId, resource: &str) -> bool {
+        let table = self.table;
+        let (config, resource) = (&self.cib.config, leaf(resource));
+        let healthy = |role| {
+            let others = table
+                .rows_of(resource)
+                .filter(|(key, _)| key.node != node && table.is_present(key.node));
+            others.filter(move |(_, row)| row.settled == RoleSet::only(role)).map(|(key, _)| key)
+        };
+        let is_eligible = |key: &Key| {
+            let mut states = self.cib.status.nodes.iter().filter(|it| it.id == cib::uuid(key.node));
+            states.any(|state| cib::may_be_chosen(self.cib, state, &key.name))
+        };
+        let Some(Resource::Clone(clone)) = config.resource_holding(resource) else { return false };
+        table.rows_of(resource).any(|(key, row)| key.node == node && row.presumed == Role::Promoted)
+            && healthy(Role::Promoted).count() < cib::promoted_max(config, clone)
+            && healthy(Role::Started).any(is_eligible)
+    }
+
+    /// The rows that a change affects, even if the status section stays as it is.
+    pub fn rows_affected_by(&self, change: &Change) -> Vec<Key> {
+        let table = self.table;
+        let mut keys = match change {
+            Change::ForgetOperations { resource, node, filter } => {
+                let is_selected = |key: &&Key| {
+                    let any_row =
+                        matches!(filter, OperationFilter::All | OperationFilter::Repeated { .. });
+                    node.as_ref().is_none_or(|node| cib::node_id(node) == Some(key.node))
+                        && (any_row || table.records(key).failures().next().is_some())
+                };
+                table.rows_of(resource).map(|(key, _)| key).filter(is_selected).cloned().collect()
+            }
+            Change::ClearTransient { node, history: true, .. } | Change::NodeGone { node } => {
+                cib::node_id(node).map(|node| table.keys_on(node)).unwrap_or_default()
+            }
+            Change::RecordOperation(recorded) => {
+                let name = recorded.resource.id.clone();
+                cib::node_id(&recorded.node).map(|node| Key { node, name }).into_iter().collect()
+            }
+            _ => Vec::new(),
+        };
+        keys.retain(|key| table.is_present(key.node));
+        keys
+    }
+
+    /// Refreshing such an instance releases it from the cluster, whether it runs or not.
+    pub(super) fn is_unmanaged_orphan(&self, key: &Key, at: WallTime) -> bool {
+        const STOPS_ORPHANS: [&str; 2] = ["stop-removed-resources", "stop-orphan-resources"];
+        let row = self.table.get(key);
+        let is_idle = row.is_some_and(|row| {
+            !row.is_receiving() && row.pending.iter().all(|intent| intent.op.observes())
+        });
+        // UTC, so that all replicas agree.
+        let stops_orphans = cib::rare_property(self.cib, &STOPS_ORPHANS, at, &zone::UTC);
+        let is_unmanaged = stops_orphans.is_some_and(|value| parse_bool(&value) == Some(false))
+            || cib::is_maintenance_mode(self.cib, at, &zone::UTC)
+            || self
+                .directory
+                .name_of(key.node)
+                .is_some_and(|node| cib::is_in_maintenance(self.cib, node));
+        is_idle && is_unmanaged && self.cib.config.resource_holding(leaf(&key.name)).is_none()
+    }
+
+    /// If the request stops or demotes an orphan, the configured instances that may be the same service. A renamed
+    /// resource leaves an orphan, and both names can address one service.
+    pub(super) fn aliases_affected_by(&self, request: &Request) -> Vec<Key> {
+        let (Request { key: orphan, intent, limits }, config) = (request, &self.cib.config);
+        // An orphan has the default limits. Testing them first avoids most searches of the configuration.
+        let ends_orphan = matches!(intent.op, Op::Stop | Op::Demote)
+            && *limits == Limits::default()
+            && config.resource_holding(leaf(&orphan.name)).is_none();
+        if !ends_orphan {
+            return Vec::new();
+        }
+        let configured = config.resources.iter().flat_map(|it| it.primitives());
+        let keys = configured.flat_map(|it| self.table.rows_of(&it.id)).map(|(key, _)| key);
+        keys.filter(|key| self.table.may_be_alias(key, orphan)).cloned().collect()
+    }
+}

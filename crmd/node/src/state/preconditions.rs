@@ -1,0 +1,107 @@
+//! Checks that a node makes before it proposes an entry.
+
+use std::net::SocketAddr;
+
+use rota_cib::change::{self};
+use rota_cib::remote::{Definition, definitions};
+use rota_cib::{Config, zone};
+use rota_fencing::lifecycle::NodeState;
+use rota_ids::{Incarnation, NodeName, WallTime};
+
+use super::attributes::AttributeReader;
+use super::{ApplyError, ClusterState, LinkError, Remote, RemoteError};
+use crate::protocol::entry::{Entry, Member};
+use crate::protocol::level::REMOTES;
+use crate::protocol::links::{LinkWish, NO_LINK};
+
+impl ClusterState {
+    /// Whether an entry would leave everything as it is.
+    pub fn changes_nothing(&self, entry: &Entry) -> bool {
+        if self.is_unversioned() {
+            return false;
+        }
+        let attributes = AttributeReader::new(self);
+        attributes.is_noop(entry).unwrap_or_else(|| match entry {
+            Entry::Dampened(request) => {
+                attributes.keeps_delay(request)
+                    && request.write.as_ref().is_none_or(|(node, value)| {
+                        let change = attributes.cib_change(node, &request.name, value);
+                        change.is_ok_and(|change| self.changes_nothing(&Entry::Change(change)))
+                    })
+            }
+            Entry::Change(change) => {
+                !self.affects_instances(change) && change::is_noop(&self.cib, change)
+            }
+            _ => false,
+        })
+    }
+
+    /// Why an entry of this level is refused: an offline node may be unable to read it.
+    pub(crate) fn why_not_yet(&self, level: u32) -> Option<ApplyError> {
+        let mut nodes = self.roster.values();
+        let away = &nodes.find(|node| !self.view.members.contains_key(&node.id))?.name;
+        (self.reached < level).then(|| ApplyError::OfflineNodeMayBeOlder { node: away.clone() })
+    }
+
+    /// Why addresses cannot change now. An offline node knows only the old ones, and could never reach its peers once
+    /// all of them had changed.
+    pub(crate) fn why_no_update(&self, wish: &LinkWish) -> Option<ApplyError> {
+        let LinkWish::Update(_, addresses) = wish else { return None };
+        let is_away = |member: &&Member| !self.view.members.contains_key(&member.id);
+        let away = &self.roster.values().find(is_away)?.name;
+        let moved = addresses.keys().cloned().collect();
+        Some(LinkError::PeerOffline { peer: away.clone(), moved }.into())
+    }
+
+    /// Why a new node cannot use these addresses. It would be the same host as another node, and be fenced in its
+    /// place.
+    pub(crate) fn why_not_at(&self, name: &NodeName, links: &[SocketAddr]) -> Option<ApplyError> {
+        // A duplicate name is rejected when the entry is applied.
+        let others = self.roster.values().filter(|member| member.name != *name);
+        let mut known = others.flat_map(|member| member.links.iter().map(|at| (&member.name, at)));
+        let (user, address) = known.find(|(_, at)| **at != NO_LINK && links.contains(at))?;
+        Some(LinkError::JoinAddressInUse { address: *address, owner: user.clone() }.into())
+    }
+
+    /// Why the remote nodes of an edited configuration cannot be used in this cluster.
+    pub(crate) fn why_not_these_remotes(
+        &self,
+        after: &Config,
+        at: WallTime,
+    ) -> Option<RemoteError> {
+        let after = definitions(after, at, &zone::UTC);
+        if self.reached < REMOTES {
+            let before = definitions(&self.cib.config, at, &zone::UTC);
+            let new = after.iter().find(|new| before.iter().all(|old| old.name != new.name))?;
+            return Some(RemoteError::DefinitionNeedsUpgrade { name: new.name.clone() });
+        }
+        after.iter().find_map(|Definition { name, kind, .. }| {
+            let is_taken = self.node_named(name).is_some();
+            (is_taken && self.remote_named(name).is_none_or(|known| known.kind != *kind))
+                .then(|| RemoteError::NameInUse { name: name.clone() })
+        })
+    }
+
+    /// Why this daemon cannot have a session, whatever the configuration says.
+    pub(crate) fn why_no_session(
+        &self,
+        remote: &Remote,
+        daemon: Incarnation,
+    ) -> Option<RemoteError> {
+        let id = remote.node.id;
+        match self.node_state(id) {
+            _ if self.is_fenced(id, daemon.boot) => Some(RemoteError::Fenced),
+            // Only after its session has failed is a new boot taken as proof that the old one is over.
+            NodeState::Member(old) if old.boot != daemon.boot => {
+                Some(RemoteError::SessionOfEarlierBoot)
+            }
+            NodeState::Member(old) | NodeState::Lost(old) | NodeState::Left(old)
+                if old.boot == daemon.boot && old.start > daemon.start =>
+            {
+                Some(RemoteError::NewerDaemonConnected)
+            }
+            _ if !self.may_have_power(remote) => Some(RemoteError::GuestNotStarted),
+            _ => None,
+        }
+    }
+}

@@ -1,0 +1,331 @@
+//! Queries on the cluster state.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use rota_cib::remote::Kind;
+use rota_fencing::HistoryEntry;
+use rota_fencing::lifecycle::{FenceAsked, NodeState, PowerState};
+use rota_ids::{BootId, Incarnation, NodeId, NodeName, Text};
+use rota_membership::Timing;
+use rota_transition::AbortReason;
+
+use super::fencing_cost::failed_to_stop;
+use super::instances::InstanceReader;
+use super::lifecycle::LifecycleReader;
+use super::roster::Directory;
+use super::{ClusterState, FIRST_REMOTE, Remote, credentials, fencing_history, links};
+use crate::protocol::entry::Member;
+use crate::protocol::level::{ATTRIBUTE, LOCKS};
+use crate::protocol::watchdog::Armed;
+use crate::table::Table;
+
+/// Nodes.
+impl ClusterState {
+    pub(super) fn directory(&self) -> Directory<'_> {
+        Directory::new(&self.roster, &self.remotes)
+    }
+
+    /// The member, remote node or guest of this name.
+    pub fn node_named(&self, name: &NodeName) -> Option<&Member> {
+        self.directory().node_named(name)
+    }
+
+    /// The name of the member, remote node or guest with this id.
+    pub fn name_of(&self, node: NodeId) -> Option<&NodeName> {
+        self.directory().name_of(node)
+    }
+
+    /// The cause of a transition, with a node's name in place of its ID.
+    pub fn describe_cause(&self, cause: &AbortReason) -> String {
+        let AbortReason::Fenced(node) = cause else { return cause.to_string() };
+        self.name_of(*node).map_or_else(|| cause.to_string(), |name| format!("{name} was fenced"))
+    }
+
+    /// Whether this is the ID of a removed node. IDs are never reused.
+    pub fn was_removed(&self, node: NodeId) -> bool {
+        !self.roster.is_empty() && !self.roster.contains_key(&node) && node.0 <= self.highest_id
+    }
+
+    /// Whether this join token exists and is unused. It may have expired.
+    pub fn knows_token(&self, digest: &[u8; 32]) -> bool {
+        self.tokens.iter().any(|(known, _)| known == digest)
+    }
+
+    /// Whether the node has joined as a witness.
+    pub fn is_witness(&self, node: NodeId) -> bool {
+        self.witnesses.contains(&node)
+    }
+
+    /// Whether a node is a witness with no active resource. A resource that was started there outside the cluster
+    /// counts as on any other node.
+    pub fn runs_nothing(&self, node: NodeId) -> bool {
+        self.is_witness(node) && self.services_on(node).is_empty()
+    }
+
+    /// The remote and guest nodes, by id.
+    pub fn remotes(&self) -> impl ExactSizeIterator<Item = &Remote> {
+        self.remotes.iter()
+    }
+
+    /// The remote or guest node with this id.
+    pub fn remote(&self, node: NodeId) -> Option<&Remote> {
+        self.remotes.get(node)
+    }
+
+    /// The remote or guest node with this name.
+    pub fn remote_named(&self, name: &NodeName) -> Option<&Remote> {
+        self.remotes.by_name(name)
+    }
+
+    /// The guest that runs in a resource.
+    pub fn guest_in(&self, resource: &str) -> Option<NodeId> {
+        self.remotes.guest_in(resource)
+    }
+
+    /// Members first, then remote and guest nodes.
+    pub fn all_nodes(&self) -> impl Iterator<Item = &Member> {
+        self.roster.values().chain(self.remotes().map(|remote| &remote.node))
+    }
+
+    /// The nodes that a fence device can power off: members and remote hosts.
+    pub fn hosts(&self) -> impl Iterator<Item = &Member> {
+        let remote_hosts = self.remotes().filter(|remote| remote.kind == Kind::Host);
+        self.roster.values().chain(remote_hosts.map(|remote| &remote.node))
+    }
+
+    /// Whether the resource that a guest runs in may be active. True for a remote host.
+    pub fn may_have_power(&self, remote: &Remote) -> bool {
+        let Some((parent, table)) = remote.kind.parent().zip(self.table()) else { return true };
+        table.rows_of(parent).any(|(_, row)| row.may_be_active())
+    }
+}
+
+/// Membership.
+impl ClusterState {
+    /// The state of a node's latest incarnation.
+    pub fn node_state(&self, node: NodeId) -> NodeState {
+        LifecycleReader::new(self).node_state(node)
+    }
+
+    /// The last incarnation of a node that has left or was fenced.
+    pub fn last_ended(&self, node: NodeId) -> Option<Incarnation> {
+        LifecycleReader::new(self).last_ended(node)
+    }
+
+    /// Whether this incarnation of the node is in the current membership.
+    pub fn is_member(&self, node: NodeId, life: Incarnation) -> bool {
+        self.view.members.get(&node) == Some(&life)
+    }
+
+    /// The incarnation with which a node is in the membership, or has a session.
+    pub fn incarnation_of(&self, node: NodeId) -> Option<Incarnation> {
+        match self.node_state(node) {
+            _ if node < FIRST_REMOTE => self.view.members.get(&node).copied(),
+            NodeState::Member(incarnation) => Some(incarnation),
+            _ => None,
+        }
+    }
+
+    /// Whether a node can be given actions.
+    pub fn is_online(&self, node: NodeId) -> bool {
+        self.incarnation_of(node).is_some() && !self.is_lost(node)
+    }
+
+    /// The incarnation with which a node is in the membership.
+    pub(crate) fn member_incarnation(&self, target: &NodeName) -> Option<Incarnation> {
+        let node = self.node_named(target).filter(|_| self.level() >= LOCKS)?.id;
+        self.incarnation_of(node)
+    }
+
+    /// The unclean members.
+    pub fn lost_nodes(&self) -> impl Iterator<Item = (NodeId, Incarnation)> {
+        self.roster.keys().filter_map(|node| Some((*node, self.node_state(*node).lost()?)))
+    }
+
+    /// Whether a node is unclean.
+    pub fn is_lost(&self, node: NodeId) -> bool {
+        self.node_state(node).lost().is_some()
+    }
+
+    /// Whether the node has left or was fenced in this boot.
+    pub fn has_ended(&self, node: NodeId, boot: BootId) -> bool {
+        self.last_ended(node).is_some_and(|ended| ended.boot == boot)
+    }
+
+    /// The remote and guest nodes that are unreachable and not fenced.
+    pub fn lost_remotes(&self) -> impl Iterator<Item = (&Remote, Incarnation)> {
+        let lost = LifecycleReader::new(self).lost_remotes();
+        lost.filter_map(|(id, incarnation)| Some((self.remote(id)?, incarnation)))
+    }
+
+    /// Whether this incarnation runs on a different machine than the lost, unfenced one. It is then a copy, and the
+    /// original may resume with all its resources.
+    pub(crate) fn is_copy(&self, node: NodeId, life: Incarnation) -> bool {
+        let lost = self.node_state(node).lost().or_else(|| self.life_left_behind(node));
+        lost.is_some_and(|lost| life.boot.is_elsewhere(lost.boot))
+    }
+
+    /// The member incarnation that this one, from another machine, would replace. Without quorum its loss is not
+    /// recorded, and it may be frozen or partitioned.
+    pub(crate) fn displaced_by(&self, node: NodeId, life: Incarnation) -> Option<Incarnation> {
+        let old = *self.view.members.get(&node)?;
+        (life.boot.is_elsewhere(old.boot) && !self.has_ended(node, old.boot)).then_some(old)
+    }
+
+    /// The incarnation with which a node left, if it left resources running.
+    pub fn life_left_behind(&self, node: NodeId) -> Option<Incarnation> {
+        let life = self.last_ended(node)?;
+        let has_left_some = match self.table() {
+            Some(table) => table.has_departed(node) && table.services_on(node).next().is_some(),
+            None => self.left_running().contains_key(self.name_of(node)?),
+        };
+        has_left_some.then_some(life)
+    }
+
+    /// Whether the cluster considers this boot of a node fenced.
+    pub(crate) fn is_fenced(&self, node: NodeId, boot: rota_ids::BootId) -> bool {
+        match self.node_state(node) {
+            NodeState::Left(_) => false,
+            _ => self.has_ended(node, boot),
+        }
+    }
+}
+
+/// Fencing.
+impl ClusterState {
+    /// What fencing has done to a node's power.
+    pub fn power(&self, name: &NodeName) -> PowerState {
+        LifecycleReader::new(self).power(name)
+    }
+
+    /// The pending manual fencing request for a node.
+    pub fn fence_request(&self, name: &NodeName) -> Option<&FenceAsked> {
+        LifecycleReader::new(self).fence_request(name)
+    }
+
+    /// All pending manual fencing requests.
+    pub fn fence_requests(&self) -> impl Iterator<Item = (&NodeName, &FenceAsked)> {
+        let members =
+            self.roster.values().filter_map(|it| Some((&it.name, self.fence_request(&it.name)?)));
+        let remotes = LifecycleReader::new(self).remotes_in_fencing();
+        members.chain(remotes.filter_map(|(name, record)| Some((name, record.request.as_ref()?))))
+    }
+
+    /// The nodes whose power is not as they left it.
+    pub fn power_changes(&self) -> impl Iterator<Item = (&NodeName, PowerState)> {
+        let nodes = LifecycleReader::new(self);
+        let members = self.roster.values().map(move |it| (&it.name, nodes.member_power(it)));
+        let remotes = nodes.remotes_in_fencing().map(|(name, record)| (name, record.power));
+        members.chain(remotes).filter(|(_, power)| *power != PowerState::On)
+    }
+
+    /// The newest entry of the fencing history about a node.
+    pub(crate) fn last_of_fencing(&self, target: &NodeName) -> Option<&HistoryEntry> {
+        fencing_history::latest_entry(&self.fencing, target)
+    }
+
+    /// Whether the DC fences this node, now or once it is lost. `fences` says whether the scheduler does.
+    pub(crate) fn is_to_be_off(&self, target: &NodeName, fences: bool) -> bool {
+        let is_live = |id| self.is_lost(id) || self.incarnation_of(id).is_some();
+        let is_planned = |id| fences && is_live(id) && !self.runs_nothing(id);
+        self.fence_request(target).is_some_and(|request| request.wish.needs_off())
+            || self.node_named(target).is_some_and(|member| is_planned(member.id))
+    }
+
+    /// The armed watchdog of the node of this name.
+    pub fn watchdog_of(&self, name: &NodeName) -> Option<Armed> {
+        self.watchdogs.armed.get(&self.node_named(name)?.id).copied()
+    }
+
+    /// Whether this boot of a node may feed its watchdog now.
+    pub(crate) fn may_feed(&self, node: NodeId, boot: BootId) -> bool {
+        self.view.members.get(&node).is_some_and(|life| life.boot == boot)
+            && !self.has_ended(node, boot)
+            && !self.watchdogs.of(node, boot).is_some_and(|armed| armed.is_doomed)
+    }
+
+    /// The resources and nodes for which a failed stop causes no fencing. A node is still fenced if that lets a replica
+    /// take over, even one that has returned since.
+    pub fn spared(&self) -> BTreeSet<(Text, NodeName)> {
+        self.costs.exemptions(|node, resource| {
+            self.node_named(node).is_some_and(|member| self.blocks_takeover(member.id, resource))
+        })
+    }
+
+    /// The lost nodes with a failed stop, to which their fencing will be attributed.
+    pub(crate) fn lost_with_a_failed_stop(&self) -> impl Iterator<Item = &NodeName> {
+        self.lost_nodes().filter_map(|(node, _)| self.name_of(node)).filter(|name| {
+            let states = self.cib.status.nodes.iter().filter(|state| state.uname == name.0);
+            states
+                .flat_map(|state| &state.history)
+                .any(|history| failed_to_stop(&history.operations))
+        })
+    }
+}
+
+/// Instances.
+impl ClusterState {
+    /// The instance table; none below feature level 31.
+    pub fn table(&self) -> Option<&Table> {
+        self.instances.as_deref()
+    }
+
+    pub(crate) fn unprobed_on(&self, node: NodeId) -> impl Iterator<Item = &Text> {
+        let rows = self.table().into_iter().flat_map(move |table| table.rows_on(node));
+        let due = rows.filter(|(_, row)| row.probe_due.is_some() && row.may_be_active());
+        due.map(|(key, _)| &key.name)
+    }
+
+    /// The members whose daemon has yet to register its executor.
+    pub(crate) fn unregistered(&self) -> impl Iterator<Item = NodeId> {
+        InstanceReader::new(self).into_iter().flat_map(InstanceReader::unregistered_members)
+    }
+}
+
+/// Feature level and settings.
+impl ClusterState {
+    /// The level that a member has announced.
+    pub fn level_of(&self, name: &NodeName) -> u32 {
+        let said = self.private.get(name).and_then(|known| known.get(ATTRIBUTE));
+        said.and_then(|level| level.parse().ok()).unwrap_or(0)
+    }
+
+    /// The level in effect: the recorded one or, before level 9 is reached, the lowest that the members have
+    /// announced.
+    ///
+    /// The recorded level never decreases. Otherwise a member that has not announced its level yet would drop the
+    /// cluster to level 0, and a host that missed an upgrade would apply entries by older rules than its peers.
+    pub fn level(&self) -> u32 {
+        if self.reached > 0 { self.reached } else { self.lowest_announced_level() }
+    }
+
+    pub(crate) fn lowest_announced_level(&self) -> u32 {
+        let names = self.view.members.keys().filter_map(|node| self.name_of(*node));
+        names.map(|name| self.level_of(name)).min().unwrap_or(0)
+    }
+
+    /// The members with a lower level.
+    pub fn older_than(&self, level: u32) -> Vec<&NodeName> {
+        if self.reached >= level {
+            return Vec::new();
+        }
+        let names = self.view.members.keys().filter_map(|node| self.name_of(*node));
+        names.filter(|name| self.level_of(name) < level).collect()
+    }
+
+    /// The nodes that the rotation is waiting for.
+    pub fn keys_wait_for(&self) -> Vec<NodeName> {
+        credentials::pending_nodes(self.keys.as_ref(), &self.roster)
+    }
+
+    /// The numbers of the existing links.
+    pub fn link_numbers(&self) -> Vec<u8> {
+        links::link_numbers(&self.roster)
+    }
+
+    /// How much the detection time exceeds the default, which all limits assume.
+    pub(crate) fn more_patience(&self) -> Duration {
+        self.lost_after.unwrap_or_default().saturating_sub(Timing::default().silence)
+    }
+}

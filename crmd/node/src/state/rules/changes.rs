@@ -1,0 +1,154 @@
+//! Applies changes of the CIB, of attributes and of settings.
+
+use std::sync::Arc;
+
+use rota_cib::Cib;
+use rota_cib::change::{AttributeChange, AttributeKind, Change, Lifetime, NewValue};
+use rota_ids::{Text, WallTime};
+
+use super::fencing;
+use super::scheduled_attributes::affects_scheduling;
+use crate::cib;
+use crate::protocol::common::Common;
+use crate::protocol::entry::{Dampening, Entry};
+use crate::state::attributes::{AttributeReader, Attributes};
+use crate::state::cib_store::CibStore;
+use crate::state::host_lists::HostLists;
+use crate::state::instances::{InstanceReader, Instances};
+use crate::state::links::Links;
+use crate::state::settings::{Settings, rename_change};
+use crate::state::{ApplyError, ClusterState, News};
+
+/// Applies an [`Entry::Change`] or an [`Entry::Private`].
+pub(super) fn apply_write(
+    state: &mut ClusterState,
+    entry: &Entry,
+    at: WallTime,
+    news: &mut Vec<News>,
+) -> Result<(), ApplyError> {
+    let change = Attributes::new(state).apply(entry, at)?;
+    change.map_or(Ok(()), |change| apply_client_change(state, &change, at, news))
+}
+
+/// Applies a write with a delay, as attrd_updater(8) specifies.
+pub(super) fn dampen(
+    state: &mut ClusterState,
+    request: &Dampening,
+    at: WallTime,
+    news: &mut Vec<News>,
+) -> Result<(), ApplyError> {
+    let has_new_delay = Attributes::new(state).set_delay(request);
+    if let Some((node, value)) = &request.write {
+        let change = AttributeReader::new(state).cib_change(node, &request.name, value)?;
+        apply_write(state, &Entry::Change(change), at, news)?;
+    }
+    // "If this causes the value or dampening to change, the attribute will also be written."
+    if has_new_delay { flush_dampened(state, &request.name, at, news) } else { Ok(()) }
+}
+
+pub(super) fn flush_dampened(
+    state: &mut ClusterState,
+    name: &Text,
+    at: WallTime,
+    news: &mut Vec<News>,
+) -> Result<(), ApplyError> {
+    let pending = Attributes::new(state).take_pending(name);
+    pending.iter().try_for_each(|change| apply_client_change(state, change, at, news))
+}
+
+pub(super) fn apply_setting(
+    state: &mut ClusterState,
+    setting: &Common,
+    at: WallTime,
+    news: &mut Vec<News>,
+) -> Result<(), ApplyError> {
+    match setting {
+        Common::Name(name) => {
+            apply_client_change(state, &rename_change(&state.cib.config, name)?, at, news)?;
+            Settings::new(state).set_cluster_name(name);
+        }
+        Common::LinkPriority { link, priority } => {
+            Links::new(state).set_priority(*link, *priority)?
+        }
+        Common::LinkMode(mode) => Settings::new(state).set_link_mode(*mode),
+    }
+    Ok(())
+}
+
+fn apply_client_change(
+    state: &mut ClusterState,
+    change: &Change,
+    at: WallTime,
+    news: &mut Vec<News>,
+) -> Result<(), ApplyError> {
+    fencing::reset_cost_on_cleanup(state, change);
+    let rows =
+        InstanceReader::new(state).ok_or(ApplyError::TableInactive)?.rows_affected_by(change);
+    let before = CibStore::new(state).may_unstandby_witness(change).then(|| Arc::clone(&state.cib));
+    let changed = if matches!(change, Change::Configure(_) | Change::ReplaceConfig(_)) {
+        let nodes = state.cib.config.nodes.clone();
+        let devices = HostLists::new(state).device_definitions();
+        let changed = change_cib(state, change, at)?;
+        HostLists::new(state).discard_outdated(devices);
+        news.extend(CibStore::new(state).reconcile_nodes(&nodes));
+        changed
+    } else {
+        change_cib(state, change, at)?
+    };
+    if let Some(before) = before {
+        CibStore::new(state).restore_witness_standby(change, before)?;
+    }
+    rows.iter().try_for_each(|key| Instances::new(state).apply_status_edit(key, change, at))?;
+    if changed || !rows.is_empty() {
+        news.extend(classify_change(&state.cib, change));
+    }
+    Ok(())
+}
+
+/// Applies a change, and returns whether it had an effect.
+pub(crate) fn change_cib(
+    state: &mut ClusterState,
+    change: &Change,
+    at: WallTime,
+) -> Result<bool, ApplyError> {
+    Attributes::new(state).on_cib_change(change);
+    CibStore::new(state).apply(change, at)
+}
+
+pub(crate) fn change_cib_all(
+    state: &mut ClusterState,
+    changes: Vec<Change>,
+    at: WallTime,
+) -> Result<(), ApplyError> {
+    changes.iter().try_for_each(|change| change_cib(state, change, at).map(drop))
+}
+
+/// The news for a CIB change; none for an attribute that the scheduler does not read.
+pub(crate) fn classify_change(cib: &Cib, change: &Change) -> Option<News> {
+    if let Change::SetAttribute(AttributeChange { name, value: NewValue::Set(_), .. }) = change
+        && *name == cib::LET_IN
+    {
+        // Unfencing must not abort the transition that requested it.
+        return None;
+    }
+    if let Change::SetAttribute(write) = change
+        && write.kind == AttributeKind::Plain
+        && !affects_scheduling(cib, &write.name)
+    {
+        return None;
+    }
+    Some(match change {
+        Change::Configure(_) | Change::ReplaceConfig(_) | Change::RaiseAdminEpoch(_) => {
+            News::Configuration
+        }
+        Change::SetAttribute(write) if write.lifetime == Lifetime::Forever => News::Configuration,
+        Change::SetAttribute(_)
+        | Change::Leader { .. }
+        | Change::NodeState(_)
+        | Change::NodeGone { .. }
+        | Change::ClearTransient { .. }
+        | Change::RecordOperation(_)
+        | Change::ForgetOperations { .. }
+        | Change::Ticket { .. } => News::Status,
+    })
+}

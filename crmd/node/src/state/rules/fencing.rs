@@ -1,0 +1,165 @@
+//! Applies fencing requests, results and verdicts.
+
+use rota_cib::change::Change;
+use rota_fencing::lifecycle::{FenceAsked, NodeEvent};
+use rota_fencing::{HistoryEntry, Proof, Verdict};
+use rota_ids::{BootId, Incarnation, NodeId, NodeName, Text, WallTime};
+
+use super::changes::change_cib_all;
+use super::membership;
+use crate::cib;
+use crate::protocol::watchdog::Word;
+use crate::state::fencing_history::FencingHistory;
+use crate::state::instances::{HostEvent, Instances};
+use crate::state::lifecycle::Lifecycle;
+use crate::state::notifications::Notifications;
+use crate::state::roster::Directory;
+use crate::state::{ApplyError, ClusterState, News};
+
+pub(super) fn record_job(state: &mut ClusterState, job: &HistoryEntry, at: WallTime) {
+    apply_node_event(state, &job.target, NodeEvent::Reported(job), at);
+    FencingHistory::new(state).record_job(job, at);
+}
+
+pub(super) fn add_request(
+    state: &mut ClusterState,
+    target: &NodeName,
+    mut request: FenceAsked,
+    at: WallTime,
+    news: &mut Vec<News>,
+) -> Result<(), ApplyError> {
+    if state.node_named(target).is_none() {
+        return Err(ApplyError::UnknownNode { node: target.clone() });
+    }
+    // A node that has just started does not know the target's incarnation yet.
+    request.life = request.life.or_else(|| state.member_incarnation(target));
+    apply_node_event(state, target, NodeEvent::Requested(&request), at);
+    news.push(News::FenceAsked(target.clone()));
+    Ok(())
+}
+
+/// Cancels a manual request. Fencing that the scheduler needs continues.
+pub(super) fn cancel_request(
+    state: &mut ClusterState,
+    target: &NodeName,
+    user: &Text,
+    at: WallTime,
+    news: &mut Vec<News>,
+) -> Result<(), ApplyError> {
+    if state.watchdog_of(target).is_some_and(|armed| armed.is_doomed) {
+        return Err(ApplyError::WatchdogResetPending { target: target.clone() });
+    }
+    let Some(request) = state.fence_request(target).cloned() else {
+        return Err(ApplyError::NoFenceRequest { target: target.clone() });
+    };
+    apply_node_event(state, target, NodeEvent::Cancelled, at);
+    FencingHistory::new(state).record_cancellation(target, &request, user, at);
+    news.push(News::FenceTakenBack);
+    Ok(())
+}
+
+/// An event for an unknown node is ignored.
+fn apply_node_event(state: &mut ClusterState, name: &NodeName, event: NodeEvent<'_>, at: WallTime) {
+    if let Some(node) = state.node_named(name).map(|node| node.id) {
+        Lifecycle::new(state).apply(node, event, at);
+    }
+}
+
+/// Applies a watchdog change. A node that gets no leases cannot change it, because others are waiting for its
+/// timeout.
+pub(super) fn update_watchdog(state: &mut ClusterState, node: NodeId, boot: BootId, change: &Word) {
+    if state.may_feed(node, boot) {
+        state.watchdogs.apply(node, boot, change, state.view.id);
+    }
+}
+
+pub(super) fn apply_verdict(
+    state: &mut ClusterState,
+    verdict: &Verdict,
+    at: WallTime,
+    news: &mut Vec<News>,
+) -> Result<(), ApplyError> {
+    let target = &verdict.target;
+    let Some(node) = state.node_named(target).map(|member| member.id) else {
+        return Err(ApplyError::UnknownFenceTarget { target: target.clone() });
+    };
+    state.watchdogs.check_verdict(node, state.node_state(node), verdict)?;
+    let present = state.incarnation_of(node);
+    let Some(incarnation) = verdict.incarnation else {
+        return apply_without_incarnation(state, node, verdict, at, news);
+    };
+    // A manual confirmation can be outdated. If the incarnation has returned, deleting its history would start its
+    // resources a second time.
+    let is_manual = matches!(verdict.proof, Proof::Administrator { .. });
+    let unclean = state.node_state(node).lost().or_else(|| state.life_left_behind(node));
+    // An unreachable member whose copy runs on another machine.
+    let copy = verdict.in_place_of;
+    let is_displaced =
+        |incarnation: &Incarnation| copy.is_some_and(|new| new.boot.is_elsewhere(incarnation.boot));
+    let unclean = unclean.or(present.filter(is_displaced));
+    if is_manual && unclean.is_none_or(|unclean| unclean.boot != incarnation.boot) {
+        return Err(ApplyError::NotUnclean { target: target.clone() });
+    }
+    if is_earlier_boot(state, node, incarnation) {
+        let is_same_boot =
+            |request: &FenceAsked| request.life.map(|old| old.boot) == Some(incarnation.boot);
+        if state.fence_request(target).is_some_and(is_same_boot) {
+            Lifecycle::new(state).apply(node, NodeEvent::Answered(verdict), at);
+        }
+        return Ok(());
+    }
+    // The end of an old boot does not affect a node that has rejoined in a new one.
+    if present.is_none_or(|now| now.boot == incarnation.boot) {
+        record_cost(state, target, at);
+        Notifications::new(state).remove_node(target);
+        Lifecycle::new(state).apply(node, NodeEvent::Fenced(incarnation), at);
+        Instances::new(state).on_host_event(node, HostEvent::PoweredOff);
+        membership::mark_down(state, node, target, at)?;
+    } else {
+        Lifecycle::new(state).apply(node, NodeEvent::Fenced(incarnation), at);
+    }
+    Lifecycle::new(state).apply(node, NodeEvent::Answered(verdict), at);
+    FencingHistory::new(state).record_confirmation(verdict, at);
+    news.push(News::Ended { node: target.clone(), proof: verdict.proof.clone() });
+    Ok(())
+}
+
+/// Whether the node has a later boot that is a member, is lost, or has left resources running. A verdict can be
+/// delayed by a partition, and must not release what waits for the later boot.
+fn is_earlier_boot(state: &ClusterState, node: NodeId, incarnation: Incarnation) -> bool {
+    let newer = state.node_state(node).lost().or_else(|| state.incarnation_of(node));
+    let left = state.life_left_behind(node);
+    newer.or(left).is_some_and(|newer| newer.boot != incarnation.boot)
+}
+
+/// Applies a verdict that names no incarnation. It does not end one that has begun since, for example while the
+/// verdict waited for quorum.
+fn apply_without_incarnation(
+    state: &mut ClusterState,
+    node: NodeId,
+    verdict: &Verdict,
+    at: WallTime,
+    news: &mut Vec<News>,
+) -> Result<(), ApplyError> {
+    let target = &verdict.target;
+    if state.fence_request(target).is_some_and(|request| request.life.is_none()) {
+        Lifecycle::new(state).apply(node, NodeEvent::Answered(verdict), at);
+    }
+    if state.incarnation_of(node).is_none() && !state.is_lost(node) {
+        change_cib_all(state, cib::node_ended(node, target), at)?;
+        news.push(News::Ended { node: target.clone(), proof: verdict.proof.clone() });
+    }
+    Ok(())
+}
+
+/// Attributes a node's fencing to the resources that failed to stop there. Call it before the node's history is
+/// deleted.
+pub(crate) fn record_cost(state: &mut ClusterState, node: &NodeName, at: WallTime) {
+    let exemptions = state.spared();
+    state.costs.record_fencing(node, &state.cib, &exemptions, at);
+}
+
+pub(crate) fn reset_cost_on_cleanup(state: &mut ClusterState, change: &Change) {
+    let level = state.level();
+    state.costs.on_cleanup(change, Directory::new(&state.roster, &state.remotes), level);
+}

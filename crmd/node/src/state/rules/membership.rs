@@ -1,0 +1,141 @@
+//! Applies memberships.
+
+use std::sync::Arc;
+
+use rota_fencing::Proof;
+use rota_fencing::lifecycle::NodeEvent;
+use rota_ids::{Incarnation, NodeId, NodeName, WallTime};
+use rota_membership::{View, ViewChange};
+
+use super::changes::change_cib_all;
+use super::{fencing, node_list};
+use crate::cib;
+use crate::state::attributes::Attributes;
+use crate::state::instances::{HostEvent, Instances};
+use crate::state::lifecycle::Lifecycle;
+use crate::state::links::Links;
+use crate::state::notifications::Notifications;
+use crate::state::{ApplyError, ClusterState, News};
+
+pub(super) fn apply(
+    state: &mut ClusterState,
+    view: &View,
+    at: WallTime,
+    news: &mut Vec<News>,
+) -> Result<(), ApplyError> {
+    let change = install(state, &without_stale_members(state, view), at, news)?;
+    news.push(News::View(change.clone()));
+    Attributes::new(state).on_membership(&change);
+    let passed = Links::new(state).on_membership();
+    node_list::commit_link_change(state, passed, news);
+    Ok(())
+}
+
+/// Drops from a proposed membership the nodes that were removed meanwhile, which later memberships would wait for,
+/// and the ended incarnations, which would be fenced again.
+fn without_stale_members(state: &ClusterState, view: &View) -> View {
+    let mut view = view.clone();
+    view.members.retain(|node, incarnation| {
+        // After a clean shutdown, a node returns with a later start ID.
+        let is_over =
+            |ended: Incarnation| ended.boot == incarnation.boot && ended.start >= incarnation.start;
+        state.roster.contains_key(node) && !state.last_ended(*node).is_some_and(is_over)
+    });
+    view
+}
+
+/// Installs a membership. A new node starts with an empty history, a lost one is unclean, and a new boot proves
+/// that the previous incarnation has ended.
+pub(crate) fn install(
+    state: &mut ClusterState,
+    view: &View,
+    at: WallTime,
+    news: &mut Vec<News>,
+) -> Result<ViewChange, ApplyError> {
+    if view.id <= state.view.id {
+        return Err(ApplyError::OutdatedMembership);
+    }
+    let change = state.view.change_to(view);
+    if let Some((node, _)) =
+        change.joined.iter().find(|(node, incarnation)| state.is_copy(*node, *incarnation))
+    {
+        return Err(ApplyError::DifferentHardware { node: *node });
+    }
+    Lifecycle::new(state).set_membership(view);
+    for (node, incarnation) in &change.lost {
+        let Some(name) = state.name_of(*node).cloned() else { continue };
+        let has_ended = state.has_ended(*node, incarnation.boot);
+        Lifecycle::new(state).apply(*node, NodeEvent::Lost(*incarnation), at);
+        Instances::new(state).on_host_event(*node, HostEvent::Lost);
+        // A node that returns in the same incarnation needs the notifications that it missed, or a replica would
+        // keep following the old primary.
+        if has_ended {
+            Notifications::new(state).remove_node(&name);
+        }
+        // A lost witness needs no fencing.
+        let is_idle = has_ended || state.runs_nothing(*node);
+        change_cib_all(state, cib::node_lost(*node, &name, is_idle), at)?;
+        if is_idle {
+            Instances::new(state).on_host_event(*node, HostEvent::Departed);
+        }
+    }
+    for (node, incarnation) in &change.left {
+        let Some(name) = state.name_of(*node).cloned() else { continue };
+        Lifecycle::new(state).apply(*node, NodeEvent::Left(*incarnation), at);
+        Notifications::new(state).remove_node(&name);
+        Instances::new(state).on_host_event(*node, HostEvent::Departed);
+        change_cib_all(state, cib::node_ended(*node, &name), at)?;
+    }
+    for (node, incarnation) in &change.joined {
+        join(state, *node, *incarnation, at, news)?;
+    }
+    for (node, incarnation) in &change.restarted {
+        Instances::new(state).on_host_event(*node, HostEvent::Joined(incarnation.boot));
+        let Some(name) = state.name_of(*node).cloned() else { continue };
+        Lifecycle::new(state).apply(*node, NodeEvent::Restarted(*incarnation), at);
+        change_cib_all(state, cib::node_joined(*node, &name, true), at)?;
+    }
+    let unclean = state.lost_nodes().collect();
+    state.watchdogs.on_membership(view, &unclean);
+    Ok(change)
+}
+
+/// Applies the join of an incarnation.
+pub(super) fn join(
+    state: &mut ClusterState,
+    node: NodeId,
+    incarnation: Incarnation,
+    at: WallTime,
+    news: &mut Vec<News>,
+) -> Result<(), ApplyError> {
+    let Some(name) = state.name_of(node).cloned() else { return Ok(()) };
+    let lost = state.node_state(node).lost();
+    let returned = lost.is_some_and(|old| old.boot == incarnation.boot);
+    Lifecycle::new(state).apply(node, NodeEvent::Joined(incarnation), at);
+    if !returned {
+        Notifications::new(state).remove_node(&name);
+    }
+    if lost.is_some() && !returned {
+        fencing::record_cost(state, &name, at);
+        let proof = Proof::NewBoot { seen: incarnation };
+        news.push(News::Ended { node: name.clone(), proof });
+    }
+    change_cib_all(state, cib::node_joined(node, &name, returned), at)?;
+    Instances::new(state).on_host_event(node, HostEvent::Joined(incarnation.boot));
+    Ok(())
+}
+
+/// Writes into the CIB that a node of any kind has left or was fenced.
+pub(crate) fn mark_down(
+    state: &mut ClusterState,
+    node: NodeId,
+    name: &NodeName,
+    at: WallTime,
+) -> Result<(), ApplyError> {
+    let mut changes = cib::node_ended(node, name);
+    if state.remote(node).is_some() {
+        Arc::make_mut(&mut state.remotes).clear_networks(node)?;
+        changes.push(cib::remote_gateway(node, None));
+    }
+    change_cib_all(state, changes, at)
+}

@@ -1,0 +1,172 @@
+//! Applies the intents and results of resource operations.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use rota_cib::change::{Change, OperationFilter};
+use rota_executor::{Definition, OperationResult, Report};
+use rota_ids::{Incarnation, NodeId, Text, WallTime, leaf};
+use rota_instance::{Op, ProbeCause};
+
+use super::changes::{change_cib, change_cib_all};
+use super::remote_nodes;
+use crate::cib;
+use crate::protocol::entry::{ExecutorEvent, Member, Request};
+use crate::state::cib_store::CibStore;
+use crate::state::host_lists::HostLists;
+use crate::state::instances::{InstanceReader, Instances};
+use crate::state::notifications::Notifications;
+use crate::state::{ApplyError, ClusterState, Ended, News};
+use crate::table::{Key, Table};
+
+pub(super) fn dispatch(state: &mut ClusterState, request: &Request) -> Result<(), ApplyError> {
+    let is_target_lost = matches!(request.intent.op, Op::MigrateTo(node) if state.is_lost(node));
+    Instances::new(state).dispatch(request, is_target_lost)
+}
+
+pub(super) fn apply_report(
+    state: &mut ClusterState,
+    report: &Report,
+    at: WallTime,
+    news: &mut Vec<News>,
+) -> Result<(), ApplyError> {
+    match (Instances::new(state).apply_report(report, news)?, &report.result) {
+        (Some(key), Some(result)) => propagate_result(state, &key, result, at, news),
+        _ => Ok(()),
+    }
+}
+
+/// Applies the result of an action that began before the instance table was activated.
+pub(super) fn apply_late_result(
+    state: &mut ClusterState,
+    result: &OperationResult,
+    at: WallTime,
+    news: &mut Vec<News>,
+) -> Result<(), ApplyError> {
+    let node = state.node_named(&result.node).ok_or(ApplyError::ResultFromUnknownNode)?.id;
+    let incarnation = state.view.members.get(&node).copied().or(state.node_state(node).lost());
+    let is_current = state.table().is_some_and(|table| table.is_present(node))
+        && incarnation.is_some_and(|it| it.boot == result.life.boot);
+    if !is_current || result.record.interval_ms > 0 {
+        return Err(ApplyError::SupersededResult);
+    }
+    let key = Key { node, name: result.resource.clone() };
+    if result.recorded {
+        Instances::new(state).apply_late_result(&key, result)?;
+        news.push(News::Doubt);
+    }
+    propagate_result(state, &key, result, at, news)
+}
+
+/// What a result changes outside the table.
+fn propagate_result(
+    state: &mut ClusterState,
+    key: &Key,
+    result: &OperationResult,
+    at: WallTime,
+    news: &mut Vec<News>,
+) -> Result<(), ApplyError> {
+    state.costs.record_stop_result(result, at);
+    track_notifications(state, result);
+    HostLists::new(state).record_result(&key.name, result);
+    let ended = if result.is_unexpected() { Ended::Unexpectedly } else { Ended::Well };
+    let operation = result.record.key.clone().unwrap_or_default();
+    news.push(News::Operation {
+        order: result.order,
+        node: result.node.clone(),
+        key: operation,
+        ended,
+    });
+    if let Some(since) = cib::shutdown_lock(&state.cib, key.node, result) {
+        CibStore::new(state).project_row(key, Some(since), at);
+    }
+    let changes = if result.is_failure() {
+        cib::count_failure(&state.cib, key.node, result).to_vec()
+    } else if result.record.operation == "promote" {
+        cib::forget_scores(&state.cib, leaf(&key.name), |id| state.incarnation_of(id).is_some())
+    } else {
+        Vec::new()
+    };
+    change_cib_all(state, changes, at)
+}
+
+fn track_notifications(state: &mut ClusterState, result: &OperationResult) {
+    // Skip incarnations that have ended; their successors need no notification.
+    let is_live = |node: &Member| state.incarnation_of(node.id).is_some() || state.is_lost(node.id);
+    let deliverable = result.afterwards.as_deref().cloned().and_then(|mut notices| {
+        notices.keep(|node, _| state.node_named(node).is_some_and(is_live)).then_some(notices)
+    });
+    Notifications::new(state).record_result(result, deliverable);
+}
+
+pub(super) fn apply_executor_event(
+    state: &mut ClusterState,
+    node: NodeId,
+    event: &ExecutorEvent,
+    at: WallTime,
+    news: &mut Vec<News>,
+) -> Result<(), ApplyError> {
+    match event {
+        ExecutorEvent::Registered { incarnation, reprobe, running } => {
+            if !state.is_member(node, *incarnation) || state.unregistered().all(|it| it != node) {
+                return Err(ApplyError::OutdatedRegistration);
+            }
+            register_executor(state, (node, *incarnation), *reprobe, running, at)?;
+            if reprobe.is_none() {
+                return Ok(());
+            }
+        }
+        ExecutorEvent::AssumedDown(incarnation)
+            if state.node_state(node).lost() == Some(*incarnation) =>
+        {
+            Instances::new(state).abandon_intents(node)?;
+        }
+        ExecutorEvent::AssumedDown(_) => return Ok(()),
+        ExecutorEvent::HistoryDeleted(name) => {
+            change_cib(state, &history_deletion(node, name, OperationFilter::All), at)?;
+            let rows = Instances::new(state).delete_history(&Key { node, name: name.clone() })?;
+            // The CIB has lost the histories of its numbered instances too.
+            rows.iter().for_each(|key| CibStore::new(state).project_row(key, None, at));
+        }
+    }
+    news.push(News::Status);
+    Ok(())
+}
+
+/// Lets a daemon run the node's intents. See [`ExecutorEvent::Registered`].
+pub(super) fn register_executor(
+    state: &mut ClusterState,
+    (node, daemon): (NodeId, Incarnation),
+    reprobe: Option<ProbeCause>,
+    running: &BTreeMap<Text, Vec<Arc<Definition>>>,
+    at: WallTime,
+) -> Result<(), ApplyError> {
+    Instances::new(state).register_executor(node, daemon, running)?;
+    let Some((cause, table)) = reprobe.zip(state.table()) else { return Ok(()) };
+    for key in table.keys_on(node) {
+        Instances::new(state).request_probe(&key, cause)?;
+        if cause == ProbeCause::Refresh {
+            change_cib(state, &history_deletion(node, &key.name, OperationFilter::Failures), at)?;
+        }
+    }
+    Ok(())
+}
+
+/// Brings the CIB's operation history up to date with the rows that an entry has changed.
+pub(crate) fn project_changes(state: &mut ClusterState, at: WallTime, news: &mut Vec<News>) {
+    if !state.table().is_some_and(Table::has_changes) {
+        return;
+    }
+    remote_nodes::end_stopped_guests(state, at, news);
+    let changed = Instances::new(state).take_changes();
+    changed.iter().for_each(|key| CibStore::new(state).project_row(key, None, at));
+    // First, so that the DC dispatches nothing more from a transition that does not know.
+    if InstanceReader::new(state).is_some_and(|it| changed.iter().any(|key| it.lacks_probe(key))) {
+        news.insert(0, News::Doubt);
+    }
+    news.push(News::Instances(changed));
+}
+
+fn history_deletion(node: NodeId, resource: &Text, filter: OperationFilter) -> Change {
+    Change::ForgetOperations { resource: resource.clone(), node: Some(cib::uuid(node)), filter }
+}

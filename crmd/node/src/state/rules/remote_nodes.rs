@@ -1,0 +1,237 @@
+//! Applies the log entries about remote and guest nodes.
+
+use std::collections::BTreeMap;
+use std::net::IpAddr;
+use std::sync::Arc;
+
+use rota_cib::remote::{Kind, MANAGEMENT, history_ids};
+use rota_executor::remote::Hello;
+use rota_fencing::lifecycle::{NodeEvent, NodeState};
+use rota_ids::{Incarnation, NodeId, NodeName, Text, WallTime};
+
+use super::changes::{change_cib, change_cib_all};
+use super::{membership, operations};
+use crate::cib;
+use crate::protocol::level::REMOTES;
+use crate::protocol::remote::{Loss, RemoteEvent, Response};
+use crate::state::attributes::Attributes;
+use crate::state::instances::{HostEvent, Instances};
+use crate::state::lifecycle::Lifecycle;
+use crate::state::notifications::Notifications;
+use crate::state::{ApplyError, ClusterState, News, RemoteChange, RemoteError};
+use crate::table::Key;
+
+type RemoteChanges = Vec<(NodeId, RemoteChange)>;
+
+/// Applies each event whose precondition holds. Returns the first refusal.
+pub(super) fn apply_events(
+    state: &mut ClusterState,
+    events: &[RemoteEvent],
+    at: WallTime,
+    news: &mut Vec<News>,
+) -> Result<(), ApplyError> {
+    if state.reached < REMOTES {
+        return Err(RemoteError::NeedsUpgrade.into());
+    }
+    let (mut changes, mut result) = (RemoteChanges::new(), Ok(()));
+    for event in events {
+        result = result.and(apply_event(state, event, at, (&mut changes, news)));
+    }
+    news.extend((!changes.is_empty()).then_some(News::Remotes(changes)));
+    result
+}
+
+fn apply_event(
+    state: &mut ClusterState,
+    event: &RemoteEvent,
+    at: WallTime,
+    (changes, news): (&mut RemoteChanges, &mut Vec<News>),
+) -> Result<(), ApplyError> {
+    let (node, change) = match event {
+        RemoteEvent::Added(nodes) => return add_remotes(state, nodes, at, changes),
+        RemoteEvent::Removed(nodes) => return remove_remotes(state, nodes, at, changes),
+        RemoteEvent::TokenMade { node, digest, seconds } => {
+            let expires = WallTime(at.0.saturating_add_unsigned(*seconds));
+            Arc::make_mut(&mut state.remotes).set_token(*node, *digest, expires)?;
+            return Ok(());
+        }
+        RemoteEvent::Admitted { node, digest, key } => {
+            Arc::make_mut(&mut state.remotes).redeem_token(*node, digest, *key, at)?;
+            (node, RemoteChange::Admitted)
+        }
+        RemoteEvent::Connected { node, gateway, address, hello } => {
+            (node, connect(state, (*node, *gateway), *address, hello, (at, news))?)
+        }
+        RemoteEvent::Lost { node, epoch, response } => {
+            apply_loss(state, *node, *epoch, Loss { since: at, response: *response })?;
+            (node, RemoteChange::Lost(*response))
+        }
+        RemoteEvent::Left { node, incarnation } => {
+            apply_shutdown(state, *node, *incarnation, at)?;
+            (node, RemoteChange::Left)
+        }
+        RemoteEvent::Network { node, name, is_up } => {
+            state.node_state(*node).live().ok_or(RemoteError::Outdated)?;
+            set_network(state, *node, name, *is_up, at)?;
+            (node, RemoteChange::Network)
+        }
+    };
+    changes.push((*node, change));
+    Ok(())
+}
+
+fn add_remotes(
+    state: &mut ClusterState,
+    nodes: &[(NodeName, Kind)],
+    at: WallTime,
+    changes: &mut RemoteChanges,
+) -> Result<(), ApplyError> {
+    let mut added = Vec::new();
+    for (name, kind) in nodes {
+        if state.node_named(name).is_some() || name.check().is_err() {
+            continue;
+        }
+        added.push((Arc::make_mut(&mut state.remotes).add(name, kind), name.clone()));
+    }
+    changes.extend(added.iter().map(|(id, _)| (*id, RemoteChange::Added)));
+    change_cib_all(state, cib::remotes_enrolled(&state.cib, &added), at)
+}
+
+/// Removes remote nodes that the DC found to run no resources, unless they have reconnected.
+fn remove_remotes(
+    state: &mut ClusterState,
+    nodes: &[NodeId],
+    at: WallTime,
+    changes: &mut RemoteChanges,
+) -> Result<(), ApplyError> {
+    let mut removed = Vec::new();
+    for &id in nodes {
+        let Some(name) = state.remote(id).map(|it| it.node.name.clone()) else { continue };
+        if state.is_online(id) {
+            continue;
+        }
+        Lifecycle::new(state).remove_node(id);
+        Notifications::new(state).remove_node(&name);
+        Attributes::new(state).remove_node(id, &name);
+        Instances::new(state).on_host_event(id, HostEvent::PoweredOff);
+        Arc::make_mut(&mut state.remotes).remove(id);
+        removed.push(id);
+    }
+    changes.extend(removed.iter().map(|id| (*id, RemoteChange::Removed)));
+    change_cib_all(state, cib::remotes_removed(&removed), at)
+}
+
+fn connect(
+    state: &mut ClusterState,
+    (node, gateway): (NodeId, NodeId),
+    address: Option<IpAddr>,
+    hello: &Hello,
+    (at, news): (WallTime, &mut Vec<News>),
+) -> Result<RemoteChange, ApplyError> {
+    let remote =
+        state.remote(node).filter(|it| it.epoch == hello.epoch).ok_or(RemoteError::Outdated)?;
+    if let Some(why) = state.why_no_session(remote, hello.incarnation) {
+        return Err(why.into());
+    }
+    let (daemon, before) = (hello.incarnation, state.node_state(node));
+    let change = match before {
+        NodeState::Member(_) => RemoteChange::Reconnected,
+        NodeState::Lost(_) if remote.is_given_up() => RemoteChange::Returned,
+        _ => RemoteChange::Joined,
+    };
+    Arc::make_mut(&mut state.remotes).open_session(node, gateway, address, hello)?;
+    if change == RemoteChange::Reconnected {
+        Lifecycle::new(state).apply(node, NodeEvent::Restarted(daemon), at);
+    } else {
+        if before.live().is_none_or(|old| old.boot != daemon.boot) {
+            Arc::make_mut(&mut state.remotes).clear_networks(node)?;
+        }
+        membership::join(state, node, daemon, at, news)?;
+        set_network(state, node, &MANAGEMENT.into(), true, at)?;
+    }
+    change_cib(state, &cib::remote_gateway(node, state.name_of(gateway)), at)?;
+    if let Some(table) = state.table().filter(|table| !table.is_registered(node, daemon)) {
+        let mut running = hello.running.clone();
+        running.retain(|name, _| match table.get(&Key { node, name: name.clone() }) {
+            Some(row) => row.possible_definitions().next().is_none(),
+            // Its stop would hand the node the parameters of a resource that it may not run. Probes find
+            // the others.
+            None => !is_configured(state, name),
+        });
+        operations::register_executor(state, (node, daemon), hello.reprobe, &running, at)?;
+        news.extend(hello.reprobe.map(|_| News::Status));
+    }
+    Ok(change)
+}
+
+fn is_configured(state: &ClusterState, instance: &str) -> bool {
+    let id = instance.split_once(':').map_or(instance, |(id, _)| id);
+    state.cib.config.resources.iter().flat_map(history_ids).any(|known| known == id)
+}
+
+fn apply_loss(
+    state: &mut ClusterState,
+    node: NodeId,
+    epoch: u64,
+    loss: Loss,
+) -> Result<(), ApplyError> {
+    let (daemon, at) = (state.node_state(node).live().ok_or(RemoteError::Outdated)?, loss.since);
+    let name = Arc::make_mut(&mut state.remotes).record_loss(node, epoch, loss)?;
+    Lifecycle::new(state).apply(node, NodeEvent::Lost(daemon), at);
+    Instances::new(state).on_host_event(node, HostEvent::Lost);
+    let mut changes = match loss.response {
+        Response::Recover => cib::node_lost(node, &name, false),
+        _ => vec![cib::remote_suspended(node, &name)],
+    };
+    changes.push(cib::remote_gateway(node, None));
+    change_cib_all(state, changes, at)
+}
+
+fn apply_shutdown(
+    state: &mut ClusterState,
+    node: NodeId,
+    daemon: Incarnation,
+    at: WallTime,
+) -> Result<(), ApplyError> {
+    let remote = state.remote(node).filter(|_| state.incarnation_of(node) == Some(daemon));
+    let name = remote.ok_or(RemoteError::Outdated)?.node.name.clone();
+    Lifecycle::new(state).apply(node, NodeEvent::Left(daemon), at);
+    Notifications::new(state).remove_node(&name);
+    Instances::new(state).on_host_event(node, HostEvent::Departed);
+    membership::mark_down(state, node, &name, at)
+}
+
+fn set_network(
+    state: &mut ClusterState,
+    node: NodeId,
+    name: &Text,
+    is_up: bool,
+    at: WallTime,
+) -> Result<(), ApplyError> {
+    Arc::make_mut(&mut state.remotes).set_network(node, name, is_up)?;
+    change_cib(state, &cib::remote_network(node, name, is_up), at).map(drop)
+}
+
+/// A guest is off once no instance of the resource that it runs in may be active: that stop, or the
+/// fencing of its host, is the guest's fencing.
+pub(super) fn end_stopped_guests(state: &mut ClusterState, at: WallTime, news: &mut Vec<News>) {
+    let Some(table) = state.table().filter(|_| state.remotes.has_guests()) else { return };
+    let guests = table.changed().filter_map(|key| state.remote(state.guest_in(&key.name)?));
+    let stopped: BTreeMap<NodeId, NodeName> = guests
+        .filter(|guest| table.has_host(guest.node.id) && !state.may_have_power(guest))
+        .map(|guest| (guest.node.id, guest.node.name.clone()))
+        .collect();
+    for (&node, name) in &stopped {
+        let guest = state.node_state(node);
+        if let Some(daemon) = guest.live().or(guest.ended()) {
+            Lifecycle::new(state).apply(node, NodeEvent::Fenced(daemon), at);
+        }
+        Notifications::new(state).remove_node(name);
+        Instances::new(state).on_host_event(node, HostEvent::PoweredOff);
+        // These changes have no precondition.
+        let _ = membership::mark_down(state, node, name, at);
+    }
+    let changes: RemoteChanges =
+        stopped.into_keys().map(|it| (it, RemoteChange::Stopped)).collect();
+    news.extend((!changes.is_empty()).then_some(News::Remotes(changes)));
+}
