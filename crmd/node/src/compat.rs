@@ -1,9 +1,11 @@
 //! Items that only earlier releases used. New code must not use them.
 
+use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::time::Duration;
 
-use rota_ids::Text;
-use rota_replica::LogStore;
+use rota_ids::{NodeId, NodeName, Text};
+use rota_replica::{LogStore, Members};
 
 use crate::controller::Controller;
 use crate::node::Node;
@@ -21,6 +23,23 @@ impl<S: LogStore> Node<S> {
 }
 
 impl Controller {
+    /// Sets the current members that this node has lost.
+    pub fn misses(&mut self, members: BTreeSet<NodeId>) {
+        self.member_health_mut().lost = members;
+    }
+
+    /// Sets the members that are unreachable or lagging, before a new membership records that.
+    pub fn count_without(&mut self, unreachable: BTreeSet<NodeId>, lagging: BTreeSet<NodeId>) {
+        let health = self.member_health_mut();
+        (health.unreachable, health.lagging) = (unreachable, lagging);
+    }
+
+    /// Sets the Raft configuration, and the nodes that all fence devices have failed for.
+    pub fn count_on(&mut self, members: Arc<Members>, fencing_failed: BTreeSet<NodeName>) {
+        let health = self.member_health_mut();
+        (health.raft_members, health.fencing_failed) = (members, fencing_failed);
+    }
+
     /// The pending actions of [`Self::doings`], as text.
     pub fn pending(&self, state: &ClusterState) -> Vec<Text> {
         self.doings(state).in_words()

@@ -4,47 +4,48 @@
 //! member that has answered starts no more such actions, and the first transition accounts for those that have begun.
 //!
 //! The scheduler runs outside the loop ([`crate::planner`]). An aborted transition starts only the actions of units of
-//! work that have already begun. These complete alongside later transitions ([`in_flight`]).
+//! work that have already begun. These complete alongside later transitions.
+//!
+//! Events enter through `Controller::step`. The state is in components with private fields; `scheduling` has the phase.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
-use std::sync::Arc;
-use std::time::Duration;
-
-use rota_cib::Cib;
-use rota_cib::zone::Zone;
-use rota_ids::{Moment, NodeId, NodeName, Term, Text, WallTime};
-use rota_transition::executor::Input as StepInput;
-use rota_transition::{AbortReason, ActionId, Executor};
-
-mod arrivals;
-mod cluster_shutdown;
 mod dispatch;
-mod in_flight;
+mod execution;
+mod fencing;
+mod handshake;
 mod input;
 mod limits;
-mod missed;
-mod notifications;
-mod orders;
-mod overdue;
-mod planning;
+mod lost_dependencies;
+mod node_events;
+mod requests;
 mod results;
+mod scheduling;
 mod status;
 mod throttle;
-mod walking;
+mod transitions;
+mod wait_conditions;
+
+use std::collections::BTreeSet;
+
+use rota_cib::zone::Zone;
+use rota_executor::order::{Order, Token};
+use rota_ids::{Moment, NodeId, NodeName, Term, Text};
+use rota_transition::executor::Input as StepInput;
+use rota_transition::{AbortReason, Executor, FenceAction, Task};
 
 use crate::consensus::proposals::Purpose;
 use crate::event::{Effect, Now};
-use crate::limits::{CALM_DOWN, PLANS_IN_A_ROW};
-use crate::planner::Restraint;
-pub use crate::planner::relations::{Doing, Relations};
-use crate::planner::{Lately, Reasons};
 use crate::protocol::entry::Entry;
 use crate::state::ClusterState;
-use in_flight::Remainder;
-pub(crate) use input::{Input, MemberHealth};
-use planning::Planning;
-use rota_executor::order::{Order, OrderId, Token};
+use dispatch::Dispatcher;
+use fencing::{FencingTargets, QuorumGuard};
+use handshake::Handshake;
+use requests::Requests;
+use scheduling::{InputChange, Scheduling};
 use throttle::Throttle;
+use transitions::Transitions;
+
+pub use crate::planner::relations::{Doing, Relations};
+pub(crate) use input::{Input, MemberHealth};
 
 /// A request from the controller to its node.
 #[derive(Clone, Debug, PartialEq)]
@@ -78,96 +79,22 @@ pub struct Desk<'a> {
     pub wants: &'a mut Vec<Want>,
 }
 
-/// An action of a transition of this term.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Place {
-    transition: u64,
-    action: ActionId,
-}
-
-/// An issued action request whose result is not committed yet.
-struct Given {
-    order: Order,
-    node: NodeId,
-    /// Its action, if it belongs to a transition of this term.
-    place: Option<Place>,
-    /// Why it was scheduled.
-    why: Option<Text>,
-    /// Its node has acknowledged it, or its intent is committed.
-    taken: bool,
-    sent: Option<Moment>,
-    /// The deadline for the result, once the node has acknowledged the request.
-    answered_by: Option<Moment>,
-}
-
-/// The progress of asking members for their in-flight actions.
-#[derive(Default)]
-struct Sync {
-    /// Members that have answered in this term, and so accept no more requests from earlier DCs.
-    answered: BTreeSet<NodeId>,
-    /// Members that have not answered.
-    waiting: BTreeSet<NodeId>,
-    /// When they were asked last.
-    sent: Option<Moment>,
-    /// All nodes that were members at the start of the term have answered.
-    in_charge: bool,
-}
-
 /// The DC's loop.
 pub struct Controller {
     me: NodeId,
     term: Term,
-    /// When the term began.
-    began: Moment,
-    /// The number of the current transition.
-    transition: u64,
-    next_order: u64,
-    sync: Sync,
-    /// Executes the current transition.
-    executor: Option<Executor>,
-    /// The unfinished work of earlier transitions.
-    carried: Vec<Remainder>,
-    given: BTreeMap<OrderId, Given>,
-    /// Nodes whose scheduled fencing is not confirmed yet.
-    fencing: BTreeSet<NodeName>,
-    /// A node that was fenced in the current transition. That cleared its failures without an abort, so the scheduler
-    /// runs again when the transition completes.
-    fenced_for_it: Option<NodeId>,
-    /// The transition in which each node's last incarnation ended.
-    gone_in: BTreeMap<NodeName, u64>,
-    /// Why a new transition is needed.
-    stale: Option<AbortReason>,
-    /// The scheduler run in progress.
-    planning: Option<Planning>,
-    next_ticket: u64,
-    /// Scheduler runs that were cancelled in a row.
-    cancelled_runs: u32,
-    dispatcher: dispatch::Dispatcher,
-    /// The previous scheduler result was discarded because its input had changed.
-    thrown_away: bool,
-    /// The current transition shuts down all members together, as its last step.
-    all_leave: bool,
-    /// The input of the current transition.
-    made_of: Option<Arc<Cib>>,
-    planned_at: Now,
-    recheck_at: Option<WallTime>,
-    /// `cluster-recheck-interval`.
-    recheck_every: Option<Duration>,
-    plans_in_a_row: u32,
-    idle_askers: VecDeque<(NodeId, u64)>,
-    relations: Relations,
-    reasons: Reasons,
-    /// The warning shown while the current transition replaces one that the checker rejected.
-    refused: Option<rota_ids::Text>,
-    lately: Lately,
-    /// Newly promoted instances that get the best promotion score until their first monitor completes.
-    settling: BTreeSet<(NodeName, Text)>,
-    /// The nodes that the last scheduler run was not to fence: needed ([`Self::needed`]) or spared.
-    restraint_then: Restraint,
+    elected_at: Moment,
     zone: Zone,
+    health: MemberHealth,
+    handshake: Handshake,
+    scheduling: Scheduling,
+    transitions: Transitions,
+    requests: Requests,
+    dispatcher: Dispatcher,
+    fencing: FencingTargets,
     throttle: Throttle,
-    /// Members that this node has lost contact with ([`missed`]).
-    missed: BTreeSet<NodeId>,
+    /// The client requests that wait for the cluster to become idle, with their nodes.
+    idle_waiters: Vec<(NodeId, u64)>,
 }
 
 impl Controller {
@@ -176,38 +103,17 @@ impl Controller {
         Self {
             me,
             term,
-            began: now.moment,
-            transition: 0,
-            next_order: 0,
-            sync: Sync::default(),
-            executor: None,
-            carried: Vec::new(),
-            given: BTreeMap::new(),
-            fencing: BTreeSet::new(),
-            fenced_for_it: None,
-            gone_in: BTreeMap::new(),
-            stale: Some(AbortReason::Membership),
-            planning: None,
-            next_ticket: 0,
-            cancelled_runs: 0,
-            dispatcher: dispatch::Dispatcher::default(),
-            thrown_away: false,
-            all_leave: false,
-            made_of: None,
-            planned_at: now,
-            recheck_at: None,
-            recheck_every: None,
-            plans_in_a_row: 0,
-            idle_askers: VecDeque::new(),
-            relations: Relations::default(),
-            reasons: Reasons::default(),
-            refused: None,
-            lately: Lately::default(),
-            settling: BTreeSet::new(),
-            restraint_then: Restraint::default(),
+            elected_at: now.moment,
             zone: Zone::default(),
+            health: MemberHealth::default(),
+            handshake: Handshake::default(),
+            scheduling: Scheduling::new(term, now),
+            transitions: Transitions::default(),
+            requests: Requests::default(),
+            dispatcher: Dispatcher::default(),
+            fencing: FencingTargets::default(),
             throttle: Throttle::default(),
-            missed: BTreeSet::new(),
+            idle_waiters: Vec::new(),
         }
     }
 
@@ -217,9 +123,8 @@ impl Controller {
         self
     }
 
-    /// Sets the members that are unreachable or lagging, before a new membership records that.
-    pub fn count_without(&mut self, silent: BTreeSet<NodeId>, behind: BTreeSet<NodeId>) {
-        self.throttle.count_without(silent, behind);
+    pub(crate) fn member_health_mut(&mut self) -> &mut MemberHealth {
+        &mut self.health
     }
 
     /// The term that this controller leads in.
@@ -229,49 +134,49 @@ impl Controller {
 
     /// When it began to lead.
     pub fn began(&self) -> Moment {
-        self.began
+        self.elected_at
     }
 
     /// The number of the latest transition of this term.
     pub fn transition(&self) -> u64 {
-        self.transition
+        self.transitions.current_number()
     }
 
     /// The fencing token for new action requests.
     pub fn token(&self, state: &ClusterState) -> Token {
-        Token { term: self.term, view: state.view.id, transition: self.transition }
+        Token { term: self.term, view: state.view.id, transition: self.transition() }
     }
 
     /// Aborts the transition. Only work that has begun continues.
     pub fn stale(&mut self, why: AbortReason, desk: &mut Desk<'_>) {
-        if let Some(planning) = &mut self.planning {
-            planning.outdated_by(&why);
+        self.scheduling.record_input_change(InputChange::from(&why));
+        if matches!(why, AbortReason::Configuration | AbortReason::Status)
+            && self.transitions.withdraw_unmanaged(&desk.state.cib)
+        {
+            self.resume(desk);
         }
-        if matches!(why, AbortReason::Configuration | AbortReason::Status) {
-            self.hold_off(desk);
-        }
-        self.stale.get_or_insert(why);
-        self.walk(StepInput::Drain, desk);
+        self.scheduling.request_run(why);
+        self.step_current(StepInput::Drain, desk);
     }
 
     /// Aborts the transition after a status change, and discards any that is still being computed.
     pub(crate) fn invalidate(&mut self, desk: &mut Desk<'_>) {
-        self.planning.iter_mut().for_each(|planning| planning.discard());
-        self.stale.get_or_insert(AbortReason::Status);
-        self.walk(StepInput::Drain, desk);
+        self.scheduling.record_input_change(InputChange::ActualState);
+        self.scheduling.request_run(AbortReason::Status);
+        self.step_current(StepInput::Drain, desk);
     }
 
     /// Registers a request to be notified when the cluster is idle.
     pub fn tell_when_idle(&mut self, asker: NodeId, question: u64) {
-        if !self.idle_askers.contains(&(asker, question)) {
-            self.idle_askers.push_back((asker, question));
+        if !self.idle_waiters.contains(&(asker, question)) {
+            self.idle_waiters.push((asker, question));
         }
     }
 
     /// Takes these requests if the cluster is idle.
     pub fn idle_askers(&mut self, nothing_else: bool) -> Vec<(NodeId, u64)> {
         if nothing_else && self.is_idle() {
-            self.idle_askers.drain(..).collect()
+            std::mem::take(&mut self.idle_waiters)
         } else {
             Vec::new()
         }
@@ -279,45 +184,115 @@ impl Controller {
 
     /// Whether no action is scheduled or in flight.
     pub fn is_idle(&self) -> bool {
-        let running = self.executor.as_ref().is_some_and(|executor| !executor.is_finished());
-        !running && self.is_settled()
+        self.transitions.current_executor().is_none_or(Executor::is_finished)
+            && !self.has_other_work()
     }
 
-    /// Whether nothing is pending apart from the current transition.
-    fn is_settled(&self) -> bool {
-        self.stale.is_none()
-            && self.planning.is_none()
-            && self.given.is_empty()
-            && self.carried.is_empty()
-            && self.sync.waiting.is_empty()
-            && self.sync.in_charge
+    /// Whether anything is pending apart from the current transition.
+    fn has_other_work(&self) -> bool {
+        !self.scheduling.is_up_to_date()
+            || !self.requests.is_empty()
+            || self.transitions.has_remainders()
+            || !self.handshake.is_complete()
+    }
+
+    /// Whether the current transition reflects all events.
+    pub fn has_fresh_plan(&self) -> bool {
+        self.scheduling.is_up_to_date()
+    }
+
+    /// Whether all members are leaving and the results of all stops are committed.
+    pub fn may_end_together(&self) -> bool {
+        self.transitions.only_cluster_shutdown_remains() && !self.has_other_work()
+    }
+
+    /// Whether actions are in flight that the activation of the table would interrupt.
+    pub(crate) fn has_unlogged_actions(&self, state: &ClusterState) -> bool {
+        state.table().is_none() && self.requests.operations().any(|op| op.interval == 0)
+    }
+
+    /// The nodes that the current transition needs unfenced, each with the purpose of the entry that records it.
+    pub fn to_be_let_in(&self) -> Vec<(NodeName, Purpose)> {
+        let transition = self.transition();
+        let in_flight =
+            self.transitions.current_executor().into_iter().flat_map(Executor::fencing_in_flight);
+        let wanted = in_flight.filter_map(|action| match &action.task {
+            Task::Fence { target, action: FenceAction::On, .. } => {
+                Some((target.clone(), Purpose::Action { transition, action: action.id }))
+            }
+            _ => None,
+        });
+        wanted.collect()
+    }
+
+    /// Whether a transition is fencing this node.
+    pub(crate) fn fences(&self, target: &NodeName) -> bool {
+        self.fencing.scheduled().contains(target)
+    }
+
+    /// The nodes that may lose power at any moment.
+    pub(crate) fn fencing_targets(&self) -> impl Iterator<Item = &NodeName> {
+        self.fencing.iter()
+    }
+
+    /// Whether the cluster is known to keep quorum without this member.
+    pub(crate) fn keeps_quorum_without(&self, target: &NodeName, state: &ClusterState) -> bool {
+        !self.health.raft_members.voters.is_empty() && !self.needed(state).contains(&target.0)
+    }
+
+    /// Members without which there would be no quorum. Unreachable members are included: they are not fenced for a
+    /// resource failure until it is known whether they have left or are lost.
+    pub fn needed(&self, state: &ClusterState) -> BTreeSet<Text> {
+        self.quorum_guard(state).into_needed_members(state)
+    }
+
+    fn quorum_guard(&self, state: &ClusterState) -> QuorumGuard {
+        self.fencing.quorum_guard(self.me, self.transitions.current_executor(), &self.health, state)
     }
 
     /// Queries members, starts the scheduler and resends requests as needed. Call it after every batch of events.
     pub fn advance(&mut self, may_act: bool, desk: &mut Desk<'_>) {
-        if !self.have_all_answered(desk) || !may_act {
+        self.check_invariants();
+        self.handshake.query_members(self.me, self.term, desk);
+        if !self.handshake.is_complete() || !may_act {
             return;
         }
         self.send_missed_notifications(desk);
-        let now = desk.now;
-        if self.is_outdated_by_time(now) {
-            self.recheck_at = None;
+        let (now, state) = (desk.now, desk.state);
+        if self.scheduling.take_due_recheck(now) {
             self.stale(AbortReason::Time, desk);
         }
-        self.cancel_stuck_run(now.moment);
-        self.throttle.forget_old_shots(now.moment);
-        self.look_who_is_needed_no_more(desk);
-        if self.plans_in_a_row > 0 && now.moment.since(self.planned_at.moment) >= CALM_DOWN {
-            self.plans_in_a_row = 0;
+        self.scheduling.cancel_stuck_run(now.moment);
+        self.fencing.expire_cancellations(now.moment);
+        // A failure on such a node may now require fencing.
+        if self.scheduling.has_outdated_exemption(|| self.needed(state), state) {
+            self.stale(AbortReason::Status, desk);
         }
-        if self.plans_in_a_row < PLANS_IN_A_ROW && self.planning.is_none() && self.stale.is_some() {
-            self.ask_for_plan(desk);
+        if let Some(ticket) = self.scheduling.poll_due_run(now.moment) {
+            self.start_scheduler(ticket, desk);
         }
-        self.report_slow_planning(desk);
-        if self.throttle.is_holding() {
-            self.go_on(desk);
+        self.scheduling.report_slow_run(desk);
+        if self.throttle.has_delayed() {
+            self.resume(desk);
         }
-        self.repeat_orders(desk);
-        self.abandon_overdue_requests(desk);
+        self.requests.resend_unacknowledged(self.token(state), desk);
+        for order in self.requests.poll_overdue(now.moment, state) {
+            self.abandon_overdue(order, desk);
+        }
+    }
+
+    fn check_invariants(&self) {
+        debug_assert!(
+            self.handshake.has_completed_once()
+                || self.transition() == 0 && !self.scheduling.is_running(),
+            "nothing is scheduled until the members have reported their in-flight actions"
+        );
+        debug_assert!(
+            self.requests
+                .iter()
+                .filter_map(|request| request.action_ref)
+                .all(|it| (1..=self.transition()).contains(&it.transition)),
+            "a request belongs to a transition that has begun"
+        );
     }
 }

@@ -17,12 +17,12 @@ use rota_cib::status::ResourceHistory;
 pub use rota_cib::unenrolled as unreachable;
 use rota_cib::zone::Zone;
 use rota_cib::{Cib, Config};
-use rota_ids::{NodeId, NodeName, Term, Text, WallTime};
+use rota_ids::{NodeId, NodeName, OpKind, Term, Text, WallTime};
 pub use rota_policy::{Cancellation, Cancelled};
 use rota_policy::{Options, Plan, plan_since};
 pub use rota_status::Restraint;
 use rota_transition::executor::Limits;
-use rota_transition::{Action, FenceAction, Graph, OpKey, ResourceOp, Task};
+use rota_transition::{Action, Executor, FenceAction, Graph, OpKey, ResourceOp, Task};
 
 use crate::cib;
 use crate::legacy;
@@ -325,19 +325,19 @@ impl PlanJob {
 impl Expected {
     /// The order in which operations of one resource on one node complete.
     fn rank(&self) -> usize {
-        const ORDER: [&str; 8] = [
-            "migrate_to",
-            "migrate_from",
-            "demote",
-            "stop",
-            "start",
-            "promote",
-            "reload-agent",
-            "monitor",
+        const ORDER: [OpKind; 8] = [
+            OpKind::MigrateTo,
+            OpKind::MigrateFrom,
+            OpKind::Demote,
+            OpKind::Stop,
+            OpKind::Start,
+            OpKind::Promote,
+            OpKind::ReloadAgent,
+            OpKind::Monitor,
         ];
         match &self.what {
             ExpectedEnd::Did(op) => {
-                ORDER.iter().position(|name| *name == op.operation).unwrap_or(ORDER.len())
+                ORDER.iter().position(|kind| *kind == op.kind()).unwrap_or(ORDER.len())
             }
             ExpectedEnd::Ended(_) => 0,
         }
@@ -351,4 +351,18 @@ impl Lately {
         }
         Self { before: self.latest, latest: Some(Arc::new(config.clone())), ..self }
     }
+}
+
+/// The migration targets that must not shut down yet. After an interrupted migration the target is probed once the
+/// source has stopped the resource. If it left earlier, it would be fenced for the resource that it left running.
+pub(crate) fn migration_targets<'a>(
+    requested: impl Iterator<Item = &'a ResourceOp>,
+    transition: &'a Executor,
+    state: &ClusterState,
+) -> BTreeSet<NodeName> {
+    if state.table().is_none() {
+        return legacy::migration_targets(requested, transition, state);
+    }
+    let migrations = requested.filter(|op| op.kind() == OpKind::MigrateTo);
+    migrations.filter_map(|op| op.migrate_target.clone()).collect()
 }

@@ -87,11 +87,7 @@ impl Controller {
         match input {
             Input::Elected => self.adopt_remote_intents(desk.state),
             Input::Advance { may_act } => self.advance(may_act, desk),
-            Input::MemberHealth(health) => {
-                self.misses(health.lost);
-                self.count_without(health.unreachable, health.lagging);
-                self.count_on(health.raft_members, health.fencing_failed);
-            }
+            Input::MemberHealth(health) => self.health = health,
             Input::ManualFencingTargets(targets) => {
                 self.set_manual_targets(targets, desk.state, desk.now.moment)
             }

@@ -3,10 +3,12 @@
 use std::collections::BTreeSet;
 
 use rota_cib::Cib;
-use rota_ids::{NodeName, Text, WallTime};
+use rota_ids::{NodeName, Text, WallTime, leaf};
+use rota_transition::{Executor, ResourceOp, Task};
 
 use crate::legacy::book;
 use crate::planner::{Expected, ExpectedEnd};
+use crate::state::ClusterState;
 
 /// Assumes that they succeed. Returns the promoted instances that await their first monitor.
 pub(crate) fn assume_success(
@@ -38,4 +40,23 @@ impl Expected {
             ExpectedEnd::Ended(key) => book::write_ended(cib, &self.node, key),
         }
     }
+}
+
+/// The targets of open migrations. Those of a resource without any action are excluded, because they could never leave.
+pub(crate) fn migration_targets<'a>(
+    requested: impl Iterator<Item = &'a ResourceOp>,
+    transition: &'a Executor,
+    state: &ClusterState,
+) -> BTreeSet<NodeName> {
+    let mut open = state.legacy.open_migrations().peekable();
+    if open.peek().is_none() {
+        return BTreeSet::new();
+    }
+    let waiting = transition.waiting().filter_map(|action| match &action.task {
+        Task::Resource(op) => Some(&**op),
+        _ => None,
+    });
+    let affected: BTreeSet<&str> =
+        waiting.chain(requested).filter(|op| op.interval == 0).map(ResourceOp::leaf).collect();
+    open.filter(|it| affected.contains(leaf(&it.resource))).map(|it| it.target.clone()).collect()
 }

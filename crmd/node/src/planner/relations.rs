@@ -6,11 +6,11 @@
 
 use std::collections::BTreeMap;
 
-use rota_cib::constraint::{Constraint, Order, OrderKind, ResourceSet, opposite_action};
+use rota_cib::constraint::{Constraint, Order, OrderKind, ResourceSet};
 use rota_cib::nvset::NvSet;
 use rota_cib::resource::{Bundle, Primitive, Resource};
 use rota_cib::{Cib, Config, remote, zone};
-use rota_ids::{NodeName, Text, WallTime, leaf};
+use rota_ids::{NodeName, OpKind, Text, WallTime, leaf};
 use rota_transition::ResourceOp;
 
 /// A running or intended operation on a node.
@@ -30,9 +30,13 @@ impl Doing {
         Self { resource: op.leaf().into(), node: node.clone(), operation: operation.clone() }
     }
 
+    pub(crate) fn kind(&self) -> OpKind {
+        OpKind::from_name(&self.operation)
+    }
+
     /// The operation that is still incomplete. That of a clone lasts until its post-notifications have ended.
-    fn step(&self) -> &str {
-        self.operation.strip_prefix("post_notify_").unwrap_or(&self.operation)
+    fn step(&self) -> OpKind {
+        OpKind::from_name(self.operation.strip_prefix("post_notify_").unwrap_or(&self.operation))
     }
 }
 
@@ -65,9 +69,9 @@ struct Family {
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Rule {
     first: Vec<Text>,
-    first_action: Text,
+    first_action: OpKind,
     then: Vec<Text>,
-    then_action: Text,
+    then_action: OpKind,
 }
 
 /// The ordering relations of one configuration.
@@ -111,7 +115,7 @@ impl Relations {
 
     /// Whether `wanted` must wait for an operation in flight outside its graph.
     pub fn must_wait(&self, wanted: &Doing, under_way: &Doing) -> bool {
-        if under_way.operation == "monitor" {
+        if under_way.kind() == OpKind::Monitor {
             return false;
         }
         if wanted.resource == under_way.resource && wanted.node == under_way.node {
@@ -120,15 +124,15 @@ impl Relations {
         if self.is_held_by_guest(wanted, under_way) {
             return true;
         }
-        if wanted.operation == "monitor" {
+        if wanted.kind() == OpKind::Monitor {
             return false;
         }
         self.is_held_by_family(wanted, under_way)
             || self.is_held_by_rule(wanted, under_way)
             || (self.capacity
                 && wanted.node == under_way.node
-                && comes_up(&wanted.operation)
-                && goes_away(&under_way.operation))
+                && comes_up(wanted.kind())
+                && goes_away(under_way.kind()))
     }
 
     /// Whether a primitive is in the configuration.
@@ -141,7 +145,7 @@ impl Relations {
         let rules = self.firsts.get(resource).into_iter().flatten();
         let rules = rules.filter_map(|&number| self.rules.get(number));
         rules
-            .filter(|rule| comes_up(&rule.first_action) && comes_up(&rule.then_action))
+            .filter(|rule| comes_up(rule.first_action) && comes_up(rule.then_action))
             .flat_map(|rule| &rule.then)
     }
 
@@ -153,7 +157,7 @@ impl Relations {
                 || self.parents.get(&upper.resource) == Some(&lower.resource)
         };
         is_beneath(under_way, wanted)
-            || wanted.operation != "monitor" && is_beneath(wanted, under_way)
+            || wanted.kind() != OpKind::Monitor && is_beneath(wanted, under_way)
     }
 
     fn is_held_by_family(&self, wanted: &Doing, under_way: &Doing) -> bool {
@@ -169,11 +173,10 @@ impl Relations {
         let same = wanted.operation == under_way.operation;
         let in_turn = match own.kind {
             Kind::OneAtATime => true,
-            Kind::Promotable { ordered } => !goes_away(&wanted.operation) || (ordered && same),
+            Kind::Promotable { ordered } => !goes_away(wanted.kind()) || (ordered && same),
             // Instances that are still stopping count towards the limit.
             Kind::Loose { ordered } => {
-                (comes_up(&wanted.operation) && goes_away(&under_way.operation))
-                    || (ordered && same)
+                (comes_up(wanted.kind()) && goes_away(under_way.kind())) || (ordered && same)
             }
         };
         in_turn || (own.together && wanted.node == under_way.node)
@@ -182,8 +185,8 @@ impl Relations {
     fn is_held_by_rule(&self, wanted: &Doing, under_way: &Doing) -> bool {
         let rules = self.firsts.get(&under_way.resource).into_iter().flatten();
         rules.filter_map(|&number| self.rules.get(number)).any(|rule| {
-            is(under_way.step(), &rule.first_action)
-                && is(&wanted.operation, &rule.then_action)
+            is(under_way.step(), rule.first_action)
+                && is(wanted.kind(), rule.then_action)
                 && rule.then.contains(&wanted.resource)
         })
     }
@@ -224,8 +227,9 @@ impl Relations {
         let both_ways = order.kind == Some(OrderKind::Serialize);
         let symmetrical = order.symmetrical.unwrap_or(!both_ways);
         if let (Some(first), Some(then)) = (&order.first, &order.then) {
-            let first_action = order.first_action.clone().unwrap_or_else(|| "start".into());
-            let then_action = order.then_action.clone().unwrap_or_else(|| first_action.clone());
+            let first_action =
+                order.first_action.as_deref().map_or(OpKind::Start, OpKind::from_name);
+            let then_action = order.then_action.as_deref().map_or(first_action, OpKind::from_name);
             let rule = Rule {
                 first: members_of(config, first),
                 first_action,
@@ -234,11 +238,11 @@ impl Relations {
             };
             self.add_rule(rule, symmetrical, both_ways);
         }
-        let mut before: Option<(Vec<Text>, Text)> = None;
+        let mut before: Option<(Vec<Text>, OpKind)> = None;
         for set in &order.sets {
-            let action = set.action.clone().unwrap_or_else(|| "start".into());
-            let all = self.add_set(config, set, &action, symmetrical, both_ways);
-            if let Some((first, first_action)) = before.replace((all.clone(), action.clone())) {
+            let action = set.action.as_deref().map_or(OpKind::Start, OpKind::from_name);
+            let all = self.add_set(config, set, action, symmetrical, both_ways);
+            if let Some((first, first_action)) = before.replace((all.clone(), action)) {
                 let rule = Rule { first, first_action, then: all, then_action: action };
                 self.add_rule(rule, symmetrical, both_ways);
             }
@@ -250,7 +254,7 @@ impl Relations {
         &mut self,
         config: &Config,
         set: &ResourceSet,
-        action: &Text,
+        action: OpKind,
         symmetrical: bool,
         both_ways: bool,
     ) -> Vec<Text> {
@@ -259,9 +263,9 @@ impl Relations {
             for two in parts.windows(2) {
                 let rule = Rule {
                     first: two[0].clone(),
-                    first_action: action.clone(),
+                    first_action: action,
                     then: two[1].clone(),
-                    then_action: action.clone(),
+                    then_action: action,
                 };
                 self.add_rule(rule, symmetrical, both_ways);
             }
@@ -273,19 +277,19 @@ impl Relations {
         if both_ways {
             self.rules.push(Rule {
                 first: rule.then.clone(),
-                first_action: rule.then_action.clone(),
+                first_action: rule.then_action,
                 then: rule.first.clone(),
-                then_action: rule.first_action.clone(),
+                then_action: rule.first_action,
             });
         }
         if let (true, Some(undo_first), Some(undo_then)) =
-            (symmetrical, opposite_action(&rule.first_action), opposite_action(&rule.then_action))
+            (symmetrical, rule.first_action.inverse(), rule.then_action.inverse())
         {
             self.rules.push(Rule {
                 first: rule.then.clone(),
-                first_action: undo_then.into(),
+                first_action: undo_then,
                 then: rule.first.clone(),
-                then_action: undo_first.into(),
+                then_action: undo_first,
             });
         }
         self.rules.push(rule);
@@ -293,18 +297,17 @@ impl Relations {
 }
 
 /// Whether an operation matches an ordering's action. A migration is both a start and a stop.
-fn is(operation: &str, action: &str) -> bool {
-    operation == action
-        || (matches!(operation, "migrate_to" | "migrate_from")
-            && matches!(action, "start" | "stop"))
+fn is(operation: OpKind, action: OpKind) -> bool {
+    operation == action && action != OpKind::Other
+        || (operation.is_migration() && matches!(action, OpKind::Start | OpKind::Stop))
 }
 
-pub(crate) fn comes_up(operation: &str) -> bool {
-    matches!(operation, "start" | "promote" | "migrate_to" | "migrate_from")
+pub(crate) fn comes_up(operation: OpKind) -> bool {
+    matches!(operation, OpKind::Start | OpKind::Promote | OpKind::MigrateTo | OpKind::MigrateFrom)
 }
 
-fn goes_away(operation: &str) -> bool {
-    matches!(operation, "stop" | "demote" | "migrate_to" | "migrate_from")
+fn goes_away(operation: OpKind) -> bool {
+    matches!(operation, OpKind::Stop | OpKind::Demote | OpKind::MigrateTo | OpKind::MigrateFrom)
 }
 
 fn counts_capacity(config: &Config) -> bool {

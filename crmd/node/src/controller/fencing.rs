@@ -1,0 +1,274 @@
+//! The nodes that are being fenced, and the guard that keeps the fencing of live members from costing quorum.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use rota_fencing::HistoryEntry;
+use rota_ids::{Moment, NodeId, NodeName, Text};
+use rota_replica::Members;
+use rota_transition::{Action, Executor, Task};
+
+use super::MemberHealth;
+use super::transitions::is_fencing;
+use crate::cib;
+use crate::limits::MAY_HAVE_HIT;
+use crate::state::{ClusterState, FIRST_REMOTE};
+
+/// The nodes that are being fenced.
+#[derive(Default)]
+pub(super) struct FencingTargets {
+    /// Scheduled by a transition, and not confirmed yet.
+    scheduled: BTreeSet<NodeName>,
+    /// The targets of the manual requests that are being executed.
+    manual: BTreeSet<NodeName>,
+    /// Recently cancelled fencing, which may still take effect.
+    cancelled_at: BTreeMap<NodeName, Moment>,
+    /// A node that was fenced in the current transition. That cleared its failures without an abort, so the scheduler
+    /// runs again when the transition completes.
+    fenced_in_transition: Option<NodeId>,
+}
+
+impl FencingTargets {
+    pub fn scheduled(&self) -> &BTreeSet<NodeName> {
+        &self.scheduled
+    }
+
+    /// The nodes that may lose power at any moment.
+    pub fn iter(&self) -> impl Iterator<Item = &NodeName> {
+        self.scheduled.iter().chain(&self.manual).chain(self.cancelled_at.keys())
+    }
+
+    pub fn schedule(&mut self, target: NodeName) {
+        self.scheduled.insert(target);
+    }
+
+    pub fn confirm(&mut self, target: &NodeName, id: Option<NodeId>, is_in_transition: bool) {
+        if is_in_transition {
+            self.fenced_in_transition = id;
+        }
+        self.scheduled.remove(target);
+    }
+
+    /// Returns the node that the ending transition has fenced.
+    pub fn end_transition(&mut self) -> Option<NodeId> {
+        self.fenced_in_transition.take()
+    }
+
+    /// Records which nodes are being fenced on request. A cancelled power-off may still take effect.
+    pub fn set_manual_targets(
+        &mut self,
+        targets: BTreeSet<NodeName>,
+        health: &MemberHealth,
+        state: &ClusterState,
+        now: Moment,
+    ) {
+        let is_cancelled =
+            |it: &&NodeName| state.last_of_fencing(it).is_some_and(HistoryEntry::is_taken_back);
+        let ended =
+            self.manual.difference(&targets).filter(|it| !health.fencing_failed.contains(*it));
+        self.cancelled_at.extend(ended.filter(is_cancelled).map(|it| (it.clone(), now)));
+        self.manual = targets;
+    }
+
+    /// Cancels the scheduled fencing of the selected nodes, and returns whether there were any. A working device may
+    /// already have the command.
+    pub fn cancel(
+        &mut self,
+        is_selected: impl Fn(&NodeName) -> bool,
+        health: &MemberHealth,
+        now: Moment,
+    ) -> bool {
+        let before = self.scheduled.len();
+        let in_progress =
+            self.scheduled.difference(&health.fencing_failed).filter(|it| is_selected(it));
+        self.cancelled_at.extend(in_progress.map(|it| (it.clone(), now)));
+        self.scheduled.retain(|it| !is_selected(it));
+        self.scheduled.len() < before
+    }
+
+    /// Forgets cancelled fencing that is too old to take effect.
+    pub fn expire_cancellations(&mut self, now: Moment) {
+        self.cancelled_at.retain(|_, at| now.since(*at) < MAY_HAVE_HIT);
+    }
+
+    /// The guard for the current state.
+    pub fn quorum_guard(
+        &self,
+        dc: NodeId,
+        executor: Option<&Executor>,
+        health: &MemberHealth,
+        state: &ClusterState,
+    ) -> QuorumGuard {
+        let is_online = |(id, _): &(&NodeId, _)| state.node_state(**id).live().is_some();
+        let members = state.view.members.iter().filter(is_online);
+        let named = |(id, _): (&NodeId, _)| Some((state.name_of(*id)?.clone(), *id));
+        let mut online: BTreeMap<NodeName, NodeId> = members.filter_map(named).collect();
+        // Online remote nodes have no vote, but they too are fenced one at a time.
+        let planned = executor.into_iter().flat_map(Executor::fencing_waiting);
+        let planned = planned.filter_map(|action| action.node.as_ref());
+        let remotes = planned.chain(&self.scheduled).filter_map(|name| state.remote_named(name));
+        let remotes = remotes.filter(|remote| state.is_online(remote.node.id));
+        online.extend(remotes.map(|remote| (remote.node.name.clone(), remote.node.id)));
+        let mut alive = online.clone();
+        alive.retain(|_, id| !health.unreachable.contains(id));
+        let target = |action: &Action| match &action.task {
+            Task::Fence { target, .. } if is_fencing(action) && alive.contains_key(target) => {
+                Some(target.clone())
+            }
+            _ => None,
+        };
+        let (failed, manual) = (&health.fencing_failed, &self.manual);
+        // A target is unreachable as soon as it is off, before its fencing is committed.
+        let is_in_progress =
+            |target: &&NodeName| online.contains_key(*target) && !failed.contains(*target);
+        // The previous DC may have fenced it for the same failed stop.
+        let unconfirmed = state.lost_with_a_failed_stop().filter(|lost| !failed.contains(*lost));
+        let is_leaving = |id: &&NodeId| cib::is_asked_to_leave(&state.cib, **id);
+        let waiting = executor.into_iter().flat_map(Executor::fencing_waiting);
+        let manual_ids = manual.iter().filter(is_in_progress).filter_map(|name| online.get(name));
+        let fencing = self.scheduled.iter().chain(manual).filter(is_in_progress);
+        QuorumGuard {
+            fencing: fencing.chain(unconfirmed).cloned().collect(),
+            cancelled: self.cancelled_at.keys().filter(is_in_progress).cloned().collect(),
+            waiting: waiting.filter_map(target).collect(),
+            members: Arc::clone(&health.raft_members),
+            dc: state.name_of(dc).cloned(),
+            has_fenced: self.fenced_in_transition.is_some(),
+            not_counted: health.lagging.iter().chain(manual_ids).copied().collect(),
+            leaving: alive.values().filter(is_leaving).copied().collect(),
+            alive,
+        }
+    }
+}
+
+/// Decides whether live members may be fenced, and in which order.
+pub(super) struct QuorumGuard {
+    /// The nodes that are being fenced after a failure or on request, unless all their devices have failed.
+    fencing: BTreeSet<NodeName>,
+    /// Members whose fencing was cancelled, perhaps too late.
+    cancelled: BTreeSet<NodeName>,
+    /// Live members whose scheduled fencing has not begun.
+    waiting: BTreeSet<NodeName>,
+    alive: BTreeMap<NodeName, NodeId>,
+    /// Live members that count towards no majority, for example because they lag behind the log.
+    not_counted: BTreeSet<NodeId>,
+    /// Live members with a shutdown request.
+    leaving: BTreeSet<NodeId>,
+    /// The Raft configuration. Members beyond the seventh are learners.
+    members: Arc<Members>,
+    dc: Option<NodeName>,
+    /// The current transition has fenced a node. The same failed stop must not cost another node, and only a new
+    /// transition takes that into account.
+    has_fenced: bool,
+}
+
+impl QuorumGuard {
+    /// The guard after this member has been fenced.
+    pub fn without_member(mut self, member: &NodeName) -> Self {
+        self.alive.remove(member);
+        self
+    }
+
+    /// The members without which there would be no quorum, and the unreachable ones.
+    pub fn into_needed_members(mut self, state: &ClusterState) -> BTreeSet<Text> {
+        // A node that is being fenced does not count towards quorum.
+        let targets = self.fencing.iter().filter_map(|name| self.alive.get(name));
+        self.not_counted.extend(targets);
+        let members = state.view.members.keys().filter(|id| !state.is_lost(**id));
+        let names = members.filter_map(|id| state.name_of(*id));
+        let is_needed = |name: &&NodeName| !self.alive.contains_key(*name) || self.is_needed(name);
+        names.filter(is_needed).map(|name| name.0.clone()).collect()
+    }
+
+    /// Whether losing this live member would cost quorum.
+    pub fn is_needed(&self, target: &NodeName) -> bool {
+        let Some(lost) = self.alive.get(target).filter(|it| **it < FIRST_REMOTE) else {
+            return false;
+        };
+        let is_there = |node| self.alive.values().any(|alive| *alive == node);
+        // If the target is leaving too, leaving nodes still count: the whole cluster may be shutting down.
+        let stays = |node| self.leaving.contains(lost) || !self.leaving.contains(&node);
+        let is_left = |node| {
+            node != *lost && is_there(node) && stays(node) && !self.not_counted.contains(&node)
+        };
+        let voters = &self.members.voters;
+        // One of two voters can continue alone, unless a learner is about to become the third.
+        let is_pair = voters.len() == 2
+            && !self.members.learners.iter().any(|node| is_there(*node))
+            && voters.iter().any(|node| is_left(*node));
+        !voters.is_empty() && !is_pair && !self.members.is_quorum(is_left)
+    }
+
+    /// Whether the fencing of a live member must wait: it is needed for quorum, another live member is being fenced or
+    /// was in this transition, or it is the DC and other targets remain. A lost node is never spared.
+    pub fn must_delay(&mut self, target: &NodeName) -> bool {
+        if !self.alive.contains_key(target) {
+            return false;
+        }
+        let is_last = self.waiting.iter().all(|other| other == target);
+        let must_delay = self.has_fenced
+            || self.fencing.iter().chain(&self.cancelled).any(|other| other != target)
+            || self.is_needed(target)
+            || (self.dc.as_ref() == Some(target) && !is_last);
+        if !must_delay {
+            self.fencing.insert(target.clone());
+        }
+        must_delay
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn name(id: u32) -> NodeName {
+        NodeName(format!("n{id}").into())
+    }
+
+    /// A guard for nine members, seven of them voters, of which these are alive.
+    fn nine(alive: impl IntoIterator<Item = u32>) -> QuorumGuard {
+        let members = Members {
+            voters: (1..=7).map(NodeId).collect(),
+            learners: [8, 9].map(NodeId).into(),
+            ..Members::default()
+        };
+        QuorumGuard {
+            fencing: BTreeSet::new(),
+            cancelled: BTreeSet::new(),
+            waiting: BTreeSet::new(),
+            alive: alive.into_iter().map(|id| (name(id), NodeId(id))).collect(),
+            members: Arc::new(members),
+            dc: Some(name(1)),
+            not_counted: BTreeSet::new(),
+            leaving: BTreeSet::new(),
+            has_fenced: false,
+        }
+    }
+
+    #[test]
+    fn a_leaving_member_does_not_count_towards_quorum() {
+        let leaving = |ids: &[u32]| QuorumGuard {
+            leaving: ids.iter().copied().map(NodeId).collect(),
+            ..nine([1, 2, 3, 4, 5])
+        };
+        assert!(!leaving(&[]).is_needed(&name(5)));
+        assert!(leaving(&[2]).is_needed(&name(5)));
+        assert!(!leaving(&[2, 5]).is_needed(&name(5)), "it leaves as well");
+    }
+
+    #[test]
+    fn a_learner_does_not_count_towards_quorum() {
+        // Six of nine members, but only four of seven voters.
+        let mut guard = nine([1, 2, 3, 4, 8, 9]);
+        assert!(guard.must_delay(&name(4)));
+        assert!(!guard.must_delay(&name(9)), "nobody needs it for the quorum");
+        assert!(!nine([1, 2, 3, 4, 5]).must_delay(&name(4)));
+    }
+
+    #[test]
+    fn a_transition_fences_at_most_one_live_member() {
+        let guard = || nine([1, 2, 3, 4, 5, 6]);
+        assert!(!guard().must_delay(&name(6)));
+        assert!(QuorumGuard { has_fenced: true, ..guard() }.must_delay(&name(6)));
+    }
+}

@@ -1,0 +1,275 @@
+//! The controller's phase: when the scheduler runs, and whether its result is still usable.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use rota_cib::Cib;
+use rota_ids::{Moment, NodeName, Term, Text, WallTime};
+use rota_transition::AbortReason;
+
+use super::Desk;
+use crate::cib;
+use crate::event::{Effect, Now};
+use crate::limits::{CALM_DOWN, PLAN_PATIENCE, PLANS_IN_A_ROW};
+use crate::planner::{Lately, PlanJob, PlanMade, Ticket};
+use crate::state::ClusterState;
+use crate::story::Story;
+
+/// The controller's phase. Actions that have begun complete in every phase.
+enum Phase {
+    /// The current transition reflects all events. It may be empty or complete.
+    Executing,
+    /// A new transition is needed.
+    Aborted(Trigger),
+    /// The scheduler is computing one.
+    Scheduling(SchedulerRun),
+}
+
+/// Why the scheduler runs.
+#[derive(Clone)]
+struct Trigger {
+    reason: AbortReason,
+    /// A result was discarded since the last transition, because the desired state had changed.
+    follows_discard: bool,
+}
+
+struct SchedulerRun {
+    ticket: Ticket,
+    trigger: Trigger,
+    started_at: Moment,
+    is_reported_slow: bool,
+    input: Arc<Cib>,
+    input_change: InputChange,
+    /// The first abort during this run, which causes the next one.
+    next_reason: Option<AbortReason>,
+}
+
+impl SchedulerRun {
+    fn retry_trigger(&self) -> Trigger {
+        let reason = self.next_reason.as_ref().unwrap_or(&self.trigger.reason).clone();
+        Trigger { reason, ..self.trigger }
+    }
+}
+
+/// How the scheduler's input has changed since its run began.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum InputChange {
+    Unchanged,
+    /// The result is still valid for the previous desired state.
+    DesiredState,
+    /// The actual state differs from what the run assumes.
+    ActualState,
+}
+
+impl From<&AbortReason> for InputChange {
+    fn from(reason: &AbortReason) -> Self {
+        match reason {
+            AbortReason::Configuration | AbortReason::Status | AbortReason::Time => {
+                Self::DesiredState
+            }
+            AbortReason::Membership
+            | AbortReason::ActionFailed { .. }
+            | AbortReason::Found { .. }
+            | AbortReason::UnexpectedResult { .. }
+            | AbortReason::Fenced(_)
+            | AbortReason::NotLeader => Self::ActualState,
+        }
+    }
+}
+
+/// Starts scheduler runs, and accepts or discards their results.
+pub(super) struct Scheduling {
+    phase: Phase,
+    last_ticket: Ticket,
+    last_run_at: Now,
+    /// Runs that were cancelled in a row.
+    cancelled_runs: u32,
+    consecutive_transitions: u32,
+    recheck_at: Option<WallTime>,
+    recheck_interval: Option<Duration>,
+    earlier_runs: Lately,
+    /// The nodes that the last run was not to fence: [`PlanJob::needed`] and [`PlanJob::spared`].
+    needed_for_quorum: BTreeSet<Text>,
+    exempt_from_fencing: BTreeSet<(Text, NodeName)>,
+}
+
+impl Scheduling {
+    pub fn new(term: Term, now: Now) -> Self {
+        Self {
+            phase: Phase::Aborted(Trigger {
+                reason: AbortReason::Membership,
+                follows_discard: false,
+            }),
+            last_ticket: Ticket { term, number: 0 },
+            last_run_at: now,
+            cancelled_runs: 0,
+            consecutive_transitions: 0,
+            recheck_at: None,
+            recheck_interval: None,
+            earlier_runs: Lately::default(),
+            needed_for_quorum: BTreeSet::new(),
+            exempt_from_fencing: BTreeSet::new(),
+        }
+    }
+
+    /// Whether the current transition reflects all events.
+    pub fn is_up_to_date(&self) -> bool {
+        matches!(self.phase, Phase::Executing)
+    }
+
+    pub fn is_running(&self) -> bool {
+        matches!(self.phase, Phase::Scheduling(_))
+    }
+
+    pub fn is_slow(&self) -> bool {
+        matches!(&self.phase, Phase::Scheduling(run) if run.is_reported_slow)
+    }
+
+    /// Whether a run is needed that has not started yet.
+    pub fn is_run_requested(&self) -> bool {
+        match &self.phase {
+            Phase::Executing => false,
+            Phase::Aborted(_) => true,
+            Phase::Scheduling(run) => run.next_reason.is_some(),
+        }
+    }
+
+    /// Requests a run. Of several reasons, the first is kept.
+    pub fn request_run(&mut self, reason: AbortReason) {
+        match &mut self.phase {
+            Phase::Executing => {
+                self.phase = Phase::Aborted(Trigger { reason, follows_discard: false })
+            }
+            Phase::Aborted(_) => {}
+            Phase::Scheduling(run) => {
+                run.next_reason.get_or_insert(reason);
+            }
+        }
+    }
+
+    pub fn record_input_change(&mut self, change: InputChange) {
+        if let Phase::Scheduling(run) = &mut self.phase {
+            run.input_change = run.input_change.max(change);
+        }
+    }
+
+    /// Whether a time-based recheck is due. If so, its deadline is cleared.
+    pub fn take_due_recheck(&mut self, now: Now) -> bool {
+        let elapsed = now.moment.since(self.last_run_at.moment);
+        // If the clock went back, an expired ban may apply again.
+        let is_due = self.recheck_at.is_some_and(|at| now.wall >= at)
+            || self.recheck_interval.is_some_and(|interval| elapsed >= interval)
+            || now.wall < self.last_run_at.wall;
+        if is_due {
+            self.recheck_at = None;
+        }
+        is_due
+    }
+
+    /// Whether the current transition exempts a node from fencing that is no longer exempt.
+    pub fn has_outdated_exemption(
+        &self,
+        needed_now: impl FnOnce() -> BTreeSet<Text>,
+        state: &ClusterState,
+    ) -> bool {
+        let (needed, exempt) = (&self.needed_for_quorum, &self.exempt_from_fencing);
+        self.is_up_to_date()
+            && (!needed.is_empty() && !needed.is_subset(&needed_now())
+                || !exempt.is_empty() && !exempt.is_subset(&state.spared()))
+    }
+
+    /// The ticket for a run, if one is needed and the rate limit allows it.
+    pub fn poll_due_run(&mut self, now: Moment) -> Option<Ticket> {
+        if now.since(self.last_run_at.moment) >= CALM_DOWN {
+            self.consecutive_transitions = 0;
+        }
+        let is_due = self.consecutive_transitions < PLANS_IN_A_ROW
+            && matches!(self.phase, Phase::Aborted(_));
+        is_due.then_some(Ticket { number: self.last_ticket.number + 1, ..self.last_ticket })
+    }
+
+    /// Starts the run that [`Self::poll_due_run`] has issued a ticket for.
+    pub fn start_run(&mut self, job: PlanJob, desk: &mut Desk<'_>) {
+        debug_assert!(matches!(self.phase, Phase::Aborted(_)) && job.ticket > self.last_ticket);
+        let Phase::Aborted(trigger) = &self.phase else { return };
+        self.phase = Phase::Scheduling(SchedulerRun {
+            ticket: job.ticket,
+            trigger: trigger.clone(),
+            started_at: desk.now.moment,
+            is_reported_slow: false,
+            input: Arc::clone(&job.cib),
+            input_change: InputChange::Unchanged,
+            next_reason: None,
+        });
+        self.last_ticket = job.ticket;
+        self.last_run_at = desk.now;
+        self.needed_for_quorum.clone_from(&job.needed);
+        self.exempt_from_fencing.clone_from(&job.spared);
+        desk.todo.push(Effect::Plan(Box::new(job.after(self.earlier_runs.clone()))));
+    }
+
+    /// Abandons a slow scheduler run whose input has changed; the next [`Effect::Plan`] cancels it. The
+    /// time allowed doubles with each, so that a large and busy cluster still gets a transition.
+    pub fn cancel_stuck_run(&mut self, now: Moment) {
+        let allowed = PLAN_PATIENCE.saturating_mul(1 << self.cancelled_runs.min(8));
+        if let Phase::Scheduling(run) = &self.phase
+            && run.input_change != InputChange::Unchanged
+            && now.since(run.started_at) >= allowed
+        {
+            self.cancelled_runs += 1;
+            self.phase = Phase::Aborted(run.retry_trigger());
+        }
+    }
+
+    /// Reports a slow scheduler run once.
+    pub fn report_slow_run(&mut self, desk: &mut Desk<'_>) {
+        if let Phase::Scheduling(run) = &mut self.phase
+            && !run.is_reported_slow
+            && desk.now.moment.since(run.started_at) >= PLAN_PATIENCE
+        {
+            run.is_reported_slow = true;
+            desk.todo.push(Effect::Tale(Story::PlanIsSlow { since: PLAN_PATIENCE }));
+        }
+    }
+
+    /// Ends the run. If its result is to be executed, returns the run's input and reason.
+    pub fn finish_run(
+        &mut self,
+        result: &PlanMade,
+        may_act: bool,
+        cib: &Cib,
+    ) -> Option<(Arc<Cib>, AbortReason)> {
+        let Phase::Scheduling(run) = &mut self.phase else { return None };
+        if run.ticket != result.ticket {
+            return None;
+        }
+        self.earlier_runs = result.lately.clone();
+        self.cancelled_runs = 0;
+        let is_usable = match run.input_change {
+            InputChange::Unchanged => true,
+            // Constant edits must not starve the cluster. A change of management settings always discards the result,
+            // though: a resource that it stopped would stay stopped.
+            InputChange::DesiredState => {
+                std::mem::replace(&mut run.trigger.follows_discard, true)
+                    && cib::management_change(&run.input, cib).is_none()
+            }
+            InputChange::ActualState => false,
+        };
+        if !is_usable || !may_act {
+            self.phase = Phase::Aborted(run.retry_trigger());
+            return None;
+        }
+        let accepted = (Arc::clone(&run.input), run.trigger.reason.clone());
+        self.phase = match run.next_reason.take() {
+            Some(reason) => Phase::Aborted(Trigger { reason, follows_discard: false }),
+            None => Phase::Executing,
+        };
+        self.consecutive_transitions += 1;
+        self.recheck_interval = result.recheck_every;
+        if let Ok(graph) = &result.graph {
+            self.recheck_at = graph.recheck_at.map(WallTime);
+        }
+        Some(accepted)
+    }
+}

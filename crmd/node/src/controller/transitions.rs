@@ -1,0 +1,382 @@
+//! The current transition, and the unfinished work of earlier ones.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use rota_cib::Cib;
+use rota_executor::notices::{Notices, UnitName};
+use rota_executor::order::OrderTask;
+use rota_ids::{NodeName, OpKind, Term, Text};
+use rota_transition::{
+    Action, ActionId, Executor, FenceAction, Graph, InUnit, Part, Progress, ResourceOp, Task,
+};
+
+use super::requests::InFlightRequest;
+use super::{Doing, Relations};
+use crate::cib;
+use crate::planner::relations::comes_up;
+use crate::planner::{PlanMade, Reasons, Refusal};
+use crate::state::ClusterState;
+
+/// An action of a transition of this term.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct ActionRef {
+    pub transition: u64,
+    pub action: ActionId,
+}
+
+/// The unfinished part of a replaced transition. Its actions are renumbered.
+struct Remainder {
+    transition: u64,
+    executor: Executor,
+    new_ids: BTreeMap<ActionId, ActionId>,
+    original_ids: BTreeMap<ActionId, ActionId>,
+}
+
+/// The transitions of this term that still have work to do.
+#[derive(Default)]
+pub(super) struct Transitions {
+    current_number: u64,
+    /// Absent before the first transition, and if the checker rejected every graph.
+    current: Option<Executor>,
+    /// Oldest first.
+    remainders: Vec<Remainder>,
+    /// The CIB whose management settings the scheduled actions respect.
+    scheduled_cib: Option<Arc<Cib>>,
+    relations: Relations,
+    reasons: Reasons,
+    /// Shown while the current transition replaces one that the checker rejected.
+    rejection_warning: Option<Text>,
+    /// Newly promoted instances that get the best promotion score until their first monitor completes.
+    unconfirmed_promotions: BTreeSet<(NodeName, Text)>,
+    /// All members shut down together, as the last step. If they left one by one, the last would have no quorum to
+    /// record their clean shutdown, and would be fenced after the next start.
+    is_cluster_shutdown: bool,
+    /// The transition in which each node's last incarnation ended.
+    down_in_transition: BTreeMap<NodeName, u64>,
+}
+
+impl Transitions {
+    pub fn current_number(&self) -> u64 {
+        self.current_number
+    }
+
+    pub fn current_executor(&self) -> Option<&Executor> {
+        self.current.as_ref()
+    }
+
+    pub fn relations(&self) -> &Relations {
+        &self.relations
+    }
+
+    pub fn reasons(&self) -> &Reasons {
+        &self.reasons
+    }
+
+    pub const fn rejection_warning(&self) -> Option<&Text> {
+        self.rejection_warning.as_ref()
+    }
+
+    pub fn is_cluster_shutdown(&self) -> bool {
+        self.is_cluster_shutdown
+    }
+
+    /// The numbers and executors of the replaced transitions, oldest first.
+    pub fn remainders(&self) -> impl Iterator<Item = (u64, &Executor)> {
+        self.remainders.iter().map(|it| (it.transition, &it.executor))
+    }
+
+    pub fn has_remainders(&self) -> bool {
+        !self.remainders.is_empty()
+    }
+
+    pub fn drop_finished_remainders(&mut self) {
+        self.remainders.retain(|it| !it.executor.is_finished());
+    }
+
+    fn remainder(&self, transition: u64) -> Option<&Remainder> {
+        self.remainders.iter().find(|it| it.transition == transition)
+    }
+
+    /// The actions that are in flight or certain to run, oldest first.
+    pub fn begun_actions(&self) -> impl Iterator<Item = &Action> {
+        self.remainders
+            .iter()
+            .map(|it| &it.executor)
+            .chain(&self.current)
+            .flat_map(Executor::under_way)
+    }
+
+    /// Retires the current transition, keeping the work that has begun, and takes over the description of the next.
+    pub fn replace_current(&mut self, result: &mut PlanMade, input: Arc<Cib>) {
+        let transition = self.current_number;
+        debug_assert!(self.remainders.iter().all(|it| it.transition < transition));
+        if let Some(carried) = self.current.take().and_then(Executor::into_carried) {
+            let original_ids =
+                carried.ids.iter().map(|(original, new)| (*new, *original)).collect();
+            self.remainders.push(Remainder {
+                transition,
+                executor: carried.executor,
+                new_ids: carried.ids,
+                original_ids,
+            });
+        }
+        self.current_number += 1;
+        self.scheduled_cib = Some(input);
+        self.relations = std::mem::take(&mut result.relations);
+        self.reasons = std::mem::take(&mut result.reasons);
+        self.unconfirmed_promotions = std::mem::take(&mut result.settling);
+        self.rejection_warning = result.refusal.as_ref().map(Refusal::warning);
+    }
+
+    /// Installs the executor after [`Self::replace_current`].
+    pub fn set_executor(&mut self, executor: Executor, state: &ClusterState) {
+        debug_assert!(self.current.is_none(), "the previous transition is retired first");
+        self.is_cluster_shutdown = shuts_down_all_members(executor.graph(), state);
+        self.current = Some(executor);
+    }
+
+    /// Forgets the promotions that a monitor has confirmed. Returns whether there were any.
+    pub fn confirm_promotions(&mut self, is_confirmed: impl Fn(&NodeName, &Text) -> bool) -> bool {
+        let before = self.unconfirmed_promotions.len();
+        self.unconfirmed_promotions.retain(|(node, resource)| !is_confirmed(node, resource));
+        self.unconfirmed_promotions.len() < before
+    }
+
+    /// The executor of the current transition or of a remainder.
+    pub fn executor_of(&self, transition: u64) -> Option<&Executor> {
+        if transition == self.current_number {
+            return self.current.as_ref();
+        }
+        self.remainder(transition).map(|it| &it.executor)
+    }
+
+    /// Calls `update` with the executor of one transition, and with all other transitions.
+    pub fn update_executor(&mut self, transition: u64, update: impl FnOnce(&mut Executor, &Self)) {
+        if let Some(mut executor) = self.current.take_if(|_| transition == self.current_number) {
+            update(&mut executor, self);
+            self.current = Some(executor);
+        } else if let Some(index) =
+            self.remainders.iter().position(|it| it.transition == transition)
+        {
+            let mut remainder = self.remainders.remove(index);
+            update(&mut remainder.executor, self);
+            self.remainders.insert(index, remainder);
+        }
+    }
+
+    /// Looks up an action by its executor's ID, and returns it with its ID in the original graph.
+    pub fn resolve_action(&self, transition: u64, id: ActionId) -> Option<(Action, ActionRef)> {
+        let found = self.executor_of(transition)?.graph().action(id)?.clone();
+        let action =
+            self.remainder(transition).map_or(Some(id), |it| it.original_ids.get(&id).copied())?;
+        Some((found, ActionRef { transition, action }))
+    }
+
+    /// The ID under which an action's executor knows it.
+    pub fn executor_action_id(&self, action_ref: ActionRef) -> Option<ActionId> {
+        self.remainder(action_ref.transition)
+            .map_or(Some(action_ref.action), |it| it.new_ids.get(&action_ref.action).copied())
+    }
+
+    pub fn in_flight_action(&self, action_ref: ActionRef) -> Option<&Action> {
+        let executor = self.executor_of(action_ref.transition)?;
+        let action = executor.graph().action(self.executor_action_id(action_ref)?)?;
+        (executor.progress(action.id) == Some(Progress::InFlight)).then_some(action)
+    }
+
+    /// The in-flight fencing actions of the current transition.
+    pub fn fencing_in_flight(&self) -> impl Iterator<Item = (&NodeName, &Action)> {
+        let in_flight = self.current.iter().flat_map(Executor::fencing_in_flight);
+        in_flight.filter_map(|action| match &action.task {
+            Task::Fence { target, .. } if is_fencing(action) => Some((target, action)),
+            _ => None,
+        })
+    }
+
+    /// The `migrate_from` that follows the `migrate_to` at `action_ref`.
+    pub fn find_migrate_from(&self, resource: &Text, action_ref: ActionRef) -> Option<&ResourceOp> {
+        let mut actions = self.executor_of(action_ref.transition)?.graph().actions.iter();
+        actions.find_map(|action| match &action.task {
+            Task::Resource(op)
+                if op.kind() == OpKind::MigrateFrom && op.key.resource == *resource =>
+            {
+                Some(&**op)
+            }
+            _ => None,
+        })
+    }
+
+    /// The notifications to send after this action.
+    pub fn post_notifications(
+        &self,
+        action: &Action,
+        action_ref: ActionRef,
+        term: Term,
+    ) -> Option<Box<Notices>> {
+        let (Task::Resource(step), Some(at)) = (&action.task, action.unit) else { return None };
+        if at.part != Part::Main {
+            return None;
+        }
+        let executor = self.executor_of(action_ref.transition)?;
+        let after = Some(InUnit { unit: at.unit, part: Part::After });
+        let is_recipient = |other: &Action| match executor.progress(other.id) {
+            // A lost node is not waited for, but it may return soon in the same incarnation.
+            Some(Progress::Done) => other.node.as_ref().is_some_and(|node| {
+                self.down_in_transition
+                    .get(node)
+                    .is_none_or(|number| *number < action_ref.transition)
+            }),
+            progress => progress.is_some_and(|progress| !progress.is_over()),
+        };
+        let recipients = executor.graph().actions.iter().filter_map(|other| match &other.task {
+            Task::Resource(op)
+                if other.unit == after && op.is_notification() && is_recipient(other) =>
+            {
+                Some((other.node.clone()?, (**op).clone()))
+            }
+            _ => None,
+        });
+        let unit = UnitName { term, transition: action_ref.transition, unit: at.unit };
+        Notices::new(unit, step, recipients).map(Box::new)
+    }
+
+    /// Withdraws announced actions that have not begun, if management settings have changed, and returns whether they
+    /// have. A resource that was stopped now would stay stopped during maintenance.
+    pub fn withdraw_unmanaged(&mut self, cib: &Arc<Cib>) -> bool {
+        let previous = self.scheduled_cib.as_ref().filter(|it| !Arc::ptr_eq(it, cib));
+        let Some(change) = previous.and_then(|it| cib::management_change(it, cib)) else {
+            return false;
+        };
+        for executor in
+            self.remainders.iter_mut().map(|it| &mut it.executor).chain(&mut self.current)
+        {
+            executor.hold_off(&|action| {
+                node_operation(action).is_some_and(|it| change.concerns(&it.resource))
+            });
+        }
+        self.scheduled_cib = Some(Arc::clone(cib));
+        true
+    }
+
+    /// Withdraws the activations in other transitions that depend on a failed request. Within its own transition, the
+    /// graph does that.
+    pub fn withdraw_dependents(&mut self, request: &InFlightRequest, state: &ClusterState) {
+        let Some(failed) = request.node_operation(state) else { return };
+        if matches!(&request.order.task, OrderTask::Run(op) if op.is_notification()) {
+            return;
+        }
+        let relations = &self.relations;
+        let is_dependent = |action: &Action| {
+            node_operation(action)
+                .is_some_and(|it| comes_up(it.kind()) && relations.must_wait(&it, &failed))
+        };
+        let is_later = |transition| {
+            request.action_ref.is_none_or(|action_ref| action_ref.transition < transition)
+        };
+        let remainders =
+            self.remainders.iter_mut().filter(|remainder| is_later(remainder.transition));
+        let current = self.current.iter_mut().filter(|_| is_later(self.current_number));
+        for executor in remainders.map(|remainder| &mut remainder.executor).chain(current) {
+            executor.hold_off(&is_dependent);
+        }
+    }
+
+    /// Starts no more actions on a lost node. If it `is_down`, none of its actions is in flight either. Returns whether
+    /// a new transition is needed.
+    pub fn exclude_node(&mut self, node: &NodeName, is_down: bool) -> bool {
+        if is_down {
+            self.down_in_transition.insert(node.clone(), self.current_number);
+        }
+        let mut must_abort = false;
+        for remainder in &mut self.remainders {
+            // The current transition assumes that this work completes.
+            must_abort |= remainder.executor.lose(node, is_down).is_broken;
+        }
+        if let Some(executor) = &mut self.current {
+            must_abort |= executor.lose(node, is_down).is_missed;
+        }
+        must_abort
+    }
+
+    /// Whether the shutdown of all members is all that is left of the current transition.
+    pub fn only_cluster_shutdown_remains(&self) -> bool {
+        // A shutdown that a failed stop has blocked is no longer waiting.
+
+        self.current.as_ref().filter(|_| self.is_cluster_shutdown).is_some_and(|executor| {
+            let leaves = |action: &&Action| action.task == Task::Shutdown;
+            executor.in_flight().next().is_none()
+                && executor.waiting().all(|action| leaves(&action))
+                && executor.waiting().count()
+                    == executor.graph().actions.iter().filter(leaves).count()
+        })
+    }
+
+    /// Whether the scheduler must run again after the current transition. That is so if the transition removed history
+    /// or failures, or only stopped a resource, which may be placeable once it is stopped.
+    pub fn needs_follow_up(&self, cib: &Cib) -> bool {
+        let actions = || self.current.iter().flat_map(|executor| &executor.graph().actions);
+        let begins = |op: &ResourceOp| matches!(op.kind(), OpKind::Start | OpKind::MigrateFrom);
+        let begun: BTreeSet<&Text> = actions()
+            .filter_map(|action| match &action.task {
+                Task::Resource(op) if begins(op) => Some(&op.resource),
+                _ => None,
+            })
+            .collect();
+        let promoted: BTreeSet<&str> = actions()
+            .filter_map(|action| match &action.task {
+                Task::Resource(op) if op.kind() == OpKind::Promote => Some(op.leaf()),
+                _ => None,
+            })
+            .collect();
+        // A blocked start of another instance prevents promotion, so a promotion may follow the last start.
+        let may_rise = |op: &ResourceOp| op.is_promotable() && !promoted.contains(op.leaf());
+        let failed: BTreeSet<_> = cib::recorded_failures(cib).collect();
+        actions().any(|action| match (&action.task, &action.node) {
+            (Task::Cancel { .. } | Task::ClearFailures { .. } | Task::DeleteHistory { .. }, _) => {
+                true
+            }
+            (Task::Resource(op), Some(node)) => match op.kind() {
+                OpKind::Start => may_rise(op) || failed.contains(&(&node.0, &op.resource)),
+                // After its demotion, an instance may retry a failed promotion if no other is eligible.
+                OpKind::Demote => may_rise(op) && failed.contains(&(&node.0, &op.resource)),
+                // A probed orphan is deleted from the history next. A probe can also end a failure
+                // that has blocked other actions.
+                OpKind::Monitor if op.is_probe => {
+                    op.digests.start.is_empty() || failed.contains(&(&node.0, &op.resource))
+                }
+                // The migrated resource has yet to apply a changed parameter.
+                OpKind::MigrateFrom => op.digests.all != op.digests.start,
+                // A failure that waited for this stop may expire now.
+                OpKind::Stop => {
+                    !begun.contains(&op.resource) || failed.contains(&(&node.0, &op.resource))
+                }
+                _ => false,
+            },
+            _ => false,
+        })
+    }
+}
+
+/// Whether a transition shuts down all of several members. A node with a failed stop stays, and the others leave
+/// without it.
+fn shuts_down_all_members(graph: &Graph, state: &ClusterState) -> bool {
+    let goes = |name| {
+        let mut actions = graph.actions.iter();
+        actions.any(|action| action.task == Task::Shutdown && action.node.as_ref() == Some(name))
+    };
+    let members = &state.view.members;
+    members.len() > 1 && members.keys().all(|node| state.name_of(*node).is_some_and(goes))
+}
+
+pub(super) fn node_operation(action: &Action) -> Option<Doing> {
+    match (&action.task, &action.node) {
+        (Task::Resource(op), Some(node)) => Some(Doing::of(op, node)),
+        _ => None,
+    }
+}
+
+/// Whether an action fences a node, as opposed to unfencing it.
+pub(super) fn is_fencing(action: &Action) -> bool {
+    matches!(action.task, Task::Fence { action, .. } if action != FenceAction::On)
+}

@@ -1,0 +1,131 @@
+//! Decides whether an action must wait for something outside its transition.
+
+use std::cell::RefCell;
+use std::collections::BTreeSet;
+
+use rota_executor::Instance;
+use rota_ids::{Moment, NodeId, NodeName, OpKind, Text, leaf};
+use rota_transition::{Action, ResourceOp, Task};
+
+use super::Doing;
+use super::fencing::QuorumGuard;
+use super::lost_dependencies::LostDependencies;
+use super::requests::Requests;
+use super::throttle::Throttle;
+use super::transitions::{Transitions, is_fencing, node_operation};
+use crate::planner::relations::comes_up;
+use crate::state::ClusterState;
+use crate::table::Key;
+
+/// The conditions that delay the ready actions of one transition.
+pub(super) struct WaitConditions<'a> {
+    pub other_transitions: &'a Transitions,
+    pub requests: &'a Requests,
+    pub throttle: &'a Throttle,
+    pub state: &'a ClusterState,
+    pub now: Moment,
+    pub concurrent: Vec<Doing>,
+    pub lost_dependencies: LostDependencies<'a>,
+    /// Nodes that may not shut down yet.
+    pub migration_targets: BTreeSet<NodeName>,
+    pub guard: RefCell<QuorumGuard>,
+    /// Collects the resources and nodes whose actions wait until time passes or a node returns.
+    pub delayed: RefCell<BTreeSet<Text>>,
+}
+
+impl WaitConditions<'_> {
+    /// Whether this action must wait for now.
+    pub fn must_wait(&self, action: &Action) -> bool {
+        match &action.task {
+            Task::Resource(op) => {
+                let Some(doing) = node_operation(action) else { return false };
+                let relations = self.other_transitions.relations();
+                if self.concurrent.iter().any(|other| relations.must_wait(&doing, other)) {
+                    return true;
+                }
+                if self.must_defer(op, &doing.node) {
+                    return true;
+                }
+                let is_slowed = self.throttle.must_wait(&op.key, &doing.node, self.now);
+                let is_held = is_slowed || self.lost_dependencies.blocking_node(action).is_some();
+                if is_held {
+                    self.delayed.borrow_mut().insert(op.key.resource.clone());
+                }
+                is_held
+            }
+            Task::ClearFailures { resource, .. }
+            | Task::DeleteHistory { resource, .. }
+            | Task::LiftShutdownLock { resource } => self.concurrent.iter().any(|other| {
+                other.resource == leaf(resource) && Some(&other.node) == action.node.as_ref()
+            }),
+            Task::Shutdown => {
+                let member = action.node.as_ref().and_then(|n| self.state.node_named(n));
+                action.node.iter().any(|node| self.migration_targets.contains(node))
+                    || self.other_transitions.is_cluster_shutdown()
+                        && member.is_none_or(|it| self.state.remote(it.id).is_none())
+                    || member.is_some_and(|member| self.is_busy(member.id, &member.name))
+            }
+            Task::Fence { target, .. } if is_fencing(action) => {
+                let must_wait = self.guard.borrow_mut().must_delay(target);
+                if must_wait {
+                    self.delayed.borrow_mut().insert(target.0.clone());
+                }
+                must_wait
+            }
+            Task::Fence { .. }
+            | Task::Pseudo { .. }
+            | Task::Cancel { .. }
+            | Task::Maintenance { .. } => false,
+        }
+    }
+
+    /// Whether an action waits for something that ends without the DC.
+    fn must_defer(&self, op: &ResourceOp, node: &NodeName) -> bool {
+        // A new resource may be a deleted one under another name, so a probe would see that action
+        // half done.
+        let is_orphan_action = |other: &Doing| {
+            (other.node == *node || other.kind() == OpKind::MigrateTo)
+                && other.kind() != OpKind::Monitor
+                && other.resource != op.leaf()
+                && op.class != "stonith"
+                && !self.other_transitions.relations().is_configured(&other.resource)
+        };
+        op.is_probe && self.concurrent.iter().any(is_orphan_action)
+            || comes_up(op.kind())
+                && (self.state.unregistered().next().is_some()
+                    || waits_for_guest_stop(op, &self.concurrent, self.state))
+    }
+
+    /// Whether a node has outstanding results. It cannot leave yet, because a result may show an active resource.
+    fn is_busy(&self, node: NodeId, name: &NodeName) -> bool {
+        let mut remainder = self.other_transitions.remainders();
+        self.requests.iter().any(|request| request.node == node)
+            || remainder
+                .any(|(_, executor)| executor.under_way().any(|a| a.performer() == Some(name)))
+    }
+}
+
+/// What the actions of `transition` may have to wait for: the remaining work of earlier transitions, requests without a
+/// transition, and the in-flight actions of later ones. Later actions that have not begun wait for the earlier instead.
+pub(super) fn concurrent_operations(
+    transition: u64,
+    transitions: &Transitions,
+    requests: &Requests,
+    state: &ClusterState,
+) -> Vec<Doing> {
+    let earlier = transitions.remainders().filter(|(number, _)| *number < transition);
+    let earlier = earlier.flat_map(|(_, executor)| executor.under_way()).filter_map(node_operation);
+    let later = requests
+        .iter()
+        .filter(|request| request.action_ref.is_none_or(|it| it.transition > transition));
+    earlier.chain(later.filter_map(|request| request.node_operation(state))).collect()
+}
+
+/// Whether the resource may be active in a guest whose parent is being stopped, which will end it.
+fn waits_for_guest_stop(op: &ResourceOp, under_way: &[Doing], state: &ClusterState) -> bool {
+    let stops = under_way.iter().filter(|it| it.kind() == OpKind::Stop);
+    stops.filter_map(|it| state.guest_in(&it.resource)).any(|node| {
+        let key = Key { node, name: op.resource.clone() };
+        state.table().and_then(|table| table.get(&key)).is_some_and(Instance::may_be_active)
+    })
+}
