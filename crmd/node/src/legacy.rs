@@ -2,7 +2,7 @@
 //!
 //! **Frozen.** It replays the stores of earlier releases and runs clusters whose upgrade is not
 //! finalized, so any change of behaviour would make replicas diverge. Once the instance table is
-//! active its side tables and its executor are empty, and its hooks do nothing.
+//! active its side tables and its executor are empty.
 
 mod book;
 mod execution;

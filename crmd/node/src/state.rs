@@ -3,8 +3,9 @@
 //! [`ClusterState::apply`] is pure and deterministic. It makes no decisions about resources: it records decisions and
 //! observations, and reports what changed.
 //!
-//! The state consists of parts, one per module, and each field is changed only by its part. Where the fields are public,
-//! the part borrows them: its own mutably, and those that it consults immutably. `rules` routes each entry to the parts.
+//! The state consists of parts, one per module. The current rules change a field only through its part. Where the
+//! fields are public, the part borrows them: its own mutably, and those that it consults immutably. `rules` routes each
+//! entry to the parts.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -46,6 +47,7 @@ pub use attributes::{Dampened, PrivateAttributes};
 pub use credentials::NO_SUCH_TOKEN;
 use deduplication::{Deduplication, Seen};
 pub use digest::DigestJob;
+pub use error::ResumeError;
 pub(crate) use error::{ApplyError, LinkError, RemoteError};
 use fencing_cost::FencingCosts;
 use instances::{HostEvent, InstanceReader, Instances};

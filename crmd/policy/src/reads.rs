@@ -2,6 +2,8 @@
 //!
 //! Agents may write attributes on every monitor, and scheduling for each would be wasteful. In doubt, an attribute
 //! counts: an extra run costs only time, while a missed one can cost a service.
+//!
+//! The engine has its own copy, in `state/rules/scheduled_attributes.rs`. Add a new attribute to both.
 
 use rota_cib::Cib;
 use rota_cib::constraint::Constraint;

@@ -60,7 +60,9 @@ fn history_markers_and_side_tables_are_used_only_by_legacy_code() {
     let mut found = Vec::new();
     for source in sources(&top().join("crmd")) {
         let is_exempt = source.name.contains("/legacy") || source.name.ends_with("/marks.rs");
-        if !source.name.contains("/src/") || is_exempt {
+        // The node lifecycle owns the first six tables, as a projection of its records.
+        let is_owner = source.name == "crmd/node/src/state/lifecycle.rs";
+        if is_owner || !source.name.contains("/src/") || is_exempt {
             continue;
         }
         let text: String =

@@ -4,6 +4,7 @@
 #![cfg(test)]
 
 mod extensible;
+mod frozen_rules;
 mod layers;
 mod layout;
 mod links;

@@ -75,7 +75,9 @@ impl<S: LogStore> Node<S> {
             _ => return Err(RestoreError::CopyChanged),
         }
         let end = beyond_lost_log(at);
-        let state = saved.resumed(members, end.index.0, now.wall).map_err(RestoreError::Invalid)?;
+        let state = saved
+            .resumed(members, end.index.0, now.wall)
+            .map_err(|error| RestoreError::Invalid(error.to_string().into()))?;
         let invalid =
             |error: &dyn std::error::Error| RestoreError::Invalid(error.to_string().into());
         let snapshot = state.encode().map_err(|error| invalid(&error))?;

@@ -131,7 +131,7 @@ impl<'a> Attributes<'a> {
         }
     }
 
-    /// Drops the feature levels that new daemons' predecessors announced: they may run another release.
+    /// Drops the announced feature level of each node with a new daemon, which may be of another release.
     pub fn on_membership(&mut self, change: &ViewChange) {
         for (node, _) in change.joined.iter().chain(&change.restarted) {
             if let Some(values) =
@@ -148,8 +148,7 @@ impl<'a> Attributes<'a> {
         self.dampened.values_mut().for_each(|attribute| drop(attribute.waiting.remove(&node)));
     }
 
-    /// # Errors
-    /// When a CIB document could not hold the value; some of them show it.
+    /// Fails if the value is not valid in XML, because some CIB queries show private attributes.
     fn write_private(
         &mut self,
         node: NodeId,

@@ -6,6 +6,7 @@ use rota_cib::change::Refused;
 use rota_ids::{BadNodeName, NodeId, NodeName, Text};
 use rota_instance::Role;
 use rota_membership::LINKS_MAX;
+use rota_protocol::refusal::{Refusal, RefusalKind};
 
 use super::NO_SUCH_TOKEN;
 use crate::protocol::timing::{LOST_AFTER_MAX, LOST_AFTER_MIN};
@@ -199,6 +200,29 @@ pub(crate) enum RemoteError {
     NewerDaemonConnected,
     #[error("the cluster has not started the resource that this guest runs in")]
     GuestNotStarted,
+}
+
+/// Why [`super::ClusterState::resumed`] failed.
+#[derive(Clone, Debug, PartialEq, thiserror::Error)]
+#[error(transparent)]
+pub struct ResumeError(pub(super) ApplyError);
+
+impl ApplyError {
+    /// The kind by which clients choose their exit code.
+    pub fn kind(&self) -> RefusalKind {
+        match self {
+            Self::Cib(Refused::Stale { .. }) => RefusalKind::Stale,
+            Self::InvalidToken => RefusalKind::InvalidToken,
+            Self::Rejected(text) => Refusal::from_text(text.clone()).kind,
+            _ => RefusalKind::Other,
+        }
+    }
+}
+
+impl From<ApplyError> for Refusal {
+    fn from(error: ApplyError) -> Self {
+        Self::new(error.kind(), error.to_string())
+    }
 }
 
 impl From<ApplyError> for Text {

@@ -5,14 +5,14 @@ use std::sync::Arc;
 
 use rota_cib::Cib;
 use rota_cib::node::Node as NodeEntry;
-use rota_ids::{Incarnation, NodeId, Text, ViewId, WallTime};
+use rota_ids::{Incarnation, NodeId, ViewId, WallTime};
 
 use super::cib_store::CibStore;
 use super::credentials::Credentials;
 use super::lifecycle::Lifecycle;
 use super::rules::changes::change_cib_all;
 use super::rules::operations;
-use super::{ClusterState, Watchdogs};
+use super::{ClusterState, ResumeError, Watchdogs};
 use crate::cib;
 use crate::protocol::entry::{CodecError, Member, Proposal};
 
@@ -110,17 +110,18 @@ impl ClusterState {
         members: BTreeMap<NodeId, Incarnation>,
         serial: u64,
         at: WallTime,
-    ) -> Result<Self, Text> {
+    ) -> Result<Self, ResumeError> {
         self.view.id = ViewId(serial);
         if self.remotes().len() > 0 {
             self.remotes = Arc::new(self.remotes.without_sessions(serial));
             let remotes: Vec<_> =
                 self.remotes().map(|it| (it.node.id, it.node.name.clone())).collect();
             let changes = cib::remotes_enrolled(&self.cib, &remotes);
-            change_cib_all(&mut self, changes, at)?;
+            change_cib_all(&mut self, changes, at).map_err(ResumeError)?;
             CibStore::new(&mut self).set_maintenance_mode();
         }
-        self.install_membership(&self.view.next(members, &BTreeMap::new()), at)?;
+        self.install_membership(&self.view.next(members, &BTreeMap::new()), at)
+            .map_err(ResumeError)?;
         operations::project_changes(&mut self, at, &mut Vec::new());
         Ok(self)
     }

@@ -1,6 +1,7 @@
 //! How entries are applied to the cluster state, with one test per rule.
 
 mod cost;
+mod finalized;
 mod keys;
 mod levels;
 mod listed;
