@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use rota_executor::order::Order;
 use rota_executor::{Definition, Intent};
-use rota_ids::{Incarnation, NodeId, NodeName, Text};
+use rota_ids::{Incarnation, NodeId, NodeName, OpKind, Text};
 use rota_instance::{Key, Limits, OcfCode, Op, ProbeCause, Role};
 use rota_transition::ResourceOp;
 use serde::{Deserialize, Serialize};
@@ -46,18 +46,18 @@ impl Request {
 }
 
 fn parse_op(call: &ResourceOp, id_of: impl Fn(&NodeName) -> Option<NodeId>) -> Option<Op> {
-    Some(match call.operation.as_str() {
+    Some(match call.kind() {
         _ if call.interval > 0 => Op::Monitor { expects: OcfCode::parse(call.expected_rc).role()? },
-        "monitor" if call.is_promotable() => Op::Probe { at_most: Role::Promoted },
-        "monitor" => Op::Probe { at_most: Role::Started },
-        "start" => Op::Start,
-        "stop" => Op::Stop,
-        "promote" => Op::Promote,
-        "demote" => Op::Demote,
-        "reload-agent" => Op::Reload,
-        "notify" => Op::Notify,
-        "migrate_to" => Op::MigrateTo(id_of(call.migrate_target.as_ref()?)?),
-        "migrate_from" => Op::MigrateFrom(id_of(call.migrate_source.as_ref()?)?),
+        OpKind::Monitor if call.is_promotable() => Op::Probe { at_most: Role::Promoted },
+        OpKind::Monitor => Op::Probe { at_most: Role::Started },
+        OpKind::Start => Op::Start,
+        OpKind::Stop => Op::Stop,
+        OpKind::Promote => Op::Promote,
+        OpKind::Demote => Op::Demote,
+        OpKind::ReloadAgent => Op::Reload,
+        OpKind::Notify => Op::Notify,
+        OpKind::MigrateTo => Op::MigrateTo(id_of(call.migrate_target.as_ref()?)?),
+        OpKind::MigrateFrom => Op::MigrateFrom(id_of(call.migrate_source.as_ref()?)?),
         _ => return None,
     })
 }

@@ -15,7 +15,7 @@ use rota_cib::status::ResourceHistory;
 use rota_cib::value::parse_bool;
 use rota_cib::zone::Zone;
 use rota_cib::{Cib, query};
-use rota_ids::{BootId, NodeName, Text, ViewId, WallTime, leaf};
+use rota_ids::{BootId, NodeName, OpKind, Text, ViewId, WallTime, leaf};
 use serde::{Deserialize, Serialize};
 
 /// The option that says how long a lost node is waited for.
@@ -116,7 +116,9 @@ pub fn may_run_unseen(cib: &Cib, node: &NodeName) -> bool {
     let is_known = |history: &&ResourceHistory| {
         let last =
             history.operations.iter().filter(|op| op.interval_ms == 0).max_by_key(|op| op.call_id);
-        last.is_some_and(|op| op.operation != "monitor" || !op.has_failed() || op.finds_no_agent())
+        last.is_some_and(|op| {
+            op.kind() != OpKind::Monitor || !op.has_failed() || op.finds_no_agent()
+        })
     };
     let known = own.flat_map(|state| &state.history).filter(is_known);
     let known: BTreeSet<&str> = known.map(|history| leaf(&history.id)).collect();

@@ -1,7 +1,7 @@
 //! Display names of actions and action requests.
 
 use rota_executor::order::{Order, OrderTask};
-use rota_ids::Text;
+use rota_ids::{OpKind, Text};
 use rota_transition::{Action, ResourceOp, Task};
 
 /// The display name of an action request: `vip_start_0`.
@@ -36,7 +36,7 @@ pub fn action_key(action: &Action) -> Option<Text> {
 
 /// Whether an operation is a stop or a demotion.
 pub fn only_stops(op: &ResourceOp) -> bool {
-    matches!(op.operation.as_str(), "stop" | "demote")
+    matches!(op.kind(), OpKind::Stop | OpKind::Demote)
 }
 
 /// Whether an action is the same probe as the one in flight. Only probes can be shared, because they change nothing.

@@ -7,7 +7,7 @@ use rota_cib::resource::{Operation, Primitive};
 use rota_cib::status::{NodeState, ResourceHistory};
 use rota_cib::value::lenient_score;
 use rota_cib::{Cib, Config, Score};
-use rota_ids::{NodeName, Text, duration, leaf};
+use rota_ids::{NodeName, OpKind, Text, duration, leaf};
 
 /// Higher than any score that agents set, and lower than an administrator's INFINITY.
 const FOR_NOW: &str = "500000";
@@ -56,7 +56,8 @@ pub fn favour_new_primaries(
 fn watched_when_promoted(config: &Config) -> BTreeSet<Text> {
     let is_watch = |resource: &Primitive| {
         let every = |op: &Operation| {
-            duration::parse(&op.interval).filter(|every| op.name == "monitor" && !every.is_zero())
+            duration::parse(&op.interval)
+                .filter(|every| op.kind() == OpKind::Monitor && !every.is_zero())
         };
         let ops = &resource.operations.ops;
         ops.iter().any(|op| {

@@ -4,7 +4,7 @@ use rota_cib::change::{Change, NewValue, OperationFilter, Recorded};
 use rota_cib::status::{OperationRecord, ResourceHistory};
 use rota_cib::{Cib, failures, zone};
 use rota_executor::OperationResult;
-use rota_ids::{NodeId, NodeName, Text, WallTime, leaf};
+use rota_ids::{NodeId, NodeName, OpKind, Text, WallTime, leaf};
 use rota_transition::{ResourceOp, Task};
 
 use super::{INFINITY, is_unique, property, set_attribute, uuid};
@@ -35,10 +35,10 @@ pub fn count_failure(cib: &Cib, node: NodeId, result: &OperationResult) -> [Chan
     let operation = &result.record.operation;
     let interval = result.record.interval_ms;
     let at = result.record.last_rc_change.unwrap_or_default();
-    let is_fatal = match operation.as_str() {
-        "stop" => true,
+    let is_fatal = match OpKind::from_name(operation) {
+        OpKind::Stop => true,
         // UTC, so that all replicas agree.
-        "start" => property(cib, "start-failure-is-fatal", WallTime(at), &zone::UTC)
+        OpKind::Start => property(cib, "start-failure-is-fatal", WallTime(at), &zone::UTC)
             .and_then(|value| rota_cib::value::parse_bool(&value))
             .unwrap_or(true),
         _ => false,
@@ -94,7 +94,7 @@ pub fn changes_of_task(task: &Task, node: Option<NodeId>, cib: &Cib) -> Vec<Chan
 
 /// The time since which a stop during shutdown locks its resource to the node (`shutdown-lock`).
 pub fn shutdown_lock(cib: &Cib, node: NodeId, result: &OperationResult) -> Option<i64> {
-    if result.record.operation != "stop" || result.is_unexpected() || result.class == "stonith" {
+    if result.record.kind() != OpKind::Stop || result.is_unexpected() || result.class == "stonith" {
         return None;
     }
     let id = uuid(node);

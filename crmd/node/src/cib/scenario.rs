@@ -4,7 +4,7 @@ use rota_cib::node::Node as NodeEntry;
 use rota_cib::resource::Resource;
 use rota_cib::status::{NodeState, OperationRecord, ResourceHistory};
 use rota_cib::{Cib, Config};
-use rota_ids::{NodeName, leaf};
+use rota_ids::{NodeName, OpKind, leaf};
 use rota_instance::{OcfCode, Role};
 
 use super::nodes::{GONE, MEMBER, set_words};
@@ -22,7 +22,7 @@ pub fn found_as(role: Role, what: ResourceHistory) -> ResourceHistory {
     let found = OperationRecord {
         id: format!("{}_last_0", what.id).into(),
         key: Some(format!("{}_monitor_0", what.id).into()),
-        operation: "monitor".into(),
+        operation: OpKind::Monitor.into(),
         rc: OcfCode::of(role).number(),
         call_id: 1,
         ..OperationRecord::default()

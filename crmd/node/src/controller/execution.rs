@@ -207,7 +207,7 @@ impl Controller {
                 return;
             }
             Task::DeleteHistory { resource, .. } | Task::LiftShutdownLock { resource }
-                if desk.state.instances.is_some() =>
+                if desk.state.table().is_some() =>
             {
                 return self.delete_history(resource, action, action_ref, desk);
             }
@@ -283,7 +283,7 @@ impl Controller {
             self.throttle.record_attempt(&op.key, &member.name, desk.now.moment);
         }
         // Logged requests arrive in order.
-        let overtaken = if state.instances.is_some() {
+        let overtaken = if state.table().is_some() {
             Vec::new()
         } else {
             self.requests.superseded_by(&task, member.id)
@@ -355,7 +355,7 @@ impl Controller {
         let target = op
             .migrate_target
             .clone()
-            .filter(|_| op.kind() == OpKind::MigrateTo && state.instances.is_none())?;
+            .filter(|_| op.kind() == OpKind::MigrateTo && state.table().is_none())?;
         let (resource, source) = (op.key.resource.clone(), action.node.clone()?);
         let arrival = self
             .transitions

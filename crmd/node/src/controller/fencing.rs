@@ -261,7 +261,7 @@ mod tests {
         // Six of nine members, but only four of seven voters.
         let mut guard = nine([1, 2, 3, 4, 8, 9]);
         assert!(guard.must_delay(&name(4)));
-        assert!(!guard.must_delay(&name(9)), "nobody needs it for the quorum");
+        assert!(!guard.must_delay(&name(9)), "a learner is not needed for quorum");
         assert!(!nine([1, 2, 3, 4, 5]).must_delay(&name(4)));
     }
 

@@ -141,7 +141,7 @@ impl Requests {
         let now = desk.now;
         for request in self.open.values_mut() {
             let is_due = request.sent_at.is_none_or(|at| now.moment.since(at) >= RESEND_ORDER);
-            let is_sent = desk.state.instances.is_none() || request.order.task == OrderTask::Leave;
+            let is_sent = desk.state.table().is_none() || request.order.task == OrderTask::Leave;
             if !request.is_acknowledged && is_due && is_sent {
                 request.sent_at = Some(now.moment);
                 // The current transition relies on the request too.
@@ -157,7 +157,7 @@ impl Requests {
         let mut overdue = Vec::new();
         for (id, request) in &mut self.open {
             // The executor answers every logged intent.
-            let is_logged = state.instances.is_some() && !id.is_own();
+            let is_logged = state.table().is_some() && !id.is_own();
             if !request.is_acknowledged || is_logged || !state.is_online(request.node) {
                 request.result_deadline = None;
             } else if now
@@ -262,15 +262,20 @@ impl Requests {
         state: &ClusterState,
     ) -> Vec<Expected> {
         let overtaken = self.overtaken_by_local_stop();
-        let mut expected: Vec<Expected> = transitions.begun_actions()
+        let mut expected: Vec<Expected> = transitions
+            .begun_actions()
             .filter_map(|action| match (&action.task, &action.node) {
                 (Task::Resource(op), Some(node)) if op.interval == 0 => {
                     let is_match = |request: &&&InFlightRequest| {
                         state.name_of(request.node) == Some(node)
-                            && matches!(&request.order.task, OrderTask::Run(own) if own.key == op.key)
+                            && request.order.operation().is_some_and(|own| own.key == op.key)
                     };
-                    let order = overtaken.iter().find(is_match).map(|request| request.order.clone());
-                    Some(Expected { order, ..expected_result(node, ExpectedEnd::Did(op.clone()), state) })
+                    let order =
+                        overtaken.iter().find(is_match).map(|request| request.order.clone());
+                    Some(Expected {
+                        order,
+                        ..expected_result(node, ExpectedEnd::Did(op.clone()), state)
+                    })
                 }
                 _ => None,
             })

@@ -165,7 +165,7 @@ impl Controller {
         let Some(request) = self.requests.get(order) else { return };
         match &request.order.task {
             OrderTask::Run(op)
-                if desk.state.instances.is_none()
+                if desk.state.table().is_none()
                     && op.interval == 0
                     && !op.is_look()
                     && !op.is_notification() =>

@@ -302,7 +302,6 @@ impl Transitions {
     /// Whether the shutdown of all members is all that is left of the current transition.
     pub fn only_cluster_shutdown_remains(&self) -> bool {
         // A shutdown that a failed stop has blocked is no longer waiting.
-
         self.current.as_ref().filter(|_| self.is_cluster_shutdown).is_some_and(|executor| {
             let leaves = |action: &&Action| action.task == Task::Shutdown;
             executor.in_flight().next().is_none()

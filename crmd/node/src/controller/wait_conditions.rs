@@ -98,9 +98,9 @@ impl WaitConditions<'_> {
 
     /// Whether a node has outstanding results. It cannot leave yet, because a result may show an active resource.
     fn is_busy(&self, node: NodeId, name: &NodeName) -> bool {
-        let mut remainder = self.other_transitions.remainders();
+        let mut earlier = self.other_transitions.remainders();
         self.requests.iter().any(|request| request.node == node)
-            || remainder
+            || earlier
                 .any(|(_, executor)| executor.under_way().any(|a| a.performer() == Some(name)))
     }
 }

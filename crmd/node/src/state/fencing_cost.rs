@@ -8,7 +8,7 @@ use rota_cib::Cib;
 use rota_cib::change::{Change, OperationFilter};
 use rota_cib::status::{NodeState, OperationRecord, ResourceHistory};
 use rota_executor::OperationResult;
-use rota_ids::{NodeId, NodeName, Text, WallTime, leaf};
+use rota_ids::{NodeId, NodeName, OpKind, Text, WallTime, leaf};
 use serde::{Deserialize, Serialize};
 
 use super::roster::Directory;
@@ -106,7 +106,9 @@ impl FencingCosts {
         let is_manual = match filter {
             OperationFilter::All => node.is_none() || feature_level < DISPLACED,
             OperationFilter::Failed => true,
-            OperationFilter::FailuresOf { operation, .. } => operation == "stop",
+            OperationFilter::FailuresOf { operation, .. } => {
+                OpKind::from_name(operation) == OpKind::Stop
+            }
             OperationFilter::Failures | OperationFilter::Repeated { .. } => false,
         };
         if !is_manual {
@@ -130,7 +132,7 @@ impl FencingCosts {
     /// failure spares the node if the resource has recently caused a fencing.
     pub fn record_stop_result(&mut self, result: &OperationResult, at: WallTime) {
         let (resource, node) = (leaf(&result.resource), &result.node);
-        if result.record.operation != "stop" {
+        if result.record.kind() != OpKind::Stop {
             return;
         }
         let Some(mut cost) = self.by_resource.remove(resource) else { return };
@@ -176,5 +178,5 @@ fn counts(cost: WallTime, at: WallTime) -> bool {
 /// Whether the last non-recurring operation is a failed stop.
 pub(super) fn failed_to_stop(operations: &[OperationRecord]) -> bool {
     let last = operations.iter().filter(|op| op.interval_ms == 0).max_by_key(|op| op.call_id);
-    last.is_some_and(|op| op.operation == "stop" && op.has_failed())
+    last.is_some_and(|op| op.kind() == OpKind::Stop && op.has_failed())
 }

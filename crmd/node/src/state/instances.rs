@@ -9,7 +9,7 @@ use rota_cib::Cib;
 use rota_cib::change::{Change, OperationFilter};
 use rota_cib::status::OperationRecord;
 use rota_executor::{Definition, Instance, OperationResult, Report};
-use rota_ids::{BootId, Incarnation, NodeId, NodeName, Text, WallTime};
+use rota_ids::{BootId, Incarnation, NodeId, NodeName, OpKind, Text, WallTime};
 use rota_instance::{Op, ProbeCause};
 use rota_membership::View;
 
@@ -105,7 +105,7 @@ impl<'a> Instances<'a> {
         let monitors = |row: Option<&Instance>| row.map_or(0, |row| row.monitors.len());
         let monitors_before = monitors(row);
         if report.order.is_own() {
-            let op = if result.record.operation == "stop" { Op::Stop } else { Op::Demote };
+            let op = if result.record.kind() == OpKind::Stop { Op::Stop } else { Op::Demote };
             table.step(&key, Event::RanAlone(op, result.code()));
             table.record(&key, op, None, result);
         } else if !table.complete(&key, id, result, &report.definitions) {
@@ -123,10 +123,10 @@ impl<'a> Instances<'a> {
         key: &Key,
         result: &OperationResult,
     ) -> Result<(), ApplyError> {
-        let (op, role) = match result.record.operation.as_str() {
-            "stop" => (Op::Stop, Role::Stopped),
-            "promote" => (Op::Promote, Role::Promoted),
-            "monitor" => (
+        let (op, role) = match result.record.kind() {
+            OpKind::Stop => (Op::Stop, Role::Stopped),
+            OpKind::Promote => (Op::Promote, Role::Promoted),
+            OpKind::Monitor => (
                 Op::Probe { at_most: Role::Started },
                 result.code().role().unwrap_or(Role::Started),
             ),
@@ -149,7 +149,7 @@ impl<'a> Instances<'a> {
             .record
             .migrate_target
             .clone()
-            .filter(|_| result.record.operation == "migrate_to");
+            .filter(|_| result.record.kind() == OpKind::MigrateTo);
         let Some(node) =
             target.and_then(|it| self.directory.node_named(&NodeName(it))).map(|it| it.id)
         else {

@@ -2,7 +2,7 @@
 
 use rota_executor::OperationResult;
 use rota_executor::notices::Notices;
-use rota_ids::{NodeName, leaf};
+use rota_ids::{NodeName, OpKind, leaf};
 use rota_transition::ResourceOp;
 
 use super::ClusterState;
@@ -31,11 +31,12 @@ impl<'a> Notifications<'a> {
                 is_reporter(node, op) && op.key.operation == *operation
             });
         }
-        let notifies_on_failure = matches!(operation.as_str(), "start" | "promote" | "demote");
+        let notifies_on_failure =
+            matches!(result.record.kind(), OpKind::Start | OpKind::Promote | OpKind::Demote);
         if result.is_unexpected() && !(notifies_on_failure && self.feature_level >= TRIED) {
             return;
         }
-        if operation == "stop" {
+        if result.record.kind() == OpKind::Stop {
             self.remove_matching(is_reporter);
         }
         let Some(next) = &result.afterwards else { return };

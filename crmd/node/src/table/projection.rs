@@ -2,6 +2,7 @@
 
 use rota_cib::status::{self, OperationRecord, ResourceHistory, operation_key};
 use rota_executor::Instance;
+use rota_ids::OpKind;
 use rota_instance::{Key, OcfCode, Role};
 
 use super::Table;
@@ -67,7 +68,7 @@ impl Records {
         instance: &Instance,
     ) -> Option<OperationRecord> {
         let mut record = self.established.as_deref()?.clone();
-        if record.operation == "reload-agent" {
+        if record.kind() == OpKind::ReloadAgent {
             record.operation = leading_to(instance.presumed.max(Role::Started)).into();
             record.key = Some(operation_key(name, &record.operation, 0));
         }
@@ -88,11 +89,11 @@ fn role_record(
     attempt: &OperationRecord,
 ) -> Option<OperationRecord> {
     let is_shown_anyway = records.failure.as_ref().is_some_and(|it| *it.record == *attempt);
-    let hides_role = matches!(attempt.operation.as_str(), "stop" | "reload-agent");
+    let hides_role = matches!(attempt.kind(), OpKind::Stop | OpKind::ReloadAgent);
     let code = if instance.presumed == Role::Promoted { OcfCode::Promoted } else { OcfCode::Error };
     (is_shown_anyway && hides_role && instance.settled.contains(Role::Promoted)).then(|| {
         let like = records.established.as_deref().unwrap_or(attempt);
-        synthetic(name, ("monitor", code), attempt.call_id - 1, like)
+        synthetic(name, (OpKind::Monitor, code), attempt.call_id - 1, like)
     })
 }
 
@@ -107,8 +108,10 @@ fn recovery_record(
     let FailureState::Recovered(call) = failure.state else { return None };
     let like = records.established.as_deref().filter(|_| call > failure.record.call_id)?;
     let shows_it = |record: &OperationRecord| {
-        let restarts =
-            matches!(record.operation.as_str(), "start" | "stop" | "promote" | "migrate_from");
+        let restarts = matches!(
+            record.kind(),
+            OpKind::Start | OpKind::Stop | OpKind::Promote | OpKind::MigrateFrom
+        );
         // A successful monitor cannot replace the record of a restart, which on-fail=fence requires.
         let repeats =
             like.call_id < call && record.interval_ms > 0 && record.key == failure.record.key;
@@ -120,11 +123,11 @@ fn recovery_record(
 
 fn synthetic(
     name: &str,
-    (operation, code): (&str, OcfCode),
+    (operation, code): (OpKind, OcfCode),
     call_id: i64,
     like: &OperationRecord,
 ) -> OperationRecord {
-    let key = operation_key(name, operation, 0);
+    let key = operation_key(name, operation.name(), 0);
     OperationRecord {
         id: key.clone(),
         key: Some(key),
@@ -139,10 +142,10 @@ fn synthetic(
     }
 }
 
-const fn leading_to(role: Role) -> &'static str {
+const fn leading_to(role: Role) -> OpKind {
     match role {
-        Role::Stopped => "stop",
-        Role::Started => "start",
-        Role::Promoted => "promote",
+        Role::Stopped => OpKind::Stop,
+        Role::Started => OpKind::Start,
+        Role::Promoted => OpKind::Promote,
     }
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use rota_cib::change::{Change, OperationFilter};
 use rota_executor::{Definition, OperationResult, Report};
-use rota_ids::{Incarnation, NodeId, Text, WallTime, leaf};
+use rota_ids::{Incarnation, NodeId, OpKind, Text, WallTime, leaf};
 use rota_instance::{Op, ProbeCause};
 
 use super::changes::{change_cib, change_cib_all};
@@ -82,7 +82,7 @@ fn propagate_result(
     }
     let changes = if result.is_failure() {
         cib::count_failure(&state.cib, key.node, result).to_vec()
-    } else if result.record.operation == "promote" {
+    } else if result.record.kind() == OpKind::Promote {
         cib::forget_scores(&state.cib, leaf(&key.name), |id| state.incarnation_of(id).is_some())
     } else {
         Vec::new()
