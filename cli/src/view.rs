@@ -11,7 +11,7 @@ use rota_ids::{WallTime, leaf};
 use rota_policy::Options;
 use rota_policy::picture::{self, Picture, Sort};
 pub use rota_policy::picture::{Instance, Node, Shown};
-use rota_status::{NodeCondition, StatusReport};
+use rota_status::{Conditions, NodeCondition, StatusReport};
 
 use crate::emulated::{BUILD, FEATURE_SET, VERSION};
 use crate::host::clock::now;
@@ -34,6 +34,8 @@ pub struct View {
     pub node_count: usize,
     /// The daemon's report; `None` for a file.
     pub report: Option<StatusReport>,
+    /// The facts behind the report's messages.
+    pub conditions: Conditions,
     /// The DC, even if it is filtered out.
     pub dc: Option<Node>,
     /// The index of each id's top-level resource. Linear searches dominated the run time in large clusters.
@@ -63,7 +65,8 @@ impl View {
         let ids =
             resources.flat_map(|(at, one)| one.ids().into_iter().map(move |id| (id.into(), at)));
         let holders = ids.collect();
-        Self { live, quorum, now, zone, picture, node_count, report, dc, holders, cib }
+        let conditions = Conditions::default();
+        Self { conditions, live, quorum, now, zone, picture, node_count, report, dc, holders, cib }
     }
 
     /// A meta attribute of a resource, of its top-level parent, or from the defaults.

@@ -2,6 +2,7 @@
 
 use std::time::{Duration, Instant};
 
+use rota_protocol::refusal::RefusalKind;
 use rota_settings::reload::{Locks, START_TIMEOUT};
 use rota_wire::admin::AgreedRequest;
 use rota_wire::admin::admin_client::AdminClient;
@@ -25,12 +26,13 @@ pub(super) const RETRY_DELAY: Duration = Duration::from_millis(20);
 pub(super) type Admin = AdminClient<InterceptedService<Channel, ActingUser>>;
 type Reply<T> = Result<Response<T>, Status>;
 
-/// Tells the daemon whose ACLs to apply.
+/// Tells the daemon whose ACLs to apply, and that this client reads the kind of a refusal.
 #[derive(Clone)]
 pub(super) struct ActingUser(pub Option<String>);
 
 impl Interceptor for ActingUser {
     fn call(&mut self, mut request: Request<()>) -> Result<Request<()>, Status> {
+        request.metadata_mut().insert(RefusalKind::METADATA_KEY, MetadataValue::from_static("1"));
         if let Some(user) = &self.0 {
             request.metadata_mut().insert_bin(
                 rota_access::ACTING_USER_KEY,

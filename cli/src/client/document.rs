@@ -4,10 +4,10 @@ use rota_cib::change::{Change, Configure};
 use rota_cib::status::Status;
 use rota_cib::{Cib, xml};
 use rota_status::history::PlanId;
-use rota_status::{Restraint, StatusReport};
+use rota_status::{Conditions, Restraint, StatusReport};
 use rota_wire::admin::{CibReply, CibRequest, PlanInputRequest, StatusRequest};
 
-use super::{Client, Histories, report};
+use super::{Client, Histories, keep_metadata, parse_status};
 use crate::error::Error;
 
 impl Client {
@@ -53,13 +53,14 @@ impl Client {
     ///
     /// # Errors
     /// When the daemon cannot answer.
-    pub fn cib_and_status(&mut self) -> Result<(Cib, StatusReport), Error> {
+    pub fn cib_and_status(&mut self) -> Result<(Cib, (StatusReport, Conditions)), Error> {
         let cib = self.read_async(async |mut admin| admin.cib(request(Histories::Wanted)).await);
-        let status =
-            self.read_async(async |mut admin| admin.status(StatusRequest::default()).await);
+        let status = self.read_async(async |mut admin| {
+            admin.status(StatusRequest::default()).await.map(keep_metadata)
+        });
         // The first reply is parsed while the daemon prepares the other.
         let cib = async { read(&cib.await?) };
-        let status = async { report(&status.await?.json) };
+        let status = async { parse_status(&status.await?) };
         self.runtime.block_on(async { tokio::try_join!(cib, status) })
     }
 

@@ -2,6 +2,7 @@
 
 mod agreed;
 mod calls;
+pub mod compat;
 mod connect;
 mod disks;
 mod document;
@@ -19,17 +20,19 @@ use hyper_util::rt::TokioIo;
 use rota_cib::Version;
 use rota_cib::change::{Change, NewValue};
 use rota_fencing::reach::Reach;
+use rota_protocol::refusal::{Refusal, RefusalKind};
 use rota_settings::AWAIT_FENCING_KEY;
-use rota_status::StatusReport;
+use rota_status::{Conditions, StatusReport};
 use rota_wire::admin::admin_client::AdminClient;
 use rota_wire::admin::alter_request::What;
 use rota_wire::admin::{
     AlterRequest, ChangeReply, ChangeRequest, FenceRequest, PrivateReply, PrivateRequest,
-    RemoveNodeRequest, SetDelayedRequest, SetPrivateRequest, StatusRequest, StopRequest,
-    TryDevicesRequest,
+    RemoveNodeRequest, SetDelayedRequest, SetPrivateRequest, StatusReply, StatusRequest,
+    StopRequest, TryDevicesRequest,
 };
 pub use tokens::TOKEN_VALID;
 use tokio::runtime::LocalRuntime;
+use tonic::Response;
 use tonic::metadata::MetadataValue;
 use tonic::transport::{Channel, Endpoint, Uri};
 use tower::service_fn;
@@ -145,7 +148,16 @@ impl Client {
     /// # Errors
     /// When the daemon cannot answer.
     pub fn status(&mut self) -> Result<StatusReport, Error> {
-        report(&self.status_json()?)
+        Ok(self.status_and_conditions()?.0)
+    }
+
+    /// The cluster status, with the facts behind its messages.
+    ///
+    /// # Errors
+    /// When the daemon cannot answer.
+    pub fn status_and_conditions(&mut self) -> Result<(StatusReport, Conditions), Error> {
+        let request = StatusRequest::default();
+        parse_status(&self.read(async |mut admin| admin.status(request).await.map(keep_metadata))?)
     }
 
     /// The cluster status, with every member's link states.
@@ -154,8 +166,8 @@ impl Client {
     /// When the daemon cannot answer.
     pub fn status_with_all_links(&mut self) -> Result<StatusReport, Error> {
         let request = StatusRequest { all_links: true };
-        let reply = self.read(async |mut admin| admin.status(request).await)?;
-        report(&reply.json)
+        let reply = self.read(async |mut admin| admin.status(request).await.map(keep_metadata))?;
+        Ok(parse_status(&reply)?.0)
     }
 
     /// The cluster status as unparsed JSON.
@@ -177,7 +189,7 @@ impl Client {
         if self.awaits_fencing {
             request.metadata_mut().insert(AWAIT_FENCING_KEY, MetadataValue::from_static("1"));
         }
-        let reply = self.write(async |mut admin| admin.change(request).await)?;
+        let reply = self.write(async |mut admin| admin.change(request).await.map(keep_metadata))?;
         version(reply)
     }
 
@@ -193,7 +205,8 @@ impl Client {
     ) -> Result<Version, Error> {
         let value = value.encode().map_err(unwritten)?;
         let request = SetPrivateRequest { node: node.to_owned(), name: name.to_owned(), value };
-        let reply = self.write(async |mut admin| admin.set_private(request).await)?;
+        let reply =
+            self.write(async |mut admin| admin.set_private(request).await.map(keep_metadata))?;
         version(reply)
     }
 
@@ -216,7 +229,8 @@ impl Client {
             node: write.map(|(node, _)| node.to_owned()).unwrap_or_default(),
             value: value.map_err(unwritten)?.unwrap_or_default(),
         };
-        let reply = self.write(async |mut admin| admin.set_delayed(request).await)?;
+        let reply =
+            self.write(async |mut admin| admin.set_delayed(request).await.map(keep_metadata))?;
         version(reply)
     }
 
@@ -292,20 +306,31 @@ impl Client {
     }
 }
 
-fn report(json: &str) -> Result<StatusReport, Error> {
-    serde_json::from_str(json)
-        .map_err(|error| Error::Refused(format!("could not parse the daemon's reply: {error}")))
+/// Wraps a response, because [`Client::read`] and [`Client::write`] return only its body.
+fn keep_metadata<T>(response: Response<T>) -> Response<Response<T>> {
+    Response::new(response)
 }
 
-fn version(reply: ChangeReply) -> Result<Version, Error> {
-    if reply.refused.contains(rota_cib::change::STALE) {
-        return Err(Error::Stale(reply.refused));
-    }
-    if reply.refused.contains(rota_protocol::refusal::NOT_WRITTEN_ALONE) {
-        return Err(Error::Alone(reply.refused));
-    }
+fn parse_status(response: &Response<StatusReply>) -> Result<(StatusReport, Conditions), Error> {
+    let report = serde_json::from_str(&response.get_ref().json)
+        .map_err(|error| Error::Refused(format!("could not parse the daemon's reply: {error}")))?;
+    let sent = response.metadata().get_bin(Conditions::METADATA_KEY);
+    let sent = sent.and_then(|json| serde_json::from_slice(&json.to_bytes().ok()?).ok());
+    let conditions = sent.unwrap_or_else(|| Conditions::from_text(&report));
+    Ok((report, conditions))
+}
+
+fn version(response: Response<ChangeReply>) -> Result<Version, Error> {
+    let (metadata, reply, _) = response.into_parts();
     if !reply.refused.is_empty() {
-        return Err(Error::Refused(reply.refused));
+        let name = metadata.get(RefusalKind::METADATA_KEY).and_then(|name| name.to_str().ok());
+        let kind =
+            name.map_or_else(|| Refusal::from_text(&reply.refused).kind, RefusalKind::from_name);
+        return Err(match kind {
+            RefusalKind::Stale => Error::Stale(reply.refused),
+            RefusalKind::NoQuorum => Error::Alone(reply.refused),
+            _ => Error::Refused(reply.refused),
+        });
     }
     Ok(Version {
         admin_epoch: reply.admin_epoch,
@@ -368,5 +393,43 @@ fn answer(status: tonic::Status) -> Error {
                 .to_owned(),
         ),
         _ => Error::Refused(status.message().to_owned()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_refusal_kind_selects_the_error_and_the_text_is_the_fallback() {
+        let error = |text: &str, kind: Option<&'static str>| {
+            let mut response =
+                Response::new(ChangeReply { refused: text.into(), ..ChangeReply::default() });
+            if let Some(kind) = kind {
+                response.metadata_mut().insert("rota-refusal", MetadataValue::from_static(kind));
+            }
+            version(response).unwrap_err()
+        };
+        let released = "there is no quorum: attributes of this boot are not written";
+        assert!(matches!(error("reworded", Some("stale")), Error::Stale(_)));
+        assert!(matches!(error("reworded", Some("no-quorum")), Error::Alone(_)));
+        assert!(matches!(error(released, Some("future-kind")), Error::Refused(_)));
+        assert!(matches!(error(released, None), Error::Alone(_)));
+    }
+
+    #[test]
+    fn conditions_come_from_the_metadata_and_the_text_is_the_fallback() {
+        let json = r#"{"cluster": "c", "via": "n1", "quorum": false, "fencing": true, "term": 1, "view": 1,
+            "nodes": [], "resources": [], "failures": [], "fencing_now": [], "pending": [],
+            "fencing_history": [{"target": "n2", "at": 0, "proven": false, "outcome": "no device could do it: x"}],
+            "warnings": ["waiting for n2, which may have newer state: the peer is powered on, but does not respond."]}"#;
+        let mut response = Response::new(StatusReply { json: json.into() });
+        let (_, conditions) = parse_status(&response).unwrap();
+        assert_eq!(conditions.powered_peer, Some("n2".into()));
+        assert!(conditions.failed_fencing_indices.contains(&0));
+        let sent = MetadataValue::from_bytes(br#"{"maintenance_mode": true}"#);
+        response.metadata_mut().insert_bin("rota-conditions-bin", sent);
+        let (_, conditions) = parse_status(&response).unwrap();
+        assert!(conditions.maintenance_mode && conditions.powered_peer.is_none());
     }
 }

@@ -124,9 +124,11 @@ impl Source {
         let Self::Cluster { client, seen, .. } = self else {
             return Ok(View::new(self.cib()?, None));
         };
-        let (cib, report) = client.cib_and_status()?;
+        let (cib, (report, conditions)) = client.cib_and_status()?;
         *seen = Some(cib.header.version);
-        Ok(View::new(cib, Some(report)))
+        let mut view = View::new(cib, Some(report));
+        view.conditions = conditions;
+        Ok(view)
     }
 
     /// The CIB without operation history, which is much smaller. A file is read whole.

@@ -8,6 +8,7 @@ use rota_cib::secret::VEIL;
 use rota_cib::status::PENDING;
 use rota_cib::{Cib, Config, Text};
 use rota_ids::{NodeName, WallTime};
+use rota_policy::explain::Reason;
 use rota_policy::{Plan, simulate};
 use rota_status::Restraint;
 
@@ -151,7 +152,19 @@ fn affected(plan: &Plan, strict: bool) -> BTreeSet<Text> {
 
 /// The transition summary as text.
 fn shown(plan: &Plan, before: &Config, after: &Config) -> String {
-    let lines = plan.summary.iter().filter(|line| !is_due_to_redaction(line, before, after));
+    let redefined = plan.explained.iter().filter_map(|action| match &action.cause {
+        Reason::Definition { resource, .. } => Some(resource.as_str()),
+        _ => None,
+    });
+    let mut hidden: BTreeSet<&str> = redefined.collect();
+    hidden.retain(|id| is_due_to_redaction(id, before, after));
+    // The summary has the columns of Pacemaker's `crm_simulate`.
+    let is_hidden = |line: &str| {
+        let mut columns = line.split_whitespace();
+        matches!(columns.next(), Some("Restart" | "Reload"))
+            && columns.next().is_some_and(|id| hidden.contains(id))
+    };
+    let lines = plan.summary.iter().filter(|line| !is_hidden(line));
     let lines: String = lines.map(|line| format!("  {line}\n")).collect();
     if lines.is_empty() {
         return "No resource would start, stop or move.\n".to_owned();
@@ -161,12 +174,7 @@ fn shown(plan: &Plan, before: &Config, after: &Config) -> String {
 
 /// Users other than root get placeholders for fence device passwords, which the scheduler takes for a changed
 /// definition. The cluster schedules with the real passwords, and restarts nothing.
-fn is_due_to_redaction(line: &str, before: &Config, after: &Config) -> bool {
-    let mut words = line.split_whitespace();
-    let (Some("Restart" | "Reload"), Some(id)) = (words.next(), words.next()) else { return false };
-    if !line.contains("definition change") && !line.contains("parameters changed") {
-        return false;
-    }
+fn is_due_to_redaction(id: &str, before: &Config, after: &Config) -> bool {
     let [old, new] = [before, after].map(|config| {
         config.all_primitives().find(|primitive| primitive.id == id).map(|it| &it.parameters)
     });

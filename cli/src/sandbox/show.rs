@@ -5,7 +5,7 @@ use std::io::Write;
 use std::sync::mpsc;
 use std::time::Duration;
 
-use rota_status::{NodeCondition, StatusReport};
+use rota_status::{Conditions, NodeCondition, StatusReport};
 
 use super::place::{Host, LINKS, Place, file};
 use super::processes::{Whose, find, state};
@@ -18,7 +18,7 @@ use crate::error::Error;
 const PATIENCE: Duration = Duration::from_secs(2);
 
 /// What one host's daemon reports; none if it does not answer.
-pub fn report_of(place: &Place, host: Host) -> Option<StatusReport> {
+pub fn report_of(place: &Place, host: Host) -> Option<(StatusReport, Conditions)> {
     let socket = place.socket(host);
     if !socket.exists() {
         return None;
@@ -26,23 +26,23 @@ pub fn report_of(place: &Place, host: Host) -> Option<StatusReport> {
     let (into, answer) = mpsc::channel();
     // A frozen daemon never answers: the thread that waits for it ends with this program.
     std::thread::spawn(move || {
-        let report = Client::connect_to(&socket).and_then(|mut client| client.status());
+        let report =
+            Client::connect_to(&socket).and_then(|mut client| client.status_and_conditions());
         drop(into.send(report.ok()));
     });
     answer.recv_timeout(PATIENCE).ok().flatten()
 }
 
 /// The most authoritative report: prefers quorum, then the latest membership, then the DC.
-pub fn best_report(place: &Place) -> Option<StatusReport> {
-    Host::MEMBERS
-        .into_iter()
-        .filter_map(|host| report_of(place, host))
-        .max_by_key(|report| (report.quorum, report.view, report.dc.as_ref() == Some(&report.via)))
+pub fn best_report(place: &Place) -> Option<(StatusReport, Conditions)> {
+    Host::MEMBERS.into_iter().filter_map(|host| report_of(place, host)).max_by_key(|(report, _)| {
+        (report.quorum, report.view, report.dc.as_ref() == Some(&report.via))
+    })
 }
 
 /// Whether the host would be fenced if it were lost.
 pub fn would_be_fenced(place: &Place, host: Host) -> bool {
-    let Some(report) = best_report(place) else { return false };
+    let Some((report, _)) = best_report(place) else { return false };
     let found = report.each_node().find(|node| node.name.as_str() == host.name());
     let is_there = |state| !matches!(state, NodeCondition::Offline | NodeCondition::Pending);
     report.fencing && found.is_some_and(|node| !node.witness && is_there(node.state))
@@ -80,7 +80,9 @@ pub fn text(place: &Place) -> Result<String, Error> {
     let said = said.unwrap_or_else(|| "no response".to_owned());
     out.push_str(&format!("  http://{}: {said}\n\n", place.service()));
     match best_report(place) {
-        Some(report) => out.push_str(&crate::commands::status::text(&report)),
+        Some((report, conditions)) => {
+            out.push_str(&crate::commands::status::render_report(&report, &conditions))
+        }
         None => out.push_str("No daemon answers.\n"),
     }
     Ok(out)

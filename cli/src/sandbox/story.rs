@@ -10,6 +10,7 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use super::place::{Host, Place};
 use super::{service, show};
+use crate::client::compat;
 use crate::error::Error;
 
 /// The interval between requests to the service.
@@ -104,7 +105,7 @@ impl Follow {
                 if let Some(host) = self
                     .place
                     .hosts()
-                    .find(|host| line.text.starts_with(&format!("{} is off", host.name())))
+                    .find(|host| compat::logs_fencing_of(&line.text, &host.name()))
                 {
                     proven.insert(host);
                 }
@@ -299,8 +300,7 @@ fn is_part_of_the_story(origin: &str, text: &str) -> bool {
         "rotad::lifecycle::supervisor",
         "rotad::lifecycle::start",
     ];
-    let details = ["link ", " is reachable", "requesting ", "_monitor_", "was not scheduled"];
-    told_by.contains(&origin) && !details.iter().any(|part| text.contains(part))
+    told_by.contains(&origin) && !compat::is_log_detail(text)
 }
 
 #[cfg(test)]

@@ -110,7 +110,7 @@ fn build(place: &Place, crew: Crew) -> Result<(), Error> {
     }
     until("the remote nodes are online", || {
         show::report_of(place, Host(1))
-            .is_some_and(|report| report.remotes.iter().all(|it| it.node.is_well()))
+            .is_some_and(|(report, _)| report.remotes.iter().all(|it| it.node.is_well()))
     })?;
     until("the service answers", || {
         service::ask(place.service(), Duration::from_secs(1)).is_some()
@@ -258,7 +258,7 @@ fn agent_env(place: &Place, host: Host) -> Result<BTreeMap<String, String>, Erro
 }
 
 fn is_member(place: &Place, name: &str) -> bool {
-    show::report_of(place, Host(1)).is_some_and(|report| {
+    show::report_of(place, Host(1)).is_some_and(|(report, _)| {
         let here = report.nodes.iter().find(|node| node.name.as_str() == name);
         let online = here.is_some_and(|node| node.is_well() && node.votes);
         report.quorum && report.dc.is_some() && online

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use ratatui::crossterm::event;
 use rota_status::history::{Place, Record};
+use rota_status::{Conditions, StatusReport};
 use tokio::signal::unix::{SignalKind, signal};
 
 use super::screen::Event;
@@ -99,7 +100,7 @@ fn look(into: &Sender<Event>, wake: &Receiver<()>) {
     }
 }
 
-fn seen(client: &mut Option<Client>) -> Result<rota_status::StatusReport, Error> {
+fn seen(client: &mut Option<Client>) -> Result<(StatusReport, Conditions), Error> {
     let mut connected = client.take().map_or_else(Client::connect, Ok)?;
     let report = status::seen(&mut connected)?;
     *client = Some(connected);

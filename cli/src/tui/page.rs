@@ -54,13 +54,15 @@ fn head(screen: &Screen, size: Size, age: Duration, look: Look) -> Vec<Line<'sta
         lines.extend(folded(&text, size.width, 2).into_iter().map(|line| look.bad(line)));
     }
     let Some(report) = &screen.report else { return lines };
-    let impact = Impact::of(report);
+    let impact = Impact::assess(report, &screen.conditions);
     lines.extend(impact.iter().flat_map(|impact| lead(impact, size.width, look)));
     lines.extend(
-        folded(&status::headline(report), size.width, 2).into_iter().map(|l| look.title(l)),
+        folded(&status::render_headline(report, &screen.conditions), size.width, 2)
+            .into_iter()
+            .map(|l| look.title(l)),
     );
     lines.extend(folded(&status::counts(report), size.width, 2).into_iter().map(Line::from));
-    let troubles = status::troubles(report);
+    let troubles = status::list_troubles(report, &screen.conditions);
     let mut shown = Vec::new();
     // During a failure the summary above has taken most of this share.
     let room = (size.height / if impact.is_some() { 8 } else { 3 }).max(2);

@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 
 use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use rota_ids::Text;
-use rota_status::{NodeCondition, NodeReport, ResourceReport, StatusReport};
+use rota_status::{Conditions, NodeCondition, NodeReport, ResourceReport, StatusReport};
 
 use super::verbs::{self, Verb};
 use crate::commands::status;
@@ -20,7 +20,7 @@ pub enum Event {
     /// A key was pressed.
     Key(KeyEvent),
     /// The state of the cluster.
-    Seen(Box<StatusReport>),
+    Seen(Box<(StatusReport, Conditions)>),
     /// The status is unavailable, for this reason.
     Silent(String),
     /// A new history line.
@@ -95,6 +95,8 @@ pub enum Stage {
 pub struct Screen {
     /// The last state that was seen.
     pub report: Option<StatusReport>,
+    /// The facts behind the report's messages.
+    pub conditions: Conditions,
     /// Why the status could not be refreshed.
     pub silence: Option<String>,
     /// Recent events, newest last.
@@ -116,6 +118,7 @@ impl Screen {
     pub fn new() -> Self {
         Self {
             report: None,
+            conditions: Conditions::default(),
             silence: None,
             events: VecDeque::new(),
             list: List::Resources,
@@ -130,8 +133,9 @@ impl Screen {
     pub fn step(&mut self, event: Event, todo: &mut Vec<Effect>) {
         match event {
             Event::Key(key) => self.press(key, todo),
-            Event::Seen(report) => {
-                self.report = Some(*report);
+            Event::Seen(status) => {
+                let (report, conditions) = *status;
+                (self.report, self.conditions) = (Some(report), conditions);
                 self.silence = None;
             }
             Event::Silent(why) => self.silence = Some(why),

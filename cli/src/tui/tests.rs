@@ -37,7 +37,8 @@ fn shop(more: usize) -> StatusReport {
 
 fn seen(report: StatusReport) -> Screen {
     let mut screen = Screen::new();
-    screen.step(Event::Seen(Box::new(report)), &mut Vec::new());
+    let conditions = rota_status::Conditions::from_text(&report);
+    screen.step(Event::Seen(Box::new((report, conditions))), &mut Vec::new());
     screen
 }
 

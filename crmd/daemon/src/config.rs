@@ -5,14 +5,15 @@
 
 pub mod timing;
 
+use crate::warning::HostWarning;
 use std::collections::BTreeMap;
 use std::io::ErrorKind;
 use std::path::PathBuf;
 
 use anyhow::{Result, bail};
 use rota_cib::secret::is_secret;
+use rota_ids::NodeName;
 use rota_node::entry::Member;
-use rota_node::report::StatusReport;
 use rota_settings::{Directory, Roster, Settings};
 
 /// The settings to start with.
@@ -89,15 +90,12 @@ pub fn save_fallback(directory: &Directory, settings: &Settings) {
 }
 
 /// Warns if the file is invalid. The error is omitted, because it may quote a password.
-pub fn add_to(report: &mut StatusReport, directory: &Directory) {
+pub fn add_to(warnings: &mut Vec<HostWarning>, via: &NodeName, directory: &Directory) {
     if let Err(error) = read(directory) {
-        let (via, path) = (&report.via, invalid_file(directory, &error));
-        let warning = format!(
-            "{via}: {} cannot be used; rotad keeps its previous settings. 'rotad check' there \
-             shows the error. Fix it, then run 'systemctl reload rotad'",
-            path.display()
-        );
-        report.warnings.push(warning.into());
+        warnings.push(HostWarning::InvalidSettings {
+            node: via.clone(),
+            path: invalid_file(directory, &error),
+        });
     }
 }
 

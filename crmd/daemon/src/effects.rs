@@ -13,6 +13,7 @@ use rota_node::entry::Member;
 use rota_node::keys::KeyChange;
 use rota_node::state::ClusterState;
 use rota_node::{Effect, Event, Followed, Logged, Node, RequestId, Told};
+use rota_protocol::refusal::Refusal;
 use rota_settings::{Directory, Settings};
 use rota_store::BackgroundLog;
 use tokio::sync::oneshot;
@@ -24,7 +25,7 @@ use crate::fencing::arp_check::ArpCheck;
 use crate::fencing::devices::Devices;
 use crate::fencing::watchdog;
 use crate::file_queue::FileQueue;
-use crate::inputs::{Input, Inputs};
+use crate::inputs::{Input, Inputs, NodeReply};
 use crate::logging::events::EventLog;
 use crate::peer::connections::Peers;
 use crate::peer::heartbeat;
@@ -110,7 +111,7 @@ impl Effects {
         &mut self,
         effect: Effect,
         state: &ClusterState,
-        clients: &mut BTreeMap<RequestId, oneshot::Sender<Told>>,
+        clients: &mut BTreeMap<RequestId, oneshot::Sender<NodeReply>>,
     ) -> Option<ExitCode> {
         match effect {
             Effect::Raft { to, message } => self.peers.send_raft(to, message),
@@ -131,7 +132,10 @@ impl Effects {
             Effect::Tell { request, told } => {
                 if let Some(answer) = clients.remove(&request) {
                     // The client may have disconnected.
-                    let _ = answer.send(told);
+                    let _ = answer.send(match told {
+                        Told::Refused(message) => Err(Refusal::from_text(message)),
+                        reply => Ok(reply),
+                    });
                 }
             }
             Effect::Roster(members) => self.set_members(&members, state),

@@ -9,14 +9,15 @@ use anyhow::Result;
 use rota_ids::Moment;
 use rota_membership::Report;
 use rota_node::drive::{self, BATCH_MAX, Edges};
-use rota_node::{Effect, Event, Node, Now, RequestId, Told};
+use rota_node::{Effect, Event, Node, Now, RequestId};
+use rota_protocol::refusal::Refusal;
 use rota_replica::limits::TICK_MS;
 use rota_store::BackgroundLog;
 use tokio::sync::oneshot;
 
 use crate::config::timing;
 use crate::effects::Effects;
-use crate::inputs::Input;
+use crate::inputs::{Input, NodeReply};
 use rota_host::clock::now;
 use rota_host::systemd;
 
@@ -25,7 +26,7 @@ pub struct EventLoop {
     node: Node<BackgroundLog>,
     effects: Effects,
     queue: Receiver<Input>,
-    clients: BTreeMap<RequestId, oneshot::Sender<Told>>,
+    clients: BTreeMap<RequestId, oneshot::Sender<NodeReply>>,
     next_request: u64,
     next_tick: Moment,
     watchdog: systemd::Watchdog,
@@ -132,6 +133,13 @@ impl Edges for EventLoop {
                 Input::Query(query) => query(&mut self.node),
                 Input::Synced => {}
             }
+        }
+    }
+
+    fn refuse(&mut self, request: RequestId, refusal: Refusal) {
+        if let Some(client) = self.clients.remove(&request) {
+            // The client may have disconnected.
+            let _ = client.send(Err(refusal));
         }
     }
 

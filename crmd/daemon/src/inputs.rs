@@ -5,6 +5,7 @@ use std::sync::mpsc::Sender;
 use std::time::{Duration, Instant};
 
 use rota_node::{Ask, Event, Node, Told};
+use rota_protocol::refusal::Refusal;
 use rota_store::BackgroundLog;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
 
@@ -17,6 +18,9 @@ const REQUESTS_MAX: usize = 1_024;
 /// How long a daemon that has just started may take to announce its feature level.
 const LEVEL_TIMEOUT: Duration = Duration::from_secs(2);
 
+/// The node's answer to a request. A refusal is always the `Err`, never [`Told::Refused`].
+pub type NodeReply = Result<Told, Refusal>;
+
 type Query = Box<dyn FnOnce(&mut Node<BackgroundLog>) + Send>;
 
 /// An element of the queue. A permit is released when the event loop takes its input.
@@ -26,7 +30,7 @@ pub enum Input {
     /// An event whose source is subject to back-pressure.
     Message(Event, OwnedSemaphorePermit),
     /// A request that the node answers later, usually after a commit.
-    Ask(Ask, oneshot::Sender<Told>, OwnedSemaphorePermit),
+    Ask(Ask, oneshot::Sender<NodeReply>, OwnedSemaphorePermit),
     /// A direct call on the node.
     Query(Query),
     /// The Raft log has completed a sync, which the node notices in its next round.
@@ -64,7 +68,7 @@ impl Inputs {
     }
 
     /// Submits a request and waits for the reply; `None` during shutdown.
-    pub async fn ask(&self, ask: Ask) -> Option<Told> {
+    pub async fn ask(&self, ask: Ask) -> Option<NodeReply> {
         let (sender, reply) = oneshot::channel();
         self.send(Input::Ask(ask, sender, self.request_permit().await?));
         reply.await.ok()

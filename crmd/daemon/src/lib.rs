@@ -7,6 +7,7 @@
 mod access;
 mod admin;
 mod agents;
+mod compat;
 mod config;
 mod effects;
 mod event_loop;
@@ -25,6 +26,7 @@ mod planner;
 mod remotes;
 mod rpc;
 mod storage;
+mod warning;
 
 use std::path::PathBuf;
 use std::process::ExitCode;

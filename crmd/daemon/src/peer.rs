@@ -11,12 +11,5 @@ pub mod server;
 mod timeouts;
 mod tls_errors;
 
-use rota_node::report::StatusReport;
-
 /// The largest message between nodes; a snapshot is the largest there is.
 const MESSAGE_MAX: usize = rota_replica::limits::MESSAGE_BYTES_MAX;
-
-/// Removes the advice to recover, when the other nodes are probably running. It would create a second cluster.
-fn drop_recovery_advice(report: &mut StatusReport) {
-    report.warnings.retain(|warning| !warning.contains("rota cluster recover"));
-}

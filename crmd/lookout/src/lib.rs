@@ -4,6 +4,7 @@
 //! [`alerts`], [`metrics`] and the history in [`Past`]. [`web`] serves browsers and Prometheus.
 
 pub mod alerts;
+mod compat;
 pub mod health;
 pub mod limits;
 mod lookout;

@@ -51,6 +51,16 @@ pub fn awaits_powered_peer(report: &rota_status::StatusReport, peer: &rota_ids::
     rota_status::Conditions::from_text(report).powered_peer.as_ref() == Some(peer)
 }
 
+impl crate::story::Story {
+    /// The awaited peer, if it has power. The released variant has its reason only as text.
+    pub(crate) fn powered_peer(&self) -> Option<&rota_ids::NodeName> {
+        match self {
+            Self::AwaitsPeer { peer, why } if why == crate::story::PEER_IS_ON => Some(peer),
+            _ => None,
+        }
+    }
+}
+
 pub mod fences {
     pub use rota_fencing::config::{devices as of, unmatched_target_warnings as unmatched};
 }

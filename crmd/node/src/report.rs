@@ -6,18 +6,19 @@ mod fences;
 mod keys;
 mod made;
 mod masakari;
+mod quorum;
 mod remotes;
 mod replicas;
 mod restraint;
 mod stopped;
 pub mod votes;
-mod warnings;
+mod warning;
 mod watchdogs;
 
 pub use crate::compat::awaits_powered_peer;
 pub use crate::fencing::progress as fencing;
 pub use ailing::alert_attribute;
-pub use made::status;
+pub use made::{StatusDraft, status};
 pub use rota_status::{
     DatagramReport, FailureReport, FencingNow, FencingReport, Health, KeysReport, LinkReport,
     NO_FENCER, NodeCondition, NodeReport, RemoteKind, RemoteReport, ResourceReport, Restraint,

@@ -5,7 +5,7 @@ use rota_cib::zone::Zone;
 use crate::history::availability::Outage;
 use crate::impact::{self, Impact};
 use crate::trouble::{self, Trouble};
-use crate::{Conditions, StatusReport};
+use crate::{Conditions, Restraint, SchedulerContextSource, StatusReport};
 
 // Released clients match the first wording of each, so the daemon must keep it.
 const MAINTENANCE_MODE: [&str; 1] = ["maintenance mode:"];
@@ -76,5 +76,12 @@ impl Impact {
     /// [`Self::assess`] for a report without its conditions.
     pub fn of(report: &StatusReport) -> Option<Self> {
         Self::assess(report, &Conditions::from_text(report))
+    }
+}
+
+/// The released [`Restraint::of`] was not generic, so its callers may rely on deref coercion.
+impl<T: std::ops::Deref<Target: SchedulerContextSource>> SchedulerContextSource for T {
+    fn scheduler_context(&self) -> Restraint {
+        (**self).scheduler_context()
     }
 }

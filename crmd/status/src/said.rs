@@ -27,6 +27,14 @@ pub fn lost<'a>(entries: impl IntoIterator<Item = &'a Node>) -> Option<String> {
 
 /// The indented commands that restore a node's settings.
 pub fn again(entry: &Node) -> Vec<String> {
+    let join = entry
+        .is_witness()
+        .then(|| format!("  rota cluster join … --witness  # on {}", entry.uname));
+    join.into_iter().chain(attribute_commands(entry)).collect()
+}
+
+/// The indented commands that restore a node's attributes and utilization.
+pub fn attribute_commands(entry: &Node) -> Vec<String> {
     let witness = entry.is_witness();
     let command = |what: &str, sets: &[NvSet]| {
         let pairs = sets.iter().flat_map(|set| &set.pairs);
@@ -38,10 +46,9 @@ pub fn again(entry: &Node) -> Vec<String> {
         (!words.is_empty())
             .then(|| format!("  rota node {what} {} {}", entry.uname, words.join(" ")))
     };
-    let join = witness.then(|| format!("  rota cluster join … --witness  # on {}", entry.uname));
     let attributes = command("attribute", &entry.attributes);
     let utilization = command("utilization", &entry.utilization);
-    join.into_iter().chain(attributes).chain(utilization).collect()
+    attributes.into_iter().chain(utilization).collect()
 }
 
 #[cfg(test)]

@@ -10,6 +10,7 @@ use rota_settings::{Directory, Settings, supervisor};
 use super::{daemon, hosts, orphans, remote, run_dir, state_dir};
 use crate::args::Command;
 use crate::args::Words;
+use crate::client::compat;
 use crate::client::socket_path;
 use crate::error::Error;
 use crate::host::directory;
@@ -69,9 +70,6 @@ const KEPT: [&str; 19] = [
     "plans",
 ];
 
-/// Part of the error that older releases return when the cluster is already destroyed.
-const NOTHING_THERE: &str = "holds no cluster";
-
 /// `rota cluster destroy [--all] [--yes | --force]`. The local host goes last, so the command can be repeated if
 /// another host fails. As in `pcs`, `--force` stops the node first.
 ///
@@ -94,7 +92,7 @@ pub fn run(words: &Words<'_>) -> Result<(), Error> {
     }
     let Some(kept) = check(&place, is_sure)? else {
         // Succeed, so that the command is idempotent.
-        out!("{} {NOTHING_THERE}. Nothing was removed.", place.path().display());
+        out!("{} holds no cluster. Nothing was removed.", place.path().display());
         return Ok(());
     };
     let _no_supervisor = keep_supervisors_away(&place)?;
@@ -113,8 +111,9 @@ pub fn run(words: &Words<'_>) -> Result<(), Error> {
         others.retain(|name| *name != own);
         let asks = ["cluster", "destroy", if is_forced { "--force" } else { "--yes" }];
         let mut answers = remote::everywhere(&others, &asks);
-        answers
-            .retain(|answer| !answer.said.as_ref().is_err_and(|why| why.contains(NOTHING_THERE)));
+        answers.retain(|answer| {
+            !answer.said.as_ref().is_err_and(|why| compat::is_already_destroyed(why))
+        });
         remote::report(&answers, &asks)?;
     }
     forget(&place, &kept)

@@ -183,7 +183,7 @@ fn may_leave(report: &StatusReport, old: &str, new: &str) -> Result<bool, Error>
 /// The commands that finish an interrupted rename.
 fn by_hand(old: &str, join: &[String], entry: &Node) -> String {
     let (new, join) = (&entry.uname, join.join(" "));
-    let said = said::again(entry).into_iter().filter(|line| !line.contains("cluster join"));
+    let said = said::attribute_commands(entry).into_iter();
     let said: String = said.map(|line| format!("{line}\n")).collect();
     format!(
         "If this is interrupted, run the remaining steps by hand:\n  rota cluster node remove {old}\n  rota \

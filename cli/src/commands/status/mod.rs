@@ -1,5 +1,6 @@
 //! `rota status`: the cluster as this node sees it.
 
+mod compat;
 mod narrow;
 mod remotes;
 pub mod views;
@@ -9,20 +10,22 @@ mod words;
 use std::fmt::Write;
 
 use rota_status::trouble::{self, Trouble};
-use rota_status::{ResourceReport, StatusReport};
+use rota_status::{Conditions, ResourceReport, StatusReport};
 
+pub use compat::{headline, text, troubles};
 pub use remotes::of_any_node;
-pub use words::{colour, counts, headline, of_node, of_resource};
+pub(crate) use words::render_headline;
+pub use words::{colour, counts, of_node, of_resource};
 
 use crate::args::Words;
 use crate::client::Client;
 use crate::error::Error;
 
 /// All problems, with times in the local time zone.
-pub fn troubles(report: &StatusReport) -> Vec<Trouble> {
-    let obstacles = rota_status::impact::fencing_obstacles(report).into_iter();
+pub(crate) fn list_troubles(report: &StatusReport, conditions: &Conditions) -> Vec<Trouble> {
+    let obstacles = rota_status::impact::fencing_blockers(report, conditions).into_iter();
     let obstacles = obstacles.map(|what| Trouble { what: what.into(), command: None });
-    obstacles.chain(trouble::of(report, crate::host::clock::zone())).collect()
+    obstacles.chain(trouble::list(report, conditions, crate::host::clock::zone())).collect()
 }
 
 /// Runs `rota status [NODE | RESOURCE | failures]`.
@@ -52,14 +55,14 @@ pub fn page(words: &Words<'_>) -> Result<String, Error> {
     match words.value("--output-format").unwrap_or("text") {
         "json" if what.is_none() => Ok(client.status_json()? + "\n"),
         "text" => {
-            let mut report = seen(&mut client)?;
+            let (mut report, conditions) = seen(&mut client)?;
             let whole = report.clone();
             what.map_or(Ok(()), |what| narrow::narrow(&mut report, what))?;
             if words.has("--hide-inactive") {
                 report.resources.retain(|resource| !resource.nodes.is_empty());
             }
             let links = if words.has("--full") { links(&report) } else { String::new() };
-            Ok(part_of(&whole, &report) + &links)
+            Ok(part_of(&whole, &report, &conditions) + &links)
         }
         "json" => Err(Error::Usage(
             "JSON output always has the whole status: omit the node or resource name".to_owned(),
@@ -72,13 +75,13 @@ pub fn page(words: &Words<'_>) -> Result<String, Error> {
 ///
 /// # Errors
 /// When the daemon cannot answer.
-pub fn seen(client: &mut Client) -> Result<StatusReport, Error> {
-    let mut report = client.status()?;
+pub fn seen(client: &mut Client) -> Result<(StatusReport, Conditions), Error> {
+    let (mut report, conditions) = client.status_and_conditions()?;
     let wants_none = |one: &ResourceReport| one.role != "Stopped" && one.managed && !one.blocked;
     if !report.quorum && !report.resources.iter().all(wants_none) {
         work_out_reasons(&mut report, &client.cib()?);
     }
-    Ok(report)
+    Ok((report, conditions))
 }
 
 /// Computes the reasons locally, because a daemon without quorum reports none.
@@ -91,15 +94,15 @@ fn work_out_reasons(report: &mut StatusReport, cib: &rota_cib::Cib) {
 }
 
 /// The report as text.
-pub fn text(report: &StatusReport) -> String {
-    part_of(report, report)
+pub(crate) fn render_report(report: &StatusReport, conditions: &Conditions) -> String {
+    part_of(report, report, conditions)
 }
 
 /// Renders `part`, with the totals of `whole`.
-fn part_of(whole: &StatusReport, part: &StatusReport) -> String {
+fn part_of(whole: &StatusReport, part: &StatusReport, conditions: &Conditions) -> String {
     let mut out = String::new();
     // Writing into a String cannot fail.
-    let _ = write_text(&mut out, whole, part);
+    let _ = write_text(&mut out, whole, part, conditions);
     out
 }
 
@@ -138,9 +141,14 @@ fn links(report: &StatusReport) -> String {
     out
 }
 
-fn write_text(out: &mut String, whole: &StatusReport, report: &StatusReport) -> std::fmt::Result {
-    writeln!(out, "{}\n{}", headline(whole), counts(whole))?;
-    write_troubles(out, report)?;
+fn write_text(
+    out: &mut String,
+    whole: &StatusReport,
+    report: &StatusReport,
+    conditions: &Conditions,
+) -> std::fmt::Result {
+    writeln!(out, "{}\n{}", render_headline(whole, conditions), counts(whole))?;
+    write_troubles(out, &list_troubles(report, conditions))?;
     writeln!(out, "\nNodes:")?;
     for node in &report.nodes {
         writeln!(out, "  {:<16} {}", node.name.as_str(), of_node(node))?;
@@ -163,9 +171,8 @@ fn write_text(out: &mut String, whole: &StatusReport, report: &StatusReport) -> 
     Ok(())
 }
 
-fn write_troubles(out: &mut String, report: &StatusReport) -> std::fmt::Result {
+fn write_troubles(out: &mut String, troubles: &[Trouble]) -> std::fmt::Result {
     const SHOWN: usize = 20;
-    let troubles = troubles(report);
     if troubles.is_empty() {
         return Ok(());
     }

@@ -2,16 +2,15 @@
 
 use rota_ids::NodeName;
 use rota_status::trouble;
-use rota_status::{NodeCondition, NodeReport, ResourceReport, StatusReport};
+use rota_status::{Conditions, NodeCondition, NodeReport, ResourceReport, StatusReport};
 
 use crate::output::Colour;
 
 /// The cluster's name, quorum and DC.
-pub fn headline(report: &StatusReport) -> String {
+pub fn render_headline(report: &StatusReport, conditions: &Conditions) -> String {
     let dc = report.dc.as_ref().map_or("none", |name| name.as_str());
     let quorum = if report.quorum { "has quorum" } else { "WITHOUT quorum" };
-    let is_unfenced = report.warnings.iter().any(|one| one == rota_status::NO_FENCER);
-    let unfenced = match is_unfenced && !report.resources.is_empty() {
+    let unfenced = match conditions.lacks_fence_device && !report.resources.is_empty() {
         true => "; NO RECOVERY without a fence device or watchdogs",
         false => "",
     };

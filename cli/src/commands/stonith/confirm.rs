@@ -22,12 +22,12 @@ pub fn confirm(words: &Words<'_>) -> Result<(), Error> {
     let node = one_node(words)?;
     let mut client = Client::connect()?;
     if !words.has("--force") {
-        let report = client.status()?;
+        let (report, conditions) = client.status_and_conditions()?;
         let Some(node) = super::node_named(&report, node) else {
             let why = format!("{node} is not a node; 'rota status nodes' lists them");
             return Err(Error::Refused(why));
         };
-        if rota_status::Conditions::from_text(&report).powered_peer == Some(node.into()) {
+        if conditions.powered_peer == Some(node.into()) {
             return Err(Error::Refused(format!(
                 "cannot confirm fencing: {node} is powered on, and may be running resources. Either power the \
                  node off and confirm again, or let it rejoin with 'rota cluster start'. If you have verified \

@@ -10,13 +10,13 @@ use rota_node::common::{Common, LinkMode};
 use rota_node::level::{KEYS, LEVEL};
 use rota_node::links::{LinkOutcome, LinkWish, NO_LINK};
 use rota_node::sight::Sight;
-use rota_node::{Ask, Node, Told};
+use rota_node::{Ask, Node};
 use rota_store::BackgroundLog;
 use rota_wire::admin::alter_request::What;
 use rota_wire::admin::{AgreedReply, AlterRequest, NodeLevel};
 use tonic::Status;
 
-use crate::inputs::Inputs;
+use crate::inputs::{Inputs, NodeReply};
 use crate::peer::keys;
 
 /// How long the members may take to validate a link change.
@@ -209,9 +209,9 @@ pub fn generate_keys(cluster: &str) -> Result<Box<rota_node::keys::KeySet>, Stat
 }
 
 /// Whether a request succeeded, and otherwise the reason.
-pub fn outcome(reply: Told) -> (bool, String) {
+pub fn outcome(reply: NodeReply) -> (bool, String) {
     match reply {
-        Told::Refused(why) => (false, why.to_string()),
-        Told::Done(_) | Told::Admitted { .. } | Told::Idle => (true, String::new()),
+        Err(why) => (false, why.to_string()),
+        Ok(_) => (true, String::new()),
     }
 }

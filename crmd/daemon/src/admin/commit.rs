@@ -1,14 +1,17 @@
-//! How long a client's request waits to be committed.
+//! How long a client's request waits to be committed, and the reply to a change.
 
 use std::time::{Duration, Instant};
 
 use rota_node::{Ask, Node, Told};
+use rota_protocol::refusal::RefusalKind;
 use rota_settings::AWAIT_FENCING_KEY;
 use rota_store::BackgroundLog;
-use tonic::{Request, Status};
+use rota_wire::admin::ChangeReply;
+use tonic::metadata::MetadataValue;
+use tonic::{Request, Response, Status};
 
 use crate::config::timing;
-use crate::inputs::Inputs;
+use crate::inputs::{Inputs, NodeReply};
 use crate::rpc::shutting_down;
 
 /// The limit at the default detection time.
@@ -33,8 +36,47 @@ impl Wait {
     }
 }
 
+/// How a client tells refusals apart.
+#[derive(Clone, Copy)]
+pub enum ReplyFormat {
+    /// By the kind in the metadata.
+    Typed,
+    /// By sentences in the message, as released clients do.
+    TextOnly,
+}
+
+impl ReplyFormat {
+    /// The format that the client announced.
+    pub fn for_request<T>(request: &Request<T>) -> Self {
+        let is_typed = request.metadata().contains_key(RefusalKind::METADATA_KEY);
+        if is_typed { Self::Typed } else { Self::TextOnly }
+    }
+
+    /// The gRPC reply to a change.
+    pub fn encode(self, reply: NodeReply) -> Response<ChangeReply> {
+        let mut response = Response::new(ChangeReply::default());
+        let body = response.get_mut();
+        match reply {
+            Ok(Told::Done(version)) => {
+                (body.admin_epoch, body.epoch, body.num_updates) =
+                    (version.admin_epoch, version.epoch, version.num_updates);
+            }
+            Ok(_) => {}
+            Err(refusal) => {
+                body.refused = match self {
+                    Self::Typed => refusal.to_string(),
+                    Self::TextOnly => refusal.text_for_released_clients(),
+                };
+                let kind = MetadataValue::from_static(refusal.kind.name());
+                response.metadata_mut().insert(RefusalKind::METADATA_KEY, kind);
+            }
+        }
+        response
+    }
+}
+
 /// Submits a request and waits for the node's reply.
-pub async fn submit(inputs: &Inputs, ask: Ask, wait: Wait) -> Result<Told, Status> {
+pub async fn submit(inputs: &Inputs, ask: Ask, wait: Wait) -> Result<NodeReply, Status> {
     tokio::select! {
         reply = inputs.ask(ask) => reply.ok_or_else(shutting_down),
         (limit, cause) = expiry(inputs, wait) => Err(Status::unavailable(format!(

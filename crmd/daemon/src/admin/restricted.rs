@@ -12,15 +12,16 @@ use rota_node::entry::Dampening;
 use rota_node::report::{self, StatusReport};
 use rota_node::sight::Sight;
 use rota_node::state::Remote;
+use rota_status::Conditions;
 use rota_wire::admin as wire;
 use rota_wire::admin::admin_server::Admin;
 use tokio::sync::Semaphore;
 use tonic::{Extensions, Request, Response, Status};
 
 use self::scope::Scope;
-use super::commit::{self, Wait};
-use super::server::{change_reply, decode_error};
-use super::{attributes, cib, history};
+use super::commit::{self, ReplyFormat, Wait};
+use super::server::decode_error;
+use super::{attributes, cib, history, status};
 use crate::access::Access;
 use crate::inputs::Inputs;
 use crate::rpc::{RequestGate, run_blocking, shutting_down};
@@ -58,10 +59,10 @@ impl RestrictedAdmin {
         Ok((Scope::of(caller, &sight.state), sight, request))
     }
 
-    async fn submit(&self, ask: Ask) -> Reply<wire::ChangeReply> {
+    async fn submit(&self, format: ReplyFormat, ask: Ask) -> Reply<wire::ChangeReply> {
         let _permit = self.pending.acquire().await.map_err(|_| shutting_down())?;
         let _no_reload = self.gate.begin_write()?;
-        Ok(Response::new(change_reply(commit::submit(&self.inputs, ask, Wait::Limited).await?)))
+        Ok(format.encode(commit::submit(&self.inputs, ask, Wait::Limited).await?))
     }
 }
 
@@ -85,9 +86,8 @@ impl Admin for RestrictedAdmin {
                 troubles: Vec::new(),
                 ..report::status(&sight, scope.name(), now().wall)
             };
-            let json = serde_json::to_string(&report)
-                .map_err(|error| Status::internal(error.to_string()))?;
-            Ok(Response::new(wire::StatusReply { json }))
+            status::encode_reply(&report, &Conditions::default())
+                .map_err(|error| Status::internal(error.to_string()))
         })
         .await
     }
@@ -108,32 +108,35 @@ impl Admin for RestrictedAdmin {
     }
 
     async fn change(&self, request: Request<wire::ChangeRequest>) -> Reply<wire::ChangeReply> {
+        let format = ReplyFormat::for_request(&request);
         let (scope, sight, request) = self.open(request).await?;
         let mut change = Change::decode(&request.change).map_err(decode_error)?;
         if !scope.may_change(&mut change, &sight.state) {
             return denied();
         }
         Access::ANONYMOUS.change(&self.inputs, &mut change).await?;
-        self.submit(Ask::Change(change)).await
+        self.submit(format, Ask::Change(change)).await
     }
 
     async fn set_private(
         &self,
         request: Request<wire::SetPrivateRequest>,
     ) -> Reply<wire::ChangeReply> {
+        let format = ReplyFormat::for_request(&request);
         let (scope, sight, wire::SetPrivateRequest { node, name, value }) =
             self.open(request).await?;
         let (node, value) = (node.as_str().into(), NewValue::decode(&value).map_err(decode_error)?);
         if !scope.may_set(&node, &name, &sight.state) {
             return denied();
         }
-        self.submit(Ask::Private { node, name: name.into(), value }).await
+        self.submit(format, Ask::Private { node, name: name.into(), value }).await
     }
 
     async fn set_delayed(
         &self,
         request: Request<wire::SetDelayedRequest>,
     ) -> Reply<wire::ChangeReply> {
+        let format = ReplyFormat::for_request(&request);
         let (scope, sight, request) = self.open(request).await?;
         let (node, delay) = (request.node.as_str().into(), Duration::from_millis(request.delay_ms));
         let delays_promotions = request.name.starts_with("master-") && !delay.is_zero();
@@ -145,12 +148,15 @@ impl Admin for RestrictedAdmin {
             return denied();
         }
         let write = Some((node, NewValue::decode(&request.value).map_err(decode_error)?));
-        self.submit(Ask::Dampened(Dampening {
-            name: request.name.into(),
-            delay,
-            sets_delay: request.sets_delay,
-            write,
-        }))
+        self.submit(
+            format,
+            Ask::Dampened(Dampening {
+                name: request.name.into(),
+                delay,
+                sets_delay: request.sets_delay,
+                write,
+            }),
+        )
         .await
     }
 

@@ -11,10 +11,10 @@ use rota_cib::change::{Change, NewValue};
 use rota_cib::codec::DecodeError;
 use rota_fencing::Wish;
 use rota_ids::{NodeName, WallTime};
+use rota_node::Ask;
 use rota_node::entry::Dampening;
 use rota_node::remotes::RemoteEvent;
 use rota_node::sight::Sight;
-use rota_node::{Ask, Told};
 use rota_settings::{JoinLine, Settings, secret_digest};
 use rota_wire::admin::admin_server::{Admin, AdminServer};
 use rota_wire::admin::disks_server::DisksServer;
@@ -34,14 +34,14 @@ use tonic::{Request, Response, Status};
 
 use crate::access::user::{self, ADMINISTRATORS, User};
 use crate::access::{Access, Need};
-use crate::admin::commit::{self, Wait};
+use crate::admin::commit::{self, ReplyFormat, Wait};
 use crate::admin::fence::{self, Waiter};
 use crate::admin::restore::RestoreService;
-use crate::admin::status::Reporter;
+use crate::admin::status::{self, Reporter};
 use crate::admin::web::WebServer;
 use crate::admin::{attributes, cib, cluster, history};
 use crate::fencing::reachability::DeviceChecker;
-use crate::inputs::Inputs;
+use crate::inputs::{Inputs, NodeReply};
 use crate::peer::keys::Keys;
 use crate::plan_inputs::PlanInputs;
 use crate::rpc::{RequestGate, run_blocking, shutting_down};
@@ -128,7 +128,7 @@ impl AdminService {
         Ok((user, access))
     }
 
-    async fn ask(&self, ask: Ask) -> Result<Told, Status> {
+    async fn ask(&self, ask: Ask) -> Result<NodeReply, Status> {
         self.submit(ask, Wait::Limited).await
     }
 
@@ -149,7 +149,7 @@ impl AdminService {
         Ok(Response::new(TokenReply { join_line: line.encode().map_err(internal)? }))
     }
 
-    async fn submit(&self, ask: Ask, wait: Wait) -> Result<Told, Status> {
+    async fn submit(&self, ask: Ask, wait: Wait) -> Result<NodeReply, Status> {
         let _no_reload = self.handlers.gate.begin_write()?;
         // Without quorum, requests would accumulate without limit.
         let Ok(_permit) = self.pending.try_acquire() else {
@@ -158,18 +158,6 @@ impl AdminService {
             )));
         };
         commit::submit(self.inputs(), ask, wait).await
-    }
-}
-
-pub(super) fn change_reply(reply: Told) -> ChangeReply {
-    match reply {
-        Told::Done(version) => ChangeReply {
-            admin_epoch: version.admin_epoch,
-            epoch: version.epoch,
-            num_updates: version.num_updates,
-            refused: String::new(),
-        },
-        other => ChangeReply { refused: cluster::outcome(other).1, ..ChangeReply::default() },
     }
 }
 
@@ -187,8 +175,7 @@ impl Admin for AdminService {
     ) -> Result<Response<StatusReply>, Status> {
         let (_, access) = self.authorize(&request, Need::Part).await?;
         let all_links = request.into_inner().all_links;
-        let json = self.handlers.reporter.render(access, all_links, serde_json::to_string).await?;
-        Ok(Response::new(StatusReply { json }))
+        self.handlers.reporter.render(access, all_links, status::encode_reply).await
     }
 
     async fn cib(&self, request: Request<CibRequest>) -> Result<Response<CibReply>, Status> {
@@ -202,30 +189,33 @@ impl Admin for AdminService {
         &self,
         request: Request<ChangeRequest>,
     ) -> Result<Response<ChangeReply>, Status> {
+        let format = ReplyFormat::for_request(&request);
         let (user, access) = self.authorize(&request, Need::Part).await?;
         let wait = Wait::of(&request);
         let mut change = Change::decode(&request.into_inner().change).map_err(decode_error)?;
         user.sign(&mut change, &self.settings.node);
         access.change(self.inputs(), &mut change).await?;
-        Ok(Response::new(change_reply(self.submit(Ask::Change(change), wait).await?)))
+        Ok(format.encode(self.submit(Ask::Change(change), wait).await?))
     }
 
     async fn set_private(
         &self,
         request: Request<SetPrivateRequest>,
     ) -> Result<Response<ChangeReply>, Status> {
+        let format = ReplyFormat::for_request(&request);
         self.authorize(&request, Need::Administer).await?;
         let SetPrivateRequest { node, name, value } = request.into_inner();
         let value = NewValue::decode(&value).map_err(decode_error)?;
         let node = NodeName::from(node.as_str());
         let ask = Ask::Private { node, name: name.into(), value };
-        Ok(Response::new(change_reply(self.ask(ask).await?)))
+        Ok(format.encode(self.ask(ask).await?))
     }
 
     async fn set_delayed(
         &self,
         request: Request<SetDelayedRequest>,
     ) -> Result<Response<ChangeReply>, Status> {
+        let format = ReplyFormat::for_request(&request);
         self.authorize(&request, Need::Administer).await?;
         let request = request.into_inner();
         let write = match request.node.as_str() {
@@ -238,7 +228,7 @@ impl Admin for AdminService {
             sets_delay: request.sets_delay,
             write,
         });
-        Ok(Response::new(change_reply(self.ask(ask).await?)))
+        Ok(format.encode(self.ask(ask).await?))
     }
 
     async fn private(
@@ -260,7 +250,7 @@ impl Admin for AdminService {
         let reply = match tokio::time::timeout(timeout, self.inputs().ask(Ask::WaitIdle)).await {
             // The node did not wait. A client told "idle" would remove its temporary constraints
             // too early.
-            Ok(Some(Told::Refused(why))) => {
+            Ok(Some(Err(why))) => {
                 return Err(Status::resource_exhausted(why.to_string()));
             }
             Ok(Some(_)) => WaitReply { idle: true, pending: String::new() },

@@ -6,16 +6,19 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
 
 use rota_cib::Version;
 use rota_cib::zone::Zone;
-use rota_ids::{NodeId, Term, Text};
+use rota_ids::{NodeId, Term, Text, WallTime};
 use rota_lookout::Past;
 use rota_membership_net::Handle;
 use rota_node::PlanJob;
 use rota_node::planner::{Lately, Ticket};
-use rota_node::report::{self, ResourceReport, Restraint, StatusReport, trouble};
+use rota_node::report::StatusDraft;
 use rota_node::sight::Sight;
 use rota_node::state::ClusterState;
 use rota_settings::{Directory, Settings};
-use tonic::Status;
+use rota_status::{Conditions, ResourceReport, Restraint, StatusReport, trouble};
+use rota_wire::admin::StatusReply;
+use tonic::metadata::MetadataValue;
+use tonic::{Response, Status};
 
 use crate::access::Access;
 use crate::config;
@@ -27,6 +30,7 @@ use crate::peer::server::Listener;
 use crate::peer::{heartbeat, link_status, links};
 use crate::rpc::{run_blocking, shutting_down};
 use crate::storage::disk_space::DiskSpace;
+use crate::warning::HostWarning;
 use rota_host::clock::now;
 
 /// Why resources are stopped or unmanaged, by id.
@@ -63,12 +67,12 @@ pub struct Reporter {
 
 impl Reporter {
     /// Encodes the report that a user may see. With `all_links` it includes the links of the other members.
-    pub async fn render(
+    pub async fn render<T: Send + 'static>(
         self: &Arc<Self>,
         access: Access,
         all_links: bool,
-        encode: fn(&StatusReport) -> serde_json::Result<String>,
-    ) -> Result<String, Status> {
+        encode: fn(&StatusReport, &Conditions) -> serde_json::Result<T>,
+    ) -> Result<T, Status> {
         let sight = self.inputs.query(Sight::of).await.ok_or_else(shutting_down)?;
         let members = sight.state.view.members.keys().copied();
         let others: Vec<_> =
@@ -76,69 +80,108 @@ impl Reporter {
         let links = link_status::of_peers(&self.peers, others.into_iter()).await;
         let reporter = Arc::clone(self);
         run_blocking(move || {
-            let mut report = reporter.visible(sight, &access)?;
+            let (mut report, conditions) = reporter.visible(sight, &access)?;
             report.links.extend(links);
-            encode(&report).map_err(|error| Status::internal(error.to_string()))
+            encode(&report, &conditions).map_err(|error| Status::internal(error.to_string()))
         })
         .await
     }
 
-    fn visible(&self, mut sight: Sight, access: &Access) -> Result<StatusReport, Status> {
+    fn visible(
+        &self,
+        mut sight: Sight,
+        access: &Access,
+    ) -> Result<(StatusReport, Conditions), Status> {
         let whole = Arc::clone(&sight.state.cib);
         sight.state.cib = access.visible(Arc::clone(&whole))?;
-        let mut report = self.report(&sight);
+        let (mut report, conditions) = self.report(&sight);
         if lacks_reasons(&report) {
             // The DC schedules with the whole CIB.
             sight.state.cib = whole;
             let Sight { state, leader, zone, .. } = &sight;
             let restraint = report.restraint.clone();
-            explain(&self.reasons, &mut report, zone, state.cib.header.version, || {
-                reasons(state, restraint, *leader, zone)
-            });
+            explain(
+                &self.reasons,
+                &mut report,
+                &conditions,
+                zone,
+                state.cib.header.version,
+                || reasons(state, restraint, *leader, zone),
+            );
         }
-        Ok(report)
+        Ok((report, conditions))
     }
 
     /// Builds a report without applying ACLs. Blocks.
-    pub fn report(&self, sight: &Sight) -> StatusReport {
+    pub fn report(&self, sight: &Sight) -> (StatusReport, Conditions) {
         let now = now().wall;
-        let mut report = report::status(sight, &self.settings.node.as_str().into(), now);
-        if let Some(net) = heartbeat::status(&self.heartbeat) {
-            link_status::add(&mut report, &sight.state, &net);
+        let mut draft = StatusDraft::new(sight, &self.settings.node.as_str().into(), now);
+        let mut warnings = self.inspect_host(&mut draft.report, sight, now);
+        if warnings.iter().any(HostWarning::makes_recovery_unsafe) {
+            draft.withdraw_recovery_advice();
         }
-        self.exclusion.findings().add_to(&mut report, &sight.state);
-        self.disk.add_to(&mut report);
-        config::add_to(&mut report, &self.directory);
-        // With `bind`, the link addresses are not local ones.
-        if self.settings.bind.is_empty() {
-            links::warn_of_missing(&mut report, &self.listener.addresses());
+        if warnings.iter().any(HostWarning::lacks_all_addresses) {
+            warnings.retain(|warning| !matches!(warning, HostWarning::TooFewLogs { .. }));
         }
-        if let Some(heartbeat) = self.heartbeat.upgrade() {
-            links::warn_of_unbound(&mut report, &heartbeat);
-        }
-        links::warn_of_ports_in_use(&mut report, &self.listener.in_use());
-        if let Some(cause) = self.history.get().and_then(Past::failure) {
-            let (node, path) = (&self.settings.node, self.settings.state_dir.join("history"));
-            let warning = format!(
-                "the history is unavailable on {node}: {cause}. Resources are not affected. Check {}; rotad \
-                 retries every minute",
-                path.display()
-            );
-            report.warnings.push(warning.into());
-        }
-        let exposed = rota_access::veil::exposed(&sight.state.cib.config);
-        report.warnings.extend(exposed.iter().map(|one| one.to_string().into()));
-        if report.fencing {
-            report.warnings.extend(reachability::warnings(sight, self.checker.results(), now));
-        }
+        let (mut report, mut conditions) = draft.render();
+        report.warnings.extend(warnings.iter().map(|warning| warning.to_string().into()));
+        conditions.warned_nodes.extend(warnings.iter().filter_map(HostWarning::subject).cloned());
+        // Thousands of remote nodes would exceed the size limit of gRPC metadata.
+        conditions.warned_nodes.retain(|name| report.nodes.iter().any(|node| node.name == *name));
         let phases = report.fencing_now.iter_mut().map(|now| &mut now.phase);
         let outcomes = report.fencing_history.iter_mut().map(|past| &mut past.outcome);
         for text in phases.chain(outcomes).chain(&mut report.warnings) {
             *text = rota_eyes::with_node_names(text, &sight.state);
         }
-        report.troubles = trouble::of(&report, &sight.zone);
-        report
+        report.troubles = trouble::list(&report, &conditions, &sight.zone);
+        (report, conditions)
     }
+
+    /// Adds this host's links to the report, and returns the warnings that are not in the cluster state.
+    fn inspect_host(
+        &self,
+        report: &mut StatusReport,
+        sight: &Sight,
+        now: WallTime,
+    ) -> Vec<HostWarning> {
+        let mut warnings = Vec::new();
+        if let Some(net) = heartbeat::status(&self.heartbeat) {
+            warnings = link_status::add(report, &sight.state, &net);
+        }
+        let via = &report.via;
+        self.exclusion.findings().add_to(&mut warnings, report, &sight.state);
+        self.disk.add_to(&mut warnings, via);
+        config::add_to(&mut warnings, via, &self.directory);
+        // With `bind`, the link addresses are not local ones.
+        if self.settings.bind.is_empty() {
+            links::warn_of_missing(&mut warnings, via, &self.listener.addresses());
+        }
+        if let Some(heartbeat) = self.heartbeat.upgrade() {
+            links::warn_of_unbound(&mut warnings, via, &heartbeat);
+        }
+        links::warn_of_ports_in_use(&mut warnings, via, &self.listener.in_use());
+        if let Some(cause) = self.history.get().and_then(Past::failure) {
+            let path = self.settings.state_dir.join("history");
+            warnings.push(HostWarning::HistoryUnavailable { node: via.clone(), cause, path });
+        }
+        let exposed = rota_access::veil::exposed(&sight.state.cib.config);
+        warnings.extend(exposed.into_iter().map(HostWarning::ExposedPassword));
+        if report.fencing {
+            warnings.extend(reachability::warnings(sight, self.checker.results(), now));
+        }
+        warnings
+    }
+}
+
+/// The gRPC reply: the report as JSON, and its conditions in the metadata.
+pub fn encode_reply(
+    report: &StatusReport,
+    conditions: &Conditions,
+) -> serde_json::Result<Response<StatusReply>> {
+    let mut reply = Response::new(StatusReply { json: serde_json::to_string(report)? });
+    let conditions = MetadataValue::from_bytes(&serde_json::to_vec(conditions)?);
+    reply.metadata_mut().insert_bin(Conditions::METADATA_KEY, conditions);
+    Ok(reply)
 }
 
 /// Only the DC has the scheduler's reasons. Without quorum, that alone is the reason.
@@ -152,6 +195,7 @@ fn lacks_reasons(report: &StatusReport) -> bool {
 fn explain(
     cache: &ReasonCache,
     report: &mut StatusReport,
+    conditions: &Conditions,
     zone: &Zone,
     version: Version,
     compute: impl FnOnce() -> Reasons,
@@ -166,7 +210,7 @@ fn explain(
         resource.why = resource.why.take().or_else(|| reasons.get(&resource.id).cloned());
     }
     *latest = Some((version, reasons));
-    report.troubles = trouble::of(report, zone);
+    report.troubles = trouble::list(report, conditions, zone);
 }
 
 /// Runs the scheduler as the DC would with no action in flight.
@@ -222,11 +266,13 @@ mod tests {
         let (zone, version) = (Zone::default(), Version { epoch: 7, ..Version::default() });
         let (mut first, mut second) = (report("n2", "Stopped"), report("n2", "Stopped"));
         let cache = ReasonCache::default();
-        explain(&cache, &mut first, &zone, version, || {
+        explain(&cache, &mut first, &Conditions::default(), &zone, version, || {
             reasons(&state, Restraint::default(), Some(NodeId(1)), &zone)
         });
         assert!(first.troubles[0].what.starts_with("vip is not running: "), "{:?}", first.troubles);
-        explain(&cache, &mut second, &zone, version, || panic!("it was worked out already"));
+        explain(&cache, &mut second, &Conditions::default(), &zone, version, || {
+            panic!("it was worked out already")
+        });
         assert_eq!(first.troubles, second.troubles);
     }
 }

@@ -280,7 +280,7 @@ impl Documents {
         let (reporter, history, counters) =
             (Arc::clone(&self.reporter), Arc::clone(&self.history), Arc::clone(&self.counters));
         if document == Document::Status {
-            return reporter.render(access, false, web::status_json).await;
+            return reporter.render(access, false, web::render_status).await;
         }
         access.require(&reporter.inputs, Need::SeeAll).await?;
         if document == Document::Events {
@@ -288,7 +288,7 @@ impl Documents {
         }
         let sight = reporter.inputs.query(Sight::of).await.ok_or_else(shutting_down)?;
         run_blocking(move || {
-            Ok(metrics::page_with_replicas(&reporter.report(&sight), &sight, &counters))
+            Ok(metrics::page_with_replicas(&reporter.report(&sight).0, &sight, &counters))
         })
         .await
     }

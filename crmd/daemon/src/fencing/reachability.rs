@@ -26,6 +26,7 @@ use crate::inputs::{Input, Inputs};
 use crate::peer::connections::Peers;
 use crate::peer::server::FencingHandler;
 use crate::rpc::{run_blocking, shutting_down};
+use crate::warning::HostWarning;
 use rota_host::clock::now;
 
 /// How often the DC looks for a check that is due.
@@ -97,19 +98,21 @@ impl Setup {
 }
 
 /// Warnings for the status report. Nodes without any device are reported elsewhere.
-pub fn warnings(sight: &Sight, looks: Vec<Look>, now: WallTime) -> Vec<Text> {
+pub fn warnings(sight: &Sight, looks: Vec<Look>, now: WallTime) -> Vec<HostWarning> {
     let fences = Setup::of(sight, now);
     let others = fences.nodes.len().saturating_sub(1);
     let reach = fences.coverage(looks);
     let covers = reach.covers.iter().filter(|cover| cover.is_configured());
-    let mut all = covers.filter_map(|cover| cover.trouble(others));
-    let mut warnings: Vec<Text> =
+    let mut all = covers.filter_map(|cover| {
+        Some(HostWarning::FencingProblem {
+            problem: cover.trouble(others)?,
+            node: cover.target.clone(),
+        })
+    });
+    let mut warnings: Vec<HostWarning> =
         all.by_ref().take(fences.nodes.len() + REMOTE_WARNINGS_MAX).collect();
     if let more @ 1.. = all.count() {
-        warnings.push(
-            format!("{more} more nodes have a fencing problem; 'rota stonith check' lists all")
-                .into(),
-        );
+        warnings.push(HostWarning::MoreFencingProblems { count: more });
     }
     warnings
 }

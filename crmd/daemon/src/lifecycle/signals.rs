@@ -13,7 +13,7 @@ use anyhow::{Context, Result};
 use nix::sys::signal::{SigSet, Signal as Number, raise};
 use rota_lookout::Lookout;
 use rota_membership_net::Handle;
-use rota_node::{Ask, Told};
+use rota_node::Ask;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
 use crate::config::timing;
@@ -148,7 +148,7 @@ pub fn handle(signals: Signals, daemon: Daemon) {
             }
         };
         let leave = async {
-            if let Some(Told::Refused(why)) = inputs.ask(Ask::Leave).await {
+            if let Some(Err(why)) = inputs.ask(Ask::Leave).await {
                 tracing::error!("could not shut down: {why}");
             }
             // The loop ends the process when the node has left.

@@ -12,20 +12,17 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use rota_ids::{NodeId, NodeName, Text};
+use rota_ids::{NodeId, NodeName};
 use rota_node::Event;
 use rota_node::report::StatusReport;
 use rota_node::state::ClusterState;
 use rota_settings::Directory;
 use tonic::metadata::MetadataMap;
-use tonic::{Code, Status};
 
 use crate::inputs::{Input, Inputs};
 use crate::peer::tls_errors::WrongClock;
+use crate::warning::HostWarning;
 use rota_host::files;
-
-/// Part of the protocol: all releases compare this text.
-const REMOVED: &str = "this host is no longer a node of the cluster";
 
 /// Carries the client's node name, which the server no longer knows after a removal.
 const NAME_HEADER: &str = "rota-node";
@@ -77,16 +74,6 @@ pub struct Findings {
     pub removed_hosts: Vec<String>,
     /// Nodes without a Raft log.
     pub without_log: Vec<NodeId>,
-}
-
-/// The error that a removed node receives.
-pub fn refusal() -> Status {
-    Status::permission_denied(REMOVED)
-}
-
-/// Whether a peer rejected this node as removed.
-pub fn is_refusal(status: &Status) -> bool {
-    status.code() == Code::PermissionDenied && status.message() == REMOVED
 }
 
 /// Adds this node's name to a request.
@@ -237,75 +224,47 @@ impl Exclusion {
 }
 
 impl Findings {
-    /// Adds the warnings to a report.
-    pub fn add_to(&self, report: &mut StatusReport, state: &ClusterState) {
+    /// Adds the warnings for a report.
+    pub fn add_to(
+        &self,
+        warnings: &mut Vec<HostWarning>,
+        report: &StatusReport,
+        state: &ClusterState,
+    ) {
         // A member may briefly have newer keys during a rotation.
         let other_keys = self.other_keys.filter(|_| !report.quorum);
-        if self.rejected_by.is_some() || other_keys.is_some() || self.wrong_clock.is_some() {
-            super::drop_recovery_advice(report);
-        }
         let name = |node: NodeId| {
             state.name_of(node).map_or_else(|| format!("node {node}"), ToString::to_string)
         };
         if let Some((peer, clock)) = self.wrong_clock {
-            report.warnings.push(clock.warning(&name(peer)));
+            warnings.push(clock.warning(name(peer)));
         }
         if let Some(by) = &self.rejected_by {
-            report.warnings.push(
-                format!(
-                    "{by} reports that this host was removed from the cluster, so this host \
-                     starts no resources. To rejoin: 'rota cluster destroy' here, 'rota cluster \
-                     token' on {by}, then join with that token"
-                )
-                .into(),
-            );
+            warnings.push(HostWarning::RejectedAsRemoved { node: by.as_str().into() });
         } else if let Some(by) = other_keys {
-            let by = name(by);
-            report.warnings.push(
-                format!(
-                    "{by} is running with different cluster keys, as after 'rota cluster node \
-                     remove'. Do not recover the cluster from this host. If {by} does not list \
-                     it as a node: 'rota cluster destroy' here, 'rota cluster token' on {by}, \
-                     then join with that token"
-                )
-                .into(),
-            );
+            warnings.push(HostWarning::PeerKeysDiffer { node: name(by).as_str().into() });
         }
-        report.warnings.extend(self.too_few_logs(report));
+        warnings.extend(self.too_few_logs(report));
         // The name may have been reused by a node that must not be destroyed.
         let disambiguate = |name: &String| match state.node_named(&name.as_str().into()) {
             Some(_) => format!("an earlier {name} (not the present node of that name)"),
             None => name.clone(),
         };
         if !self.removed_hosts.is_empty() {
-            report.warnings.push(
-                format!(
-                    "removed hosts are still running: {}. They could start resources from their \
-                     outdated state. Power them off, or run 'rota cluster destroy' there and \
-                     join them again",
-                    self.removed_hosts.iter().map(disambiguate).collect::<Vec<_>>().join(", ")
-                )
-                .into(),
-            );
+            warnings.push(HostWarning::RemovedHostsRunning {
+                hosts: self.removed_hosts.iter().map(disambiguate).collect(),
+            });
         }
     }
 
     /// A node without a log cannot vote, so a leader may be impossible to elect.
-    fn too_few_logs(&self, report: &StatusReport) -> Option<Text> {
+    fn too_few_logs(&self, report: &StatusReport) -> Option<HostWarning> {
         let voters = report.nodes.iter().filter(|node| node.votes);
         let (lost, left): (Vec<_>, Vec<_>) =
             voters.partition(|node| self.without_log.contains(&NodeId(node.id)));
         (!report.quorum && !lost.is_empty() && left.len() <= lost.len()).then(|| {
-            let names: Vec<&str> = lost.iter().map(|node| node.name.as_str()).collect();
-            format!(
-                "{} have lost their Raft logs, and the other nodes are not a majority, so no \
-                 leader can be elected. If a disk is not mounted there ('findmnt -T \
-                 /var/lib/rota'): 'rota cluster stop', mount it, 'rota cluster start'. Only if \
-                 the logs are permanently lost: stop those hosts, run 'rota cluster recover' \
-                 here, then 'rota cluster destroy' and 'rota cluster join' there",
-                names.join(" and ")
-            )
-            .into()
+            let nodes = lost.iter().map(|node| node.name.0.clone()).collect();
+            HostWarning::TooFewLogs { nodes }
         })
     }
 }
@@ -328,7 +287,7 @@ mod tests {
         }))
         .unwrap();
         let findings = Findings { without_log: vec![NodeId(1), NodeId(2)], ..Findings::default() };
-        let warning = findings.too_few_logs(&report).unwrap();
+        let warning = findings.too_few_logs(&report).unwrap().to_string();
         let (first, _) = warning.split_once("rota cluster recover").unwrap();
         assert!(first.contains("findmnt"), "{warning}");
     }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use rota_ids::{NodeId, NodeName, Text};
+use rota_ids::{NodeId, NodeName};
 use rota_membership::{LinkState, LinkStatus, LostReason, PeerStatus, Standing};
 use rota_membership_net::NetStatus;
 use rota_node::report::{DatagramReport, LinkReport, StatusReport};
@@ -11,36 +11,32 @@ use rota_node::state::ClusterState;
 use rota_wire::peer::LinksRequest;
 
 use crate::peer::connections::Peers;
+use crate::warning::HostWarning;
 
-const OTHER_KEYS: &str = "no peer is reachable, and incoming heartbeats use different keys: this host or the others were \
- restored from a backup. Do not recover the cluster from this host while the others run. If this \
- host was restored, run 'rota cluster node remove' for it on a member, then 'rota cluster \
- destroy' and 'rota cluster join' here";
-
-/// Adds links, datagram counters and warnings to a report.
-pub fn add(report: &mut StatusReport, state: &ClusterState, net: &NetStatus) {
+/// Adds links and datagram counters to a report, and returns the warnings about them.
+pub fn add(report: &mut StatusReport, state: &ClusterState, net: &NetStatus) -> Vec<HostWarning> {
+    let mut warnings = Vec::new();
     report.links = links(&report.via, state, net);
     for peer in &net.table.peers {
         let Some(name) = state.name_of(peer.peer) else { continue };
         if let Standing::Returning(left) = peer.standing {
-            report.warnings.push(returning(name, left));
+            warnings.push(HostWarning::NodeReturning { node: name.clone(), delay: left });
         }
         if peer.standing == Standing::Lost(LostReason::Restarting) {
-            report.warnings.push(crash_loop(name));
+            warnings.push(HostWarning::CrashLoop { node: name.clone() });
         }
         if peer.has_twin {
-            report.warnings.push(duplicate_node(name));
+            warnings.push(HostWarning::DuplicateNode { node: name.clone() });
         }
         if peer.standing == Standing::Heard {
             let down = report.links.iter().filter(|link| link.peer == *name && !link.up);
-            report.warnings.extend(down.map(warning));
+            warnings.extend(down.map(|link| HostWarning::LinkDown { link: link.clone() }));
         }
     }
     let counters = &net.counters;
     let is_isolated = !net.table.peers.iter().any(|peer| peer.standing == Standing::Heard);
     if is_isolated && net.other_keys {
-        super::drop_recovery_advice(report);
-        report.warnings.push(OTHER_KEYS.into());
+        warnings.push(HostWarning::HeartbeatKeysDiffer);
     }
     report.datagrams = DatagramReport {
         sent: counters.sent,
@@ -52,6 +48,7 @@ pub fn add(report: &mut StatusReport, state: &ClusterState, net: &NetStatus) {
         rejected_replayed: counters.rejected_replayed,
         rejected_content: counters.rejected_content,
     };
+    warnings
 }
 
 /// The links from this node, `via`, to all its peers.
@@ -106,42 +103,6 @@ fn link_report(
     }
 }
 
-fn returning(name: &NodeName, left: Duration) -> Text {
-    format!(
-        "{name} was lost and is reachable again. It rejoins after another {:.1} s of \
-         uninterrupted heartbeats; the delay grows with each loss. If this recurs, check its \
-         links: 'rota status --full'",
-        left.as_secs_f64()
-    )
-    .into()
-}
-
-fn duplicate_node(name: &NodeName) -> Text {
-    format!(
-        "two machines claim to be {name}: a copy was started while the original was running. The \
-         copy cannot join; power it off. To replace {name} with the copy, power off the original \
-         and reboot the copy"
-    )
-    .into()
-}
-
-fn crash_loop(name: &NodeName) -> Text {
-    format!(
-        "rotad on {name} keeps crashing, so {name} counts as lost. See 'journalctl -u rotad' \
-         there; a full disk is a common cause"
-    )
-    .into()
-}
-
-fn warning(link: &LinkReport) -> Text {
-    format!(
-        "link {} to {} is down ({}); other links are up. Check its cable, switch port and \
-         firewall; 'rota status --full' shows all links",
-        link.link, link.peer, link.state
-    )
-    .into()
-}
-
 #[cfg(test)]
 mod tests {
     use rota_node::entry::Member;
@@ -174,11 +135,10 @@ mod tests {
                 cpu: Default::default(),
             };
             let mut report = fixtures::report("n1", "Started");
-            add(&mut report, &state, &net);
+            let warnings = add(&mut report, &state, &net);
             assert!(
-                matches!(&report.warnings[..], [only] if only.starts_with(expected)),
-                "{:?}",
-                report.warnings
+                matches!(&warnings[..], [only] if only.to_string().starts_with(expected)),
+                "{warnings:?}"
             );
         }
     }

@@ -4,15 +4,15 @@ use std::io::ErrorKind;
 use std::net::{IpAddr, SocketAddr, TcpListener, UdpSocket};
 
 use nix::ifaddrs::{InterfaceAddress, getifaddrs};
-use rota_ids::{LinkId, Text};
+use rota_ids::{LinkId, NodeName, Text};
 use rota_membership::{LinkState, PeerStatus, Standing};
 use rota_membership_net::Handle;
 use rota_node::links::{LinkTrial, NO_LINK, on};
-use rota_node::report::StatusReport;
 use rota_node::state::ClusterState;
 use rota_settings::Settings;
 
 use crate::peer::server::Listener;
+use crate::warning::HostWarning;
 
 /// Validates and applies changes of this node's links.
 pub struct Links {
@@ -115,45 +115,43 @@ pub fn log_missing_addresses(addresses: &[SocketAddr]) {
 
 /// Warns of link addresses that no interface has. If all are missing, the other nodes are probably
 /// running.
-pub fn warn_of_missing(report: &mut StatusReport, addresses: &[SocketAddr]) {
+pub fn warn_of_missing(warnings: &mut Vec<HostWarning>, via: &NodeName, addresses: &[SocketAddr]) {
     let missing = missing(addresses);
-    if !missing.is_empty() && missing.len() == addresses.iter().filter(|a| **a != NO_LINK).count() {
-        super::drop_recovery_advice(report);
-    }
+    let is_isolated = missing.len() == addresses.iter().filter(|a| **a != NO_LINK).count();
     for (link, address) in missing {
-        let via = &report.via;
-        let warning = format!(
-            "{via}: no interface has {address}, its address on link {link}. Check the cable and \
-             DHCP, and restore the address ('ip address add'). While another link is up, you can \
-             change it: 'rota cluster link update {link} {via}=ADDRESS'"
-        );
-        report.warnings.push(warning.into());
+        warnings.push(HostWarning::AddressMissing {
+            node: via.clone(),
+            link,
+            address,
+            is_isolated,
+        });
     }
 }
 
 /// Warns of links that are down because the heartbeat socket could not be bound.
-pub fn warn_of_unbound(report: &mut StatusReport, heartbeat: &Handle) {
+pub fn warn_of_unbound(warnings: &mut Vec<HostWarning>, via: &NodeName, heartbeat: &Handle) {
     for (LinkId(link), (address, cause)) in heartbeat.unbound() {
-        let via = &report.via;
-        let warning = format!(
-            "{via}: link {link} is down: could not bind UDP {address}: {cause}. Remove the cause \
-             and run 'rotad reload', or change the address: 'rota cluster link update {link} \
-             {via}=ADDRESS'"
-        );
-        report.warnings.push(warning.into());
+        warnings.push(HostWarning::HeartbeatUnbound {
+            node: via.clone(),
+            link,
+            address,
+            cause: cause.to_string(),
+        });
     }
 }
 
 /// Heartbeats use UDP, so a link looks healthy even if its TCP port is in use.
-pub fn warn_of_ports_in_use(report: &mut StatusReport, in_use: &[SocketAddr]) {
+pub fn warn_of_ports_in_use(
+    warnings: &mut Vec<HostWarning>,
+    via: &NodeName,
+    in_use: &[SocketAddr],
+) {
     for address in in_use {
-        let (via, port) = (&report.via, address.port());
-        let warning = format!(
-            "{via}: another program has TCP port {port} of {}, so other nodes cannot connect \
-             there. 'ss -tanp sport = :{port}' shows which; rotad binds the port once it is free",
-            address.ip()
-        );
-        report.warnings.push(warning.into());
+        warnings.push(HostWarning::PortInUse {
+            node: via.clone(),
+            address: address.ip(),
+            port: address.port(),
+        });
     }
 }
 
@@ -187,7 +185,6 @@ fn try_address(address: SocketAddr) -> std::io::Result<()> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::fixtures;
 
     #[test]
     fn a_missing_address_is_reported() {
@@ -195,15 +192,16 @@ mod tests {
         let gone: SocketAddr = "192.0.2.7:7610".parse().unwrap();
         let here: SocketAddr = "127.0.0.9:7610".parse().unwrap();
         let warnings = |addresses: &[SocketAddr]| {
-            let mut report = fixtures::report("n2", "Started");
-            report.warnings = vec!["n1 was lost: 'rota cluster recover'".into()];
-            warn_of_missing(&mut report, addresses);
-            report.warnings.join("\n")
+            let mut warnings = Vec::new();
+            warn_of_missing(&mut warnings, &"n2".into(), addresses);
+            warnings.pop()
         };
-        let alone = warnings(&[NO_LINK, gone]);
-        assert!(alone.contains("link update 1 n2=") && !alone.contains("recover"), "{alone}");
-        let with_another = warnings(&[here, gone]);
-        assert!(with_another.contains("192.0.2.7") && with_another.contains("recover"));
-        assert!(!warnings(&[here]).contains("address"));
+        let only = warnings(&[NO_LINK, gone]).unwrap();
+        assert!(only.to_string().contains("link update 1 n2=") && only.makes_recovery_unsafe());
+        let one_of_two = warnings(&[here, gone]).unwrap();
+        assert!(
+            one_of_two.to_string().contains("192.0.2.7") && !one_of_two.makes_recovery_unsafe()
+        );
+        assert!(warnings(&[here]).is_none());
     }
 }

@@ -1,9 +1,9 @@
 //! Classifies TLS failures: different cluster keys, or a clock so wrong that no certificate is
 //! valid.
 
+use crate::warning::HostWarning;
 use std::error::Error;
 
-use rota_ids::Text;
 use tokio_rustls::rustls::{AlertDescription, CertificateError, Error as TlsError};
 
 /// Whose clock is wrong.
@@ -30,15 +30,11 @@ impl WrongClock {
     }
 
     /// The warning for the status report.
-    pub fn warning(self, peer: &str) -> Text {
-        let (of, at) = match self {
-            Self::Local => ("this host", "here"),
-            Self::Peer => (peer, "there"),
-        };
-        Text::from(format!(
-            "the clock of {of} is wrong, so {of} rejects the cluster's certificates and cannot \
-             connect to other nodes. Set the clock {at} ('timedatectl')"
-        ))
+    pub fn warning(self, peer: String) -> HostWarning {
+        match self {
+            Self::Local => HostWarning::LocalClockWrong,
+            Self::Peer => HostWarning::PeerClockWrong { peer },
+        }
     }
 }
 

@@ -127,8 +127,8 @@ impl Endpoint {
         let _no_reload = self.services.gate.begin_write()?;
         let ask = Ask::Remote(RemoteEvent::Admitted { node: remote.node.id, digest, key });
         match tokio::time::timeout(COMMIT_TIMEOUT, self.services.inputs.ask(ask)).await {
-            Ok(Some(Told::Done(_))) => Ok(remote),
-            Ok(Some(Told::Refused(why))) => Err(Status::permission_denied(why.to_string())),
+            Ok(Some(Ok(Told::Done(_)))) => Ok(remote),
+            Ok(Some(Err(why))) => Err(Status::permission_denied(why.to_string())),
             _ => Err(Status::unavailable(
                 "the join was not committed in time; see 'rota status' on a member",
             )),

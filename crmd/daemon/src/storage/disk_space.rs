@@ -1,5 +1,6 @@
 //! Warns when the state directory's file system is nearly full.
 
+use crate::warning::HostWarning;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -7,7 +8,7 @@ use std::time::Duration;
 
 use nix::sys::statvfs::statvfs;
 use nix::unistd::geteuid;
-use rota_node::report::StatusReport;
+use rota_ids::NodeName;
 
 const MB: u64 = 1 << 20;
 
@@ -57,16 +58,15 @@ impl DiskSpace {
         }
     }
 
-    /// Adds a warning to a report if space is low.
-    pub fn add_to(&self, report: &mut StatusReport) {
+    /// Adds a warning if space is low.
+    pub fn add_to(&self, warnings: &mut Vec<HostWarning>, via: &NodeName) {
         let free = self.free_bytes.load(Ordering::SeqCst);
         if free < LOW {
-            let (via, dir, free) = (&report.via, self.state_dir.display(), free / MB);
-            let warning = format!(
-                "{via}: {free} MB are left on the disk of {dir}. Free some space: the Raft log's \
-                 reserve is limited, and the history has none"
-            );
-            report.warnings.push(warning.into());
+            warnings.push(HostWarning::LowDiskSpace {
+                node: via.clone(),
+                directory: self.state_dir.to_path_buf(),
+                free_mb: free / MB,
+            });
         }
     }
 }

@@ -18,10 +18,11 @@ use std::sync::Arc;
 use rota_eyes::history::{Passage, Record, What};
 use serde_json::{Value, json};
 
+pub use crate::compat::status_json;
 pub use guests::{Guest, Guests};
 pub use routes::{Door, FullNames};
 pub use serve::{seal, serve};
-pub use status::status_json;
+pub use status::render_status;
 
 use crate::limits::EVENTS_READ;
 use crate::past::{Past, Wanted};

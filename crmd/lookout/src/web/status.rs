@@ -2,7 +2,7 @@
 
 use rota_ids::NodeName;
 use rota_status::impact::Impact;
-use rota_status::{Health, Severity, StatusReport};
+use rota_status::{Conditions, Health, Severity, StatusReport};
 use serde::Serialize;
 
 #[derive(Serialize)]
@@ -26,7 +26,7 @@ struct ResourceHealth<'a> {
 ///
 /// # Errors
 /// If serialization fails.
-pub fn status_json(report: &StatusReport) -> serde_json::Result<String> {
+pub fn render_status(report: &StatusReport, conditions: &Conditions) -> serde_json::Result<String> {
     let absent = report.absent_nodes();
     let resources = report.resources.iter().map(|resource| {
         let health = resource.health(&absent);
@@ -36,6 +36,6 @@ pub fn status_json(report: &StatusReport) -> serde_json::Result<String> {
     serde_json::to_string(&Document {
         report,
         resource_health: resources.collect(),
-        impact: Impact::of(report),
+        impact: Impact::assess(report, conditions),
     })
 }

@@ -7,6 +7,7 @@ use rota_cib::status::{OperationRecord, ResourceHistory, state_of_exit};
 use rota_ids::{Text, leaf};
 
 use super::ResourceReport;
+use super::warning::Warning;
 use crate::state::ClusterState;
 
 /// The private attribute in which a node reports a failed alert agent. Its value is the agent's path, a colon, and the
@@ -16,28 +17,26 @@ pub fn alert_attribute(alert: &str) -> Text {
 }
 
 /// Warnings for alerts whose last call failed.
-pub(super) fn alerts(state: &ClusterState) -> Vec<Text> {
+pub(super) fn alerts(state: &ClusterState) -> Vec<Warning> {
     let mut found = Vec::new();
     for alert in &state.cib.config.alerts {
         let (name, agent) = (alert_attribute(&alert.id), format!("{}:", alert.path));
         // Ignore failures of a previously configured agent.
         let failed = state.private.iter().filter_map(|(node, said)| {
-            Some((node.as_str(), said.get(&name).filter(|how| how.starts_with(&agent))?))
+            Some((node.clone(), said.get(&name).filter(|how| how.starts_with(&agent))?))
         });
-        let (nodes, ends): (Vec<&str>, Vec<&Text>) = failed.unzip();
-        found.extend(ends.first().map(|how| {
-            Text::from(format!(
-                "the last call of alert {} failed on {} ({how}); the daemon log there has its output",
-                alert.id,
-                nodes.join(", ")
-            ))
+        let (nodes, ends): (Vec<_>, Vec<&Text>) = failed.unzip();
+        found.extend(ends.first().map(|how| Warning::AlertFailed {
+            alert: alert.id.clone(),
+            nodes,
+            outcome: (*how).clone(),
         }));
     }
     found
 }
 
 /// A warning for managed resources whose monitors are all disabled.
-pub(super) fn unwatched(cib: &Cib, resources: &[ResourceReport]) -> Option<Text> {
+pub(super) fn unwatched(cib: &Cib, resources: &[ResourceReport]) -> Option<Warning> {
     let is_unwatched = |one: &&Primitive| {
         let mut monitors = one.operations.ops.iter().filter(|op| op.name == "monitor").peekable();
         let runs =
@@ -46,16 +45,13 @@ pub(super) fn unwatched(cib: &Cib, resources: &[ResourceReport]) -> Option<Text>
             && monitors.all(|op| !ENABLED.of(&op.attributes))
             && resources.iter().any(runs)
     };
-    let ids: Vec<&str> =
-        cib.config.all_primitives().filter(is_unwatched).map(|one| one.id.as_str()).collect();
-    (!ids.is_empty()).then(|| {
-        let (named, typed) = (ids.join(", "), ids.join(" "));
-        format!("the monitors of {named} are disabled, so failures go undetected: rota resource manage {typed} --monitor").into()
-    })
+    let ids: Vec<_> =
+        cib.config.all_primitives().filter(is_unwatched).map(|one| one.id.clone()).collect();
+    (!ids.is_empty()).then_some(Warning::MonitorsDisabled { resources: ids })
 }
 
 /// Warnings for degraded resources (OCF 1.1, exit codes 190 and 191).
-pub(super) fn degraded(cib: &Cib, resources: &[ResourceReport]) -> Vec<Text> {
+pub(super) fn degraded(cib: &Cib, resources: &[ResourceReport]) -> Vec<Warning> {
     let mut found = Vec::new();
     for state in &cib.status.nodes {
         for history in &state.history {
@@ -69,7 +65,11 @@ pub(super) fn degraded(cib: &Cib, resources: &[ResourceReport]) -> Vec<Text> {
             if resources.iter().any(runs) {
                 let reason = look.exit_reason.as_deref().filter(|reason| !reason.is_empty());
                 let (node, reason) = (&state.uname, reason.unwrap_or("no reason given"));
-                found.push(format!("{id} is degraded on {node}: {reason}").into());
+                found.push(Warning::Degraded {
+                    resource: id.into(),
+                    node: node.clone(),
+                    reason: reason.into(),
+                });
             }
         }
     }

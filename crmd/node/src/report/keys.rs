@@ -1,8 +1,9 @@
 //! The status of key rotation.
 
-use rota_ids::{NodeName, Text, WallTime};
+use rota_ids::{NodeName, WallTime};
 use rota_status::KeysReport;
 
+use super::warning::Warning;
 use crate::limits::REMOVED_WITHIN;
 use crate::protocol::keys::KeyChange;
 use crate::sight::Sight;
@@ -18,29 +19,21 @@ pub(super) fn report(state: &ClusterState) -> KeysReport {
 }
 
 /// A warning for a rotation that waits for offline nodes.
-pub(super) fn stands_still(sight: &Sight) -> Option<Text> {
+pub(super) fn stands_still(sight: &Sight) -> Option<Warning> {
     let is_away = |name: &NodeName| {
         let member = sight.state.node_named(name);
         member.is_some_and(|member| !sight.hearing.rows.contains_key(&member.id))
     };
     let away: Vec<NodeName> = sight.state.keys_wait_for().into_iter().filter(is_away).collect();
-    let first = away.first()?;
-    let names: Vec<&str> = away.iter().map(|name| name.as_str()).collect();
-    Some(Text::from(format!(
-        "the key rotation is waiting for {}: until then the old keys stay valid, also on removed hosts. It resumes \
-         when the node rejoins; if the node is permanently lost, run 'rota cluster node remove {first}'",
-        names.join(", ")
-    )))
+    let first = away.first()?.clone();
+    Some(Warning::KeyRotationWaiting { first, nodes: away })
 }
 
 /// A warning if no rotation followed a node's removal, because the daemon that held the new keys in memory exited too
 /// early.
-pub(super) fn stay_with(state: &ClusterState, now: WallTime) -> Option<Text> {
+pub(super) fn stay_with(state: &ClusterState, now: WallTime) -> Option<Warning> {
     let (name, at) = state.left_with_keys.as_ref()?;
     let patience = i64::try_from(REMOVED_WITHIN.as_secs()).unwrap_or(i64::MAX);
-    (now.0.saturating_sub(at.0) > patience).then(|| {
-        Text::from(format!(
-            "{name} was removed but still has valid cluster keys: run 'rota cluster keys rotate'"
-        ))
-    })
+    (now.0.saturating_sub(at.0) > patience)
+        .then(|| Warning::RemovedNodeHasKeys { node: name.clone() })
 }

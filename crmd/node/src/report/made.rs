@@ -6,11 +6,13 @@ use rota_cib::Cib;
 use rota_cib::constraint::Role;
 use rota_fencing::{DeviceProof, Outcome, Proof, Wish};
 use rota_ids::{Incarnation, NodeId, NodeName, Text, WallTime};
+use rota_status::{Conditions, split_remedy};
 
-use super::warnings::{NO_LOG, warnings};
+use super::warning::Warning;
 use super::{
     DatagramReport, FailureReport, FencingReport, NodeCondition, NodeReport, ResourceReport,
-    Restraint, StatusReport, ailing, disks, fences, keys, masakari, remotes, replicas, watchdogs,
+    Restraint, StatusReport, ailing, disks, fences, keys, masakari, quorum, remotes, replicas,
+    watchdogs,
 };
 use crate::cib;
 use crate::sight::Sight;
@@ -18,83 +20,135 @@ use crate::state::ClusterState;
 
 /// Builds the status report from a node's view.
 pub fn status(sight: &Sight, via: &NodeName, now: WallTime) -> StatusReport {
+    StatusDraft::new(sight, via, now).render().0
+}
+
+/// A status report whose warnings are not rendered yet.
+pub struct StatusDraft {
+    /// The report, without warnings and troubles.
+    pub report: StatusReport,
+    conditions: Conditions,
+    warnings: Vec<Warning>,
+}
+
+impl StatusDraft {
+    /// Collects the status from a node's view.
+    pub fn new(sight: &Sight, via: &NodeName, now: WallTime) -> Self {
+        let state = &sight.state;
+        let cib = &*sight.cib();
+        let restraint = Restraint::of(sight);
+        let running = rota_policy::running_under(
+            cib,
+            now,
+            &restraint.clone().into_options(sight.zone.clone()),
+        );
+        let failed = rota_policy::in_standby_by_failure(cib, now, &sight.zone);
+        let fencing = rota_policy::fences(cib, now, &sight.zone);
+        let report = StatusReport {
+            cluster: state.name.clone(),
+            via: via.clone(),
+            dc: sight.leader.and_then(|id| state.name_of(id)).cloned(),
+            quorum: sight.quorum,
+            fencing,
+            term: sight.term.0,
+            view: state.view.id.0,
+            nodes: nodes(sight, &failed),
+            remotes: remotes::all(state, fencing, &failed),
+            resources: running
+                .into_iter()
+                .map(|found| resource(sight, &restraint, found))
+                .collect(),
+            failures: failures(cib),
+            fencing_history: fencing_history(state),
+            fencing_now: sight.doings.fencing.clone(),
+            pending: sight.doings.in_words(),
+            warnings: Vec::new(),
+            troubles: Vec::new(),
+            links: Vec::new(),
+            datagrams: DatagramReport::default(),
+            keys: keys::report(state),
+            restraint,
+        };
+        let mut conditions = Conditions::default();
+        conditions.failed_fencing_indices = state
+            .fencing
+            .iter()
+            .enumerate()
+            .filter(|(_, recorded)| matches!(recorded.entry.outcome, Outcome::Exhausted { .. }))
+            .map(|(index, _)| index)
+            .collect();
+        Self { warnings: collect_warnings(sight, cib, &report, &failed, now), report, conditions }
+    }
+
+    /// Removes the advice to run `rota cluster recover`, which causes a split brain if the other nodes are running.
+    pub fn withdraw_recovery_advice(&mut self) {
+        self.warnings.retain(|warning| !matches!(warning, Warning::LostWithoutQuorum { .. }));
+    }
+
+    /// The report with its warnings as text, and the conditions that they describe.
+    pub fn render(self) -> (StatusReport, Conditions) {
+        let Self { mut report, mut conditions, warnings } = self;
+        for warning in warnings {
+            warning.record_in(&mut conditions);
+            report.warnings.push(warning.to_string().into());
+        }
+        (report, conditions)
+    }
+}
+
+fn collect_warnings(
+    sight: &Sight,
+    cib: &Cib,
+    report: &StatusReport,
+    standby_after_failure: &BTreeSet<NodeName>,
+    now: WallTime,
+) -> Vec<Warning> {
     let state = &sight.state;
-    let cib = &*sight.cib();
-    let restraint = Restraint::of(sight);
-    let running =
-        rota_policy::running_under(cib, now, &restraint.clone().into_options(sight.zone.clone()));
-    let failed = rota_policy::in_standby_by_failure(cib, now, &sight.zone);
-    let fencing = rota_policy::fences(cib, now, &sight.zone);
-    let mut report = StatusReport {
-        cluster: state.name.clone(),
-        via: via.clone(),
-        dc: sight.leader.and_then(|id| state.name_of(id)).cloned(),
-        quorum: sight.quorum,
-        fencing,
-        term: sight.term.0,
-        view: state.view.id.0,
-        nodes: nodes(sight, &failed),
-        remotes: remotes::all(state, fencing, &failed),
-        resources: running.into_iter().map(|found| resource(sight, &restraint, found)).collect(),
-        failures: failures(cib),
-        fencing_history: fencing_history(state),
-        fencing_now: sight.doings.fencing.clone(),
-        pending: sight.doings.in_words(),
-        warnings: Vec::new(),
-        troubles: Vec::new(),
-        links: Vec::new(),
-        datagrams: DatagramReport::default(),
-        keys: keys::report(state),
-        restraint,
-    };
+    let is_maintenance_mode = cib::is_maintenance_mode(&state.cib, now, &sight.zone);
     // Without a log this host knows nothing about the cluster.
-    let left_alone = left_alone(sight, now);
-    report.warnings = if report.nodes.is_empty() {
-        vec![disks::all_logs_lost(sight).unwrap_or_else(|| NO_LOG.into())]
+    let mut warnings = if report.nodes.is_empty() {
+        vec![disks::all_logs_lost(sight).unwrap_or(Warning::NoRaftLog)]
     } else {
-        warnings(sight, &report, left_alone.is_some())
+        quorum::warnings(sight, report, is_maintenance_mode)
     };
     // Unsupported settings stay in the configuration and are ignored.
     let ignored = rota_cib::validate::closed::closed(&state.cib.config);
-    report.warnings.extend(ignored.into_iter().map(|f| format!("ignored: {f}").into()));
-    report.warnings.extend(remotes::warnings(state, &report.remotes));
-    report.warnings.extend(masakari::unreported(state, &report.remotes));
-    report.warnings.extend(remotes::not_finalized(state));
+    warnings.extend(ignored.into_iter().map(|finding| Warning::IgnoredSetting { finding }));
+    warnings.extend(remotes::warnings(state, &report.remotes));
+    warnings.extend(masakari::unreported(state, &report.remotes));
+    warnings.extend(remotes::not_finalized(state));
     let spoiling = rota_cib::validate::spoiling(&state.cib.config);
-    report
-        .warnings
-        .extend(spoiling.into_iter().map(|f| format!("configuration error: {f}").into()));
-    report.warnings.extend(sight.doings.refused.clone());
-    report.warnings.extend(left_alone);
-    report.warnings.extend(leaving(sight));
-    report.warnings.extend(standby_behind_maintenance(state, &report.nodes));
-    report.warnings.extend(failed.iter().map(in_standby_by_failure));
-    report.warnings.extend(fences::off_and_heard(sight));
-    report.warnings.extend(fences::copies(sight));
-    report.warnings.extend(fences::still_wanted(state));
-    report.warnings.extend(keys::stands_still(sight));
-    report.warnings.extend(keys::stay_with(state, now));
-    report.warnings.extend(disks::warnings(sight));
-    report.warnings.extend(replicas::warnings(sight));
-    report.warnings.extend(fences::unprotected(sight, report.fencing, now));
-    report.warnings.extend(watchdogs::warnings(sight, now));
-    report.warnings.extend(fences::mistaken(sight, now));
-    report.warnings.extend(ailing::degraded(cib, &report.resources));
-    report.warnings.extend(ailing::unwatched(cib, &report.resources));
-    report.warnings.extend(ailing::alerts(state));
-    report.warnings.extend(left_running(state));
-    report
+    warnings.extend(spoiling.into_iter().map(|finding| Warning::ConfigurationError { finding }));
+    warnings.extend(sight.doings.refused.clone().map(Warning::TransitionRejected));
+    warnings.extend(is_maintenance_mode.then_some(Warning::MaintenanceMode));
+    warnings.extend(leaving(sight));
+    warnings.extend(standby_behind_maintenance(state, &report.nodes));
+    warnings.extend(
+        standby_after_failure
+            .iter()
+            .map(|node| Warning::StandbyAfterFailure { node: node.clone() }),
+    );
+    warnings.extend(fences::off_and_heard(sight));
+    warnings.extend(fences::copies(sight));
+    warnings.extend(fences::still_wanted(state));
+    warnings.extend(keys::stands_still(sight));
+    warnings.extend(keys::stay_with(state, now));
+    warnings.extend(disks::warnings(sight));
+    warnings.extend(replicas::warnings(sight));
+    warnings.extend(fences::unprotected(sight, report.fencing, now));
+    warnings.extend(watchdogs::warnings(sight, now));
+    warnings.extend(fences::mistaken(sight, now));
+    warnings.extend(ailing::degraded(cib, &report.resources));
+    warnings.extend(ailing::unwatched(cib, &report.resources));
+    warnings.extend(ailing::alerts(state));
+    warnings.extend(left_running(state));
+    warnings
 }
 
-fn left_running(state: &ClusterState) -> impl Iterator<Item = Text> {
+fn left_running(state: &ClusterState) -> impl Iterator<Item = Warning> {
     state.left_running().into_iter().map(|(node, left)| {
-        let ids: Vec<&str> = left.iter().map(|one| one.id.as_str()).collect();
-        Text::from(format!(
-            "{node} left the cluster with unmanaged resources running: {}. They start elsewhere only after {node} \
-             rejoins, is fenced, or is confirmed off ('rota stonith confirm {node}'). Managing them again before \
-             that fences {node}",
-            ids.join(", ")
-        ))
+        let resources = left.iter().map(|one| one.id.clone()).collect();
+        Warning::LeftRunning { node, resources }
     })
 }
 
@@ -123,7 +177,8 @@ fn with_doubt(why: Option<Text>) -> Text {
     const DOUBT: &str =
         "this instance may be promoted, which blocks the promotion of another instance";
     let Some(why) = why else { return DOUBT.into() };
-    let (reason, command) = why.split_at(why.find(" -> ").unwrap_or(why.len()));
+    let (reason, command) = split_remedy(&why);
+    let command = command.map(|command| format!(" -> {command}")).unwrap_or_default();
     format!("{}; {DOUBT}{command}", reason.trim_end()).into()
 }
 
@@ -192,21 +247,19 @@ fn is_true(state: &ClusterState, node: &NodeName, attribute: &str) -> bool {
 }
 
 /// Warnings for a standby that maintenance hides: ending the maintenance would move all resources away.
-fn standby_behind_maintenance(state: &ClusterState, nodes: &[NodeReport]) -> Vec<Text> {
+fn standby_behind_maintenance(state: &ClusterState, nodes: &[NodeReport]) -> Vec<Warning> {
     let hides = |node: &&NodeReport| {
         node.state == NodeCondition::Maintenance
             && !node.witness
             && is_true(state, &node.name, "standby")
     };
-    let said = |NodeReport { name, .. }: &NodeReport| {
-        format!("{name} is also in standby: its resources move away when its maintenance ends")
-            .into()
-    };
+    let said =
+        |NodeReport { name, .. }: &NodeReport| Warning::StandbyInMaintenance { node: name.clone() };
     nodes.iter().filter(hides).map(said).collect()
 }
 
 /// Warnings for nodes with a pending shutdown, which leave as soon as nothing blocks them.
-fn leaving(sight: &Sight) -> impl Iterator<Item = Text> {
+fn leaving(sight: &Sight) -> impl Iterator<Item = Warning> {
     let state = &sight.state;
     // The request does not apply to a later incarnation.
     let is_it = |(id, life): &(&NodeId, &Incarnation)| {
@@ -215,28 +268,9 @@ fn leaving(sight: &Sight) -> impl Iterator<Item = Text> {
     let asked = state.view.members.iter().filter(is_it).map(|(id, _)| id);
     let asked =
         asked.filter(|id| cib::is_asked_to_leave(&state.cib, **id) && !sight.departed.contains(id));
-    asked.filter_map(|id| state.name_of(*id)).map(|name| {
-        format!("{name} is shutting down: it accepts no resources, and leaves once all of its own have stopped")
-            .into()
-    })
-}
-
-/// The warning for `on-fail=standby`, which `unstandby` does not end.
-fn in_standby_by_failure(node: &NodeName) -> Text {
-    format!(
-        "{node} is in standby because of a failure (on-fail=standby), until that expires or is cleaned up: rota \
-         resource cleanup node={node}"
-    )
-    .into()
-}
-
-/// The warning for maintenance mode, which is easy to forget and prevents all recovery.
-fn left_alone(sight: &Sight, now: WallTime) -> Option<Text> {
-    cib::is_maintenance_mode(&sight.state.cib, now, &sight.zone).then(|| {
-        "maintenance mode: no resource is started, stopped or recovered until 'rota property set \
-         maintenance-mode=false'"
-            .into()
-    })
+    asked
+        .filter_map(|id| state.name_of(*id))
+        .map(|name| Warning::ShuttingDown { node: name.clone() })
 }
 
 fn failures(cib: &Cib) -> Vec<FailureReport> {

@@ -8,10 +8,10 @@ use rota_fencing::lifecycle::NodeState;
 use rota_ids::{NodeName, Text};
 use rota_status::{NodeCondition, NodeReport, RemoteKind, RemoteReport};
 
+use super::warning::{RemoteProblem, Warning};
 use crate::protocol::level::REMOTES;
 use crate::protocol::remote::Response;
 use crate::state::{ClusterState, Remote};
-use crate::story::Names;
 
 /// All remote and guest nodes. `failed` are in standby because of a failure.
 pub(super) fn all(
@@ -78,30 +78,25 @@ fn withheld(remote: &Remote, state: &ClusterState) -> Option<Response> {
 }
 
 /// One warning for each kind of problem, however many nodes have it.
-pub(super) fn warnings(state: &ClusterState, reports: &[RemoteReport]) -> Vec<Text> {
-    let mut nodes: BTreeMap<(u8, String), Vec<NodeName>> = BTreeMap::new();
+pub(super) fn warnings(state: &ClusterState, reports: &[RemoteReport]) -> Vec<Warning> {
+    let mut nodes: BTreeMap<RemoteProblem, Vec<NodeName>> = BTreeMap::new();
     for (remote, report) in state.remotes().zip(reports) {
-        let mut add =
-            |rank, text| nodes.entry((rank, text)).or_default().push(remote.node.name.clone());
+        let mut add = |problem| nodes.entry(problem).or_default().push(remote.node.name.clone());
         if let Some(response) = withheld(remote, state) {
-            add(
-                0,
-                format!("unreachable, and not fenced: {}. {}", response.reason(), advice(response)),
-            );
+            add(RemoteProblem::FencingWithheld {
+                reason: response.reason(),
+                advice: advice(response),
+            });
         } else if report.node.state == NodeCondition::Unclean && remote.kind == Kind::Host {
-            add(1, "lost; recovery waits for fencing. If that fails and the host is off, run 'rota stonith confirm NODE'".into());
+            add(RemoteProblem::Unclean);
         } else if !report.joined {
-            add(3, "has not joined. Run 'rota cluster token --remote NODE', then 'rota-remoted join TOKEN' on the host".into());
+            add(RemoteProblem::NotJoined);
         }
         let down =
             remote.networks.iter().filter(|(_, is_up)| !**is_up && report.node.state.is_member());
-        down.for_each(|(network, _)| add(2, format!("no answer on the {network} network")));
+        down.for_each(|(network, _)| add(RemoteProblem::NetworkDown(network.clone())));
     }
-    let line = |((_, text), nodes): ((u8, String), Vec<NodeName>)| {
-        let noun = if nodes.len() == 1 { "node" } else { "nodes" };
-        format!("remote {noun} {}: {text}", Names(&nodes).first(8)).into()
-    };
-    nodes.into_iter().map(line).collect()
+    nodes.into_iter().map(|(problem, nodes)| Warning::Remotes { nodes, problem }).collect()
 }
 
 const fn advice(response: Response) -> &'static str {
@@ -114,10 +109,7 @@ const fn advice(response: Response) -> &'static str {
 }
 
 /// An imported configuration may define remote nodes before the cluster can run them.
-pub(super) fn not_finalized(state: &ClusterState) -> Option<Text> {
-    (state.reached < REMOTES && rota_cib::remote::is_used(&state.cib.config)).then(|| {
-        "remote nodes, guest nodes and bundles that contain a resource are ignored until you run \
-         'rota upgrade finalize'"
-            .into()
-    })
+pub(super) fn not_finalized(state: &ClusterState) -> Option<Warning> {
+    (state.reached < REMOTES && rota_cib::remote::is_used(&state.cib.config))
+        .then_some(Warning::RemotesNotFinalized)
 }

@@ -1,24 +1,21 @@
 //! Warnings about the number of votes and offline witnesses.
 
-use rota_ids::Text;
 pub use rota_status::votes::*;
 
+use super::warning::Warning;
 use super::{NodeCondition, NodeReport};
 
-pub(super) fn warnings(nodes: &[NodeReport], quorum: bool) -> Vec<Text> {
+pub(super) fn warnings(nodes: &[NodeReport], quorum: bool) -> Vec<Warning> {
     let votes = nodes.iter().filter(|node| node.votes).count();
-    let mut warnings: Vec<Text> = even(votes).into_iter().collect();
+    let mut warnings: Vec<Warning> =
+        even(votes).map(|_| Warning::EvenVotes { votes }).into_iter().collect();
     let away = |node: &&NodeReport| node.witness && node.state == NodeCondition::Offline;
     warnings.extend(nodes.iter().filter(away).map(|node| {
         let name = &node.name;
         if !quorum {
-            return Text::from(format!("the witness {name} is offline, and its vote is needed: start it"));
+            return Warning::WitnessNeeded { node: name.clone() };
         }
-        Text::from(format!(
-            "the witness {name} is offline: resources are unaffected, but its vote will be missing if another node \
-             is lost. Start it, or replace it: 'rota cluster node remove {name}', then 'rota cluster join … \
-             --witness' on another host"
-        ))
+        Warning::WitnessOffline { node: name.clone() }
     }));
     warnings
 }
@@ -43,7 +40,7 @@ mod tests {
         for count in 1..=7 {
             let found = warnings(&nodes(count, None), true);
             assert_eq!(found.len(), usize::from(count % 2 == 0), "{count}: {found:?}");
-            assert!(found.iter().all(|one| one.contains("--witness")), "{found:?}");
+            assert!(found.iter().all(|one| one.to_string().contains("--witness")), "{found:?}");
         }
     }
 
@@ -52,7 +49,7 @@ mod tests {
         assert!(warnings(&nodes(3, Some(NodeCondition::Standby)), true).is_empty());
         for (quorum, word) in [(true, "resources are unaffected"), (false, "start it")] {
             let found = warnings(&nodes(3, Some(NodeCondition::Offline)), quorum);
-            assert!(found.len() == 1 && found[0].contains(word), "{found:?}");
+            assert!(found.len() == 1 && found[0].to_string().contains(word), "{found:?}");
         }
     }
 }

@@ -147,10 +147,8 @@ pub fn failures(view: &View, detail: bool) -> Vec<String> {
 
 /// Failed fencing attempts.
 pub fn failed_fencing(view: &View) -> Vec<String> {
-    let report = view.report.iter();
-    let events = report.flat_map(|report| report.fencing_history.iter().rev());
-    let failed = events
-        .filter(|event| !event.proven && event.outcome.starts_with("all fence devices failed"));
+    let indices = view.conditions.failed_fencing_indices.iter().rev();
+    let failed = indices.filter_map(|index| view.report.as_ref()?.fencing_history.get(*index));
     let each = failed.map(|event| {
         let at = iso(event.at.0);
         let (what, target, outcome) = (what_was_done(event), &event.target, &event.outcome);

@@ -186,7 +186,7 @@ impl Connector {
 
     fn refused(&self, status: &Status) {
         tracing::debug!(peer = %self.peer, ?status, "refused");
-        if exclusion::is_refusal(status) {
+        if crate::compat::is_removed_node_error(status) {
             self.exclusion.rejected_by(self.peer, &self.directory, &self.inputs);
         }
         self.diagnose(status);

@@ -9,7 +9,7 @@ use tonic::service::interceptor::{InterceptedService, Interceptor};
 use tonic::transport::server::TlsConnectInfo;
 use tonic::{Request, Status};
 
-use crate::peer::exclusion::{self, Exclusion};
+use crate::peer::exclusion::Exclusion;
 use crate::peer::server::admission::Ticket;
 
 /// Rejects requests from anything but a current node.
@@ -24,7 +24,7 @@ impl Interceptor for MembersOnly {
         let (from, _) = caller(&request)?;
         if self.removed.borrow().contains(&from) {
             self.exclusion.refused(from, request.metadata());
-            return Err(exclusion::refusal());
+            return Err(crate::compat::removed_node_error());
         }
         Ok(request)
     }

@@ -85,9 +85,9 @@ impl Join for JoinService {
             Status::unavailable("the join was not committed in time; see 'rota status' on a member")
         })?;
         let (newcomer, members) = match reply {
-            Some(Told::Admitted { newcomer, members }) => (newcomer, members),
-            Some(Told::Refused(why)) => return Err(Status::permission_denied(why.to_string())),
-            Some(Told::Done(_) | Told::Idle) | None => return Err(unavailable()),
+            Some(Ok(Told::Admitted { newcomer, members })) => (newcomer, members),
+            Some(Err(why)) => return Err(Status::permission_denied(why.to_string())),
+            Some(Ok(_)) | None => return Err(unavailable()),
         };
         tracing::info!(name = %newcomer.name, id = %newcomer.id, "node added");
         let known =

@@ -19,7 +19,7 @@ use tonic::{Request, Response, Status, Streaming};
 use super::auth::caller;
 use super::dedup::Dedup;
 use crate::peer::server::admission::Ticket;
-use crate::peer::{exclusion, heartbeat, link_status};
+use crate::peer::{heartbeat, link_status};
 use crate::rpc::{run_blocking, shutting_down};
 
 /// Answers the requests of authenticated peers about fence devices.
@@ -52,7 +52,7 @@ impl PeerService {
             Some(true) => Ok((from, ticket)),
             Some(false) => {
                 self.handlers.exclusion.refused(from, request.metadata());
-                Err(exclusion::refusal())
+                Err(crate::compat::removed_node_error())
             }
             None => Err(shutting_down()),
         }
@@ -85,7 +85,7 @@ impl Peer for PeerService {
                 _ = &mut outdated => {
                     return Err(Status::unauthenticated("the cluster keys were rotated; reconnect with the new certificate"));
                 }
-                _ = &mut removed => return Err(exclusion::refusal()),
+                _ = &mut removed => return Err(crate::compat::removed_node_error()),
                 envelope = stream.next() => match envelope {
                     Some(envelope) => envelope?,
                     None => break,

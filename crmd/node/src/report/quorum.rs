@@ -1,0 +1,71 @@
+//! Warnings about fencing, quorum and lost nodes.
+
+use std::collections::BTreeMap;
+
+use rota_ids::{NodeName, Text};
+
+use super::warning::{FencingProgress, Warning};
+use crate::sight::Sight;
+
+use super::{NodeCondition, StatusReport, votes};
+
+fn no_quorum(sight: &Sight) -> Warning {
+    if let Some(awaited) = &sight.awaited_peer {
+        return Warning::AwaitsPeer { reason: awaited.clone() };
+    }
+    if sight.stall.is_some() {
+        return Warning::NoQuorumForStalledDisks;
+    }
+    if sight.is_racing {
+        return Warning::NoQuorumInFenceRace;
+    }
+    Warning::NoQuorum
+}
+
+pub(super) fn warnings(
+    sight: &Sight,
+    report: &StatusReport,
+    is_maintenance_mode: bool,
+) -> Vec<Warning> {
+    let mut warnings: Vec<Warning> = Vec::new();
+    let stuck: BTreeMap<&NodeName, &Text> =
+        report.fencing_now.iter().filter(|f| f.stuck).map(|f| (&f.target, &f.phase)).collect();
+    if !report.fencing {
+        warnings.push(Warning::FencingDisabled);
+    } else if lacks_fencer(report) {
+        warnings.push(Warning::NoFenceDevice);
+    }
+    warnings.extend((!report.quorum).then(|| no_quorum(sight)));
+    warnings.extend(votes::warnings(&report.nodes, report.quorum));
+    for node in report.nodes.iter().filter(|n| n.state == NodeCondition::Unclean) {
+        let name = &node.name;
+        let fencing = match stuck.get(name) {
+            // Do not suggest a manual confirmation, which needs quorum.
+            None if !report.quorum => {
+                warnings.push(Warning::LostWithoutQuorum { node: name.clone() });
+                continue;
+            }
+            Some(why) => FencingProgress::Failing((*why).clone()),
+            None if !report.fencing => {
+                warnings.push(Warning::LostWithoutFencing { node: name.clone() });
+                continue;
+            }
+            None => match report.fencing_now.iter().find(|now| now.target == *name) {
+                Some(now) if node.watchdog_s.is_some() => {
+                    FencingProgress::Watchdog(now.phase.clone())
+                }
+                None if is_maintenance_mode => FencingProgress::Suspended,
+                _ => FencingProgress::Running,
+            },
+        };
+        warnings.push(Warning::Unclean { node: name.clone(), fencing });
+    }
+    warnings
+}
+
+/// Whether fencing is on, and there is neither a device nor a watchdog that is armed.
+fn lacks_fencer(report: &StatusReport) -> bool {
+    report.fencing
+        && !report.resources.iter().any(|one| one.agent.starts_with("stonith:"))
+        && report.nodes.iter().all(|node| node.watchdog_s.is_none())
+}
