@@ -4,6 +4,7 @@ use std::cell::OnceCell;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
+use rota_fencing_devices::metadata::{is_trusted, unfences};
 use rota_fencing_devices::{Kind, Params, Registry};
 use rota_runner::metadata::Metadata;
 
@@ -320,29 +321,29 @@ fn action(spec: rota_runner::metadata::ActionSpec) -> Action {
 
 fn fence_agent(name: &str) -> Option<AgentInfo> {
     let runtime = crate::host::runtime::here().ok()?;
-    let metadata = runtime.block_on(Registry::default().metadata(name)).ok()?;
+    let metadata = runtime.block_on(Registry::default().agent_metadata(name)).ok()?;
     let parameters = metadata
         .parameters
         .iter()
         // The fencer sets the action.
         .filter(|p| p.name != "action")
         .map(|p| Parameter {
-            name: p.name.to_string(),
+            name: p.name.clone(),
             required: p.required,
-            same_as: p.obsoletes.as_ref().map(ToString::to_string),
-            default: p.default.as_ref().map(ToString::to_string),
-            meaning: p.short.to_string(),
-            kind: Some(p.kind.clone()),
-            choices: match &p.kind {
+            same_as: p.obsoletes.clone(),
+            default: p.default.clone(),
+            meaning: p.shortdesc.clone(),
+            kind: Some(Kind::from_parameter(p)),
+            choices: match Kind::from_parameter(p) {
                 Kind::Boolean => booleans(),
                 Kind::Select(choices) => choices.iter().map(ToString::to_string).collect(),
                 Kind::String | Kind::Integer | Kind::Second => Vec::new(),
             },
-            is_deprecated: p.deprecated,
+            is_deprecated: p.deprecated.is_some(),
         })
         .collect();
-    let (summary, description) = (metadata.short.to_string(), metadata.long.to_string());
-    let (unfences, is_blind) = (metadata.unfences(), !metadata.is_believed());
+    let (summary, description) = (metadata.shortdesc.clone(), metadata.longdesc.clone());
+    let (unfences, is_blind) = (unfences(&metadata), !is_trusted(&metadata));
     let actions = Vec::new();
     let at_boot = None;
     Some(AgentInfo { summary, description, parameters, actions, unfences, is_blind, at_boot })

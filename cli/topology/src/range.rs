@@ -1,5 +1,18 @@
 //! Expands ranges: `ctl[1-3]` is `ctl1 ctl2 ctl3`.
 
+/// Why a host range is invalid.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum RangeError {
+    #[error("the host range is empty: give at least one host name")]
+    Empty,
+    #[error("'{word}' lacks a ]")]
+    Unclosed { word: String },
+    #[error("'{digits}' in '{word}' is not a number")]
+    NotANumber { digits: String, word: String },
+    #[error("'{part}' in '{word}' is not an ascending range of at most {NAMES_MAX} hosts")]
+    InvalidBounds { part: String, word: String },
+}
+
 /// The largest accepted range.
 const NAMES_MAX: u32 = 1000;
 
@@ -7,32 +20,28 @@ const NAMES_MAX: u32 = 1000;
 ///
 /// # Errors
 /// If the text is empty or a range is invalid.
-pub fn expand(text: &str) -> Result<Vec<String>, String> {
+pub(crate) fn expand(text: &str) -> Result<Vec<String>, RangeError> {
     let mut names = Vec::new();
     for word in text.split_whitespace() {
         names.extend(expand_word(word)?);
     }
-    if names.is_empty() {
-        Err("the host range is empty: give at least one host name".to_owned())
-    } else {
-        Ok(names)
-    }
+    if names.is_empty() { Err(RangeError::Empty) } else { Ok(names) }
 }
 
-fn expand_word(word: &str) -> Result<Vec<String>, String> {
+fn expand_word(word: &str) -> Result<Vec<String>, RangeError> {
     let Some((before, rest)) = word.split_once('[') else { return Ok(vec![word.to_owned()]) };
-    let (inside, after) = rest.split_once(']').ok_or(format!("'{word}' lacks a ]"))?;
+    let (inside, after) = rest.split_once(']').ok_or(RangeError::Unclosed { word: word.into() })?;
     let mut names = Vec::new();
     for part in inside.split(',') {
         let (first, last) = part.split_once('-').unwrap_or((part, part));
         let number = |digits: &str| {
-            digits.parse::<u32>().map_err(|_| format!("'{digits}' in '{word}' is not a number"))
+            digits
+                .parse::<u32>()
+                .map_err(|_| RangeError::NotANumber { digits: digits.into(), word: word.into() })
         };
         let (from, to) = (number(first)?, number(last)?);
         if to < from || to - from >= NAMES_MAX {
-            return Err(format!(
-                "'{part}' in '{word}' is not an ascending range of at most {NAMES_MAX} hosts"
-            ));
+            return Err(RangeError::InvalidBounds { part: part.into(), word: word.into() });
         }
         // [01-12] keeps its zeros.
         let width = first.len();

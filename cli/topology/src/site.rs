@@ -241,7 +241,7 @@ impl Site {
 
 fn all(written: &Placed) -> Result<Vec<String>, Found> {
     let instead = r#"write it as "ctl[1-3]" or ["ctl1", "ctl2", "ctl3"]"#;
-    expand(written.get_ref()).map_err(|wrong| Found::at(written.span(), wrong, instead))
+    expand(written.get_ref()).map_err(|wrong| Found::at(written.span(), wrong.to_string(), instead))
 }
 
 /// Expands a list that must have one value per host.

@@ -12,8 +12,9 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 use rota_executor::{AgentOutcome, ExecStatus, RunId};
 use rota_ids::{NodeName, OpKind, Text};
+use rota_instance::OcfCode;
 use rota_runner::{
-    Agent, Config, InFlight, Keeper, OcfCode, OpId, Outcome, Recovered, Request, Runner, Status,
+    Agent, Config, InFlight, Keeper, OpId, Outcome, Recovered, Request, Runner, Status,
 };
 use rota_transition::ResourceOp;
 use rota_transition::digest::AgentParams;
@@ -133,7 +134,7 @@ impl Agents {
         let request = match request((&self.name, &self.uuid), run, &op) {
             Ok(request) => request,
             Err(why) => {
-                let outcome = Outcome::unstarted(OcfCode::NotInstalled, Status::NotInstalled, why);
+                let outcome = Outcome::new(OcfCode::NotInstalled, Status::NotInstalled, why);
                 return (self.deliver)(run, translate(outcome, None));
             }
         };

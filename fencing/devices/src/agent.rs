@@ -5,6 +5,7 @@
 
 use std::path::Path;
 
+use rota_calling::metadata::Metadata;
 use rota_cib::secret::is_secret;
 use rota_cib::validate::corosync;
 use rota_fencing::{Action, Reply, agents};
@@ -18,7 +19,6 @@ use crate::helped;
 use crate::limits::ASKED_AGAIN_UNTIL;
 use crate::listing::Listing;
 use crate::looked::{MISSING, is_no};
-use crate::metadata::Metadata;
 use crate::registry::Tools;
 use crate::words::for_a_line;
 use crate::{Error, Params};

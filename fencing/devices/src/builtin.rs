@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use rota_calling::metadata::Metadata;
 use rota_fencing::{Action, Reply};
 use rota_ids::{NodeName, Text};
 
 use crate::device::Params;
 use crate::looked::Looked;
-use crate::metadata::Metadata;
 use crate::{Error, ipmi, redfish};
 
 /// A fence device that needs no external agent.
@@ -38,10 +38,10 @@ impl BuiltIn {
     }
 
     /// The agent metadata.
-    pub fn metadata(self) -> Metadata {
+    pub fn agent_metadata(self) -> Metadata {
         match self {
-            Self::Ipmi => ipmi::metadata(),
-            Self::Redfish => redfish::metadata(),
+            Self::Ipmi => ipmi::agent_metadata(),
+            Self::Redfish => redfish::agent_metadata(),
         }
     }
 

@@ -5,13 +5,15 @@
 
 use std::borrow::Cow;
 
+use rota_calling::metadata::{Metadata, Parameter};
 use rota_fencing::Reply;
 use rota_fencing::several::{HOST_CHECK, SEVERAL};
 use rota_ids::NodeName;
 use tokio::time::{Instant, timeout_at};
 use zeroize::Zeroizing;
 
-use crate::{DeviceCall, Listing, Metadata, Parameter, Params, ipmi};
+use crate::metadata::{ParameterBuilder as _, built_in_actions};
+use crate::{DeviceCall, Listing, Params, ipmi};
 
 pub(crate) const IPMI: &str = "external/ipmi";
 
@@ -70,17 +72,18 @@ pub(crate) fn list(params: &Params) -> Listing {
     Listing::of(params.get("hostname").map(|host| (host.into(), host.into())))
 }
 
-pub(crate) fn metadata() -> Metadata {
+pub(crate) fn agent_metadata() -> Metadata {
     let text = Parameter::string;
     Metadata {
         name: IPMI.into(),
-        short: "IPMI BMC with the parameters of the cluster-glue plugin".into(),
-        long: "Uses fence_rota_ipmi for interface=lanplus, and fence_ipmilan for interface=lan."
-            .into(),
+        shortdesc: "IPMI BMC with the parameters of the cluster-glue plugin".into(),
+        longdesc:
+            "Uses fence_rota_ipmi for interface=lanplus, and fence_ipmilan for interface=lan."
+                .into(),
         parameters: vec![
             text("hostname", "The node that this BMC controls"),
             text("ipaddr", "Address or name of the BMC").required(),
-            Parameter::integer("ipport", "UDP port of the BMC").default("623"),
+            Parameter::integer("ipport", "UDP port of the BMC").default_value("623"),
             text("userid", "User on the BMC"),
             text("passwd", "Password, or its file with passwd_method=file"),
             Parameter::select(
@@ -88,11 +91,13 @@ pub(crate) fn metadata() -> Metadata {
                 "With file, passwd is a path",
                 &["param", "env", "file"],
             )
-            .default("param"),
-            Parameter::select("interface", "IPMI 1.5 or 2.0", &["lan", "lanplus"]).default("lan"),
-            text("priv", "Privilege level of the session").default("administrator"),
+            .default_value("param"),
+            Parameter::select("interface", "IPMI 1.5 or 2.0", &["lan", "lanplus"])
+                .default_value("lan"),
+            text("priv", "Privilege level of the session").default_value("administrator"),
             text("ipmitool", "Path of ipmitool, for interface=lan"),
         ],
-        actions: ipmi::metadata().actions,
+        actions: built_in_actions(),
+        ..Metadata::default()
     }
 }

@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
+use rota_calling::metadata::Metadata;
+
 use crate::device::Params;
-use crate::metadata::Metadata;
 use crate::registry::Tools;
 
 /// An agent may wait for one command for the remaining time divided by this.

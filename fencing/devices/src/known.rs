@@ -51,7 +51,7 @@ impl Registry {
             return Ok(());
         }
         // An agent that returns no metadata fails later anyway.
-        let Ok(Ok(agent)) = timeout(deadline, self.metadata(&call.agent)).await else {
+        let Ok(Ok(agent)) = timeout(deadline, self.agent_metadata(&call.agent)).await else {
             return Ok(());
         };
         let takes = |name: &str| agent.parameter(name).is_some();

@@ -11,6 +11,7 @@ use crate::agent::{NO_STATUS, without_corosync};
 use crate::builtin::BuiltIn;
 use crate::device::{DeviceCall, Params};
 use crate::ipmi;
+use crate::metadata::is_trusted;
 use crate::registry::Registry;
 
 /// The result of a device test.
@@ -75,12 +76,12 @@ impl Registry {
         if let Some(refused) = without_corosync(&call.agent) {
             return refused.into();
         }
-        let metadata = match self.metadata(&call.agent).await {
+        let metadata = match self.agent_metadata(&call.agent).await {
             Ok(metadata) => metadata,
             Err(error) => return Reply::Unreachable { why: error.to_string().into() }.into(),
         };
         let has_state = metadata.can("status") || call.params.get(STATUS).is_some();
-        if !has_state && !metadata.is_believed() {
+        if !has_state && !is_trusted(&metadata) {
             return Reply::Refused { why: format!("{} {NO_STATUS}", call.agent).into() }.into();
         }
         let has_state = has_state && call.target.is_some();

@@ -1,45 +1,11 @@
-//! Fence agent metadata: parameters with their types, and actions.
+//! Fence agent metadata: how fencing interprets and renders the shared [`Metadata`].
 //!
 //! The format is the fence-agent API's XML (`lib/metadata.rng` of fence-agents).
 
-use rota_calling::metadata as said;
+use rota_calling::metadata::{ActionSpec, Metadata, Parameter, Unreadable};
 use rota_fencing::agents;
 use rota_ids::Text;
 use rota_ids::xml::Escaping::AnyQuoted;
-
-/// An agent's description.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Metadata {
-    /// Its name.
-    pub name: Text,
-    /// The one-line description.
-    pub short: Text,
-    /// The long description.
-    pub long: Text,
-    /// The supported parameters.
-    pub parameters: Vec<Parameter>,
-    /// The supported actions.
-    pub actions: Vec<ActionInfo>,
-}
-
-/// A parameter.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Parameter {
-    /// Its name.
-    pub name: Text,
-    /// It must be given.
-    pub required: bool,
-    /// It should not be used any more.
-    pub deprecated: bool,
-    /// The older name that it replaces.
-    pub obsoletes: Option<Text>,
-    /// What values it takes.
-    pub kind: Kind,
-    /// Its value when it is not given.
-    pub default: Option<Text>,
-    /// The one-line description.
-    pub short: Text,
-}
 
 /// The type of a parameter.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -56,99 +22,83 @@ pub enum Kind {
     Select(Vec<Text>),
 }
 
-/// An action that an agent supports.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ActionInfo {
-    /// Its name.
-    pub name: Text,
-    /// "on" is done by the cluster when the node joins (unfencing).
-    pub automatic: bool,
-    /// The action must run on the target node.
-    pub on_target: bool,
-}
+/// Declares the parameters of the built-in agents.
+pub(crate) trait ParameterBuilder: Sized {
+    fn with_type(kind: &str, name: &str, shortdesc: &str) -> Self;
+    fn select(name: &str, shortdesc: &str, choices: &[&str]) -> Self;
+    fn required(self) -> Self;
+    fn deprecated(self) -> Self;
+    fn default_value(self, value: &str) -> Self;
+    fn obsoletes(self, old_name: &str) -> Self;
 
-impl ActionInfo {
-    /// An action with no flags set.
-    pub fn plain(name: &str) -> Self {
-        Self { name: name.into(), automatic: false, on_target: false }
+    fn string(name: &str, shortdesc: &str) -> Self {
+        Self::with_type("string", name, shortdesc)
+    }
+
+    fn boolean(name: &str, shortdesc: &str) -> Self {
+        Self::with_type("boolean", name, shortdesc)
+    }
+
+    fn integer(name: &str, shortdesc: &str) -> Self {
+        Self::with_type("integer", name, shortdesc)
+    }
+
+    fn second(name: &str, shortdesc: &str) -> Self {
+        Self::with_type("second", name, shortdesc)
     }
 }
 
-impl Parameter {
-    fn new(name: &str, kind: Kind, short: &str) -> Self {
+impl ParameterBuilder for Parameter {
+    fn with_type(kind: &str, name: &str, shortdesc: &str) -> Self {
         Self {
             name: name.into(),
-            required: false,
-            deprecated: false,
-            obsoletes: None,
-            kind,
-            default: None,
-            short: short.into(),
+            kind: kind.into(),
+            shortdesc: shortdesc.into(),
+            ..Self::default()
         }
     }
 
-    pub(crate) fn string(name: &str, short: &str) -> Self {
-        Self::new(name, Kind::String, short)
+    fn select(name: &str, shortdesc: &str, choices: &[&str]) -> Self {
+        let choices = choices.iter().map(ToString::to_string).collect();
+        Self { choices, ..Self::with_type("select", name, shortdesc) }
     }
 
-    pub(crate) fn boolean(name: &str, short: &str) -> Self {
-        Self::new(name, Kind::Boolean, short)
+    fn required(self) -> Self {
+        Self { required: true, ..self }
     }
 
-    pub(crate) fn integer(name: &str, short: &str) -> Self {
-        Self::new(name, Kind::Integer, short)
+    fn deprecated(self) -> Self {
+        Self { deprecated: Some(Vec::new()), ..self }
     }
 
-    pub(crate) fn second(name: &str, short: &str) -> Self {
-        Self::new(name, Kind::Second, short)
+    fn default_value(self, value: &str) -> Self {
+        Self { default: Some(value.into()), ..self }
     }
 
-    pub(crate) fn select(name: &str, short: &str, values: &[&str]) -> Self {
-        Self::new(name, Kind::Select(values.iter().map(|v| (*v).into()).collect()), short)
-    }
-
-    pub(crate) fn required(mut self) -> Self {
-        self.required = true;
-        self
-    }
-
-    pub(crate) fn deprecated(mut self) -> Self {
-        self.deprecated = true;
-        self
-    }
-
-    pub(crate) fn default(mut self, value: &str) -> Self {
-        self.default = Some(value.into());
-        self
-    }
-
-    pub(crate) fn obsoletes(mut self, older: &str) -> Self {
-        self.obsoletes = Some(older.into());
-        self
+    fn obsoletes(self, old_name: &str) -> Self {
+        Self { obsoletes: Some(old_name.into()), ..self }
     }
 }
 
-impl From<said::Parameter> for Parameter {
-    fn from(said: said::Parameter) -> Self {
-        Self {
-            name: said.name.into(),
-            required: said.required,
-            deprecated: said.deprecated.is_some(),
-            obsoletes: said.obsoletes.map(Text::from),
-            kind: match said.kind.as_str() {
-                "boolean" => Kind::Boolean,
-                "integer" => Kind::Integer,
-                "second" => Kind::Second,
-                "select" => Kind::Select(said.choices.into_iter().map(Text::from).collect()),
-                _ => Kind::String,
-            },
-            default: said.default.map(Text::from),
-            short: said.shortdesc.into(),
-        }
-    }
+/// The actions of every built-in agent.
+pub(crate) fn built_in_actions() -> Vec<ActionSpec> {
+    ["on", "off", "reboot", "status", "monitor", "metadata", "validate-all"]
+        .map(|name| ActionSpec { name: name.into(), ..ActionSpec::default() })
+        .into()
 }
 
 impl Kind {
+    /// The type of a parameter. An unknown type accepts any text.
+    pub fn from_parameter(parameter: &Parameter) -> Self {
+        match parameter.kind.as_str() {
+            "boolean" => Self::Boolean,
+            "integer" => Self::Integer,
+            "second" => Self::Second,
+            "select" => Self::Select(parameter.choices.iter().map(Text::from).collect()),
+            _ => Self::String,
+        }
+    }
+
     /// What is wrong with this value, if anything, as the end of a sentence.
     pub fn problem_with(&self, value: &str) -> Option<String> {
         match self {
@@ -172,105 +122,86 @@ impl Kind {
     }
 }
 
-impl Metadata {
-    /// The parameter of this name.
-    pub fn parameter(&self, name: &str) -> Option<&Parameter> {
-        self.parameters.iter().find(|p| p.name == name)
-    }
-
-    /// Whether the agent has this action.
-    pub fn can(&self, action: &str) -> bool {
-        self.actions.iter().any(|a| a.name == action)
-    }
-
-    /// Whether the agent can confirm fencing, or is a helper that is not expected to.
-    pub fn is_believed(&self) -> bool {
-        self.can("status") || agents::hears_a_crash(&self.name) || agents::only_permits(&self.name)
-    }
-
-    /// "on" is unfencing, done when a node joins.
-    pub fn unfences(&self) -> bool {
-        self.actions.iter().any(|a| a.name == "on" && a.automatic)
-    }
-
-    /// Parses agent metadata. The error is a message for the operator.
-    pub fn parse(xml: &str) -> Result<Self, String> {
-        let said = said::Metadata::parse(xml).map_err(|error| error.to_string())?;
-        if said.name.is_empty() {
-            return Err(
-                "the fence agent's metadata has no <resource-agent name=...> element".into()
-            );
-        }
-        let action = |said: said::ActionSpec| ActionInfo {
-            name: said.name.into(),
-            automatic: said.automatic,
-            on_target: said.on_target,
-        };
-        Ok(Self {
-            name: said.name.into(),
-            short: said.shortdesc.into(),
-            long: said.longdesc.into(),
-            parameters: said.parameters.into_iter().map(Parameter::from).collect(),
-            actions: said.actions.into_iter().map(action).collect(),
-        })
-    }
-
-    /// The metadata as fence-agent API XML.
-    pub fn to_xml(&self) -> String {
-        let mut xml = format!(
-            "<?xml version=\"1.0\" ?>\n<resource-agent name=\"{}\" shortdesc=\"{}\" >\n\
-             <longdesc>{}</longdesc>\n<vendor-url></vendor-url>\n<parameters>\n",
-            AnyQuoted.escape(&self.name),
-            AnyQuoted.escape(&self.short),
-            AnyQuoted.escape(&self.long)
-        );
-        for parameter in &self.parameters {
-            xml.push_str(&parameter.to_xml());
-        }
-        xml.push_str("</parameters>\n<actions>\n");
-        for action in &self.actions {
-            let automatic = if action.automatic { " automatic=\"1\"" } else { "" };
-            let on_target = if action.on_target { " on_target=\"1\"" } else { "" };
-            let name = AnyQuoted.escape(&action.name);
-            xml.push_str(&format!("\t<action name=\"{name}\"{automatic}{on_target} />\n"));
-        }
-        xml.push_str("</actions>\n</resource-agent>\n");
-        xml
-    }
+/// Why a fence agent's metadata cannot be used.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum MetadataError {
+    #[error(transparent)]
+    Malformed(#[from] Unreadable),
+    #[error("the fence agent's metadata has no <resource-agent name=...> element")]
+    Unnamed,
 }
 
-impl Parameter {
-    fn to_xml(&self) -> String {
-        let (kind, options) = match &self.kind {
-            Kind::String => ("string", String::new()),
-            Kind::Boolean => ("boolean", String::new()),
-            Kind::Integer => ("integer", String::new()),
-            Kind::Second => ("second", String::new()),
-            Kind::Select(values) => {
-                let option = |v: &Text| format!("<option value=\"{}\" />", AnyQuoted.escape(v));
-                ("select", values.iter().map(option).collect())
-            }
-        };
-        let default = self
-            .default
-            .as_ref()
-            .map(|d| format!(" default=\"{}\"", AnyQuoted.escape(d)))
-            .unwrap_or_default();
-        let obsoletes = self
-            .obsoletes
-            .as_ref()
-            .map(|o| format!(" obsoletes=\"{}\"", AnyQuoted.escape(o)))
-            .unwrap_or_default();
-        format!(
-            "\t<parameter name=\"{name}\" unique=\"0\" required=\"{required}\"{deprecated}{obsoletes}>\n\
-             \t\t<getopt mixed=\"--{option}=[{name}]\" />\n\
-             \t\t<content type=\"{kind}\"{default} >{options}</content>\n\
-             \t\t<shortdesc lang=\"en\">{short}</shortdesc>\n\t</parameter>\n",
-            name = AnyQuoted.escape(&self.name),
-            option = AnyQuoted.escape(&self.name.replace('_', "-")),
-            required = u8::from(self.required),
-            deprecated = if self.deprecated { " deprecated=\"1\"" } else { "" },
-            short = AnyQuoted.escape(&self.short),
-        )
+/// Parses a fence agent's metadata, which must name the agent.
+pub(crate) fn parse(xml: &str) -> Result<Metadata, MetadataError> {
+    let metadata = Metadata::parse(xml)?;
+    if metadata.name.is_empty() { Err(MetadataError::Unnamed) } else { Ok(metadata) }
+}
+
+/// Whether the agent can confirm fencing, or is a helper that is not expected to.
+pub fn is_trusted(metadata: &Metadata) -> bool {
+    metadata.can("status")
+        || agents::hears_a_crash(&metadata.name)
+        || agents::only_permits(&metadata.name)
+}
+
+/// Whether "on" is unfencing, done when a node joins.
+pub fn unfences(metadata: &Metadata) -> bool {
+    metadata.actions.iter().any(|action| action.name == "on" && action.automatic)
+}
+
+/// The metadata as fence-agent API XML.
+pub fn render_xml(metadata: &Metadata) -> String {
+    let mut xml = format!(
+        "<?xml version=\"1.0\" ?>\n<resource-agent name=\"{}\" shortdesc=\"{}\" >\n\
+         <longdesc>{}</longdesc>\n<vendor-url></vendor-url>\n<parameters>\n",
+        AnyQuoted.escape(&metadata.name),
+        AnyQuoted.escape(&metadata.shortdesc),
+        AnyQuoted.escape(&metadata.longdesc)
+    );
+    for parameter in &metadata.parameters {
+        xml.push_str(&render_parameter(parameter));
     }
+    xml.push_str("</parameters>\n<actions>\n");
+    for action in &metadata.actions {
+        let automatic = if action.automatic { " automatic=\"1\"" } else { "" };
+        let on_target = if action.on_target { " on_target=\"1\"" } else { "" };
+        let name = AnyQuoted.escape(&action.name);
+        xml.push_str(&format!("\t<action name=\"{name}\"{automatic}{on_target} />\n"));
+    }
+    xml.push_str("</actions>\n</resource-agent>\n");
+    xml
+}
+
+fn render_parameter(parameter: &Parameter) -> String {
+    let (kind, options) = match Kind::from_parameter(parameter) {
+        Kind::String => ("string", String::new()),
+        Kind::Boolean => ("boolean", String::new()),
+        Kind::Integer => ("integer", String::new()),
+        Kind::Second => ("second", String::new()),
+        Kind::Select(values) => {
+            let option = |v: &Text| format!("<option value=\"{}\" />", AnyQuoted.escape(v));
+            ("select", values.iter().map(option).collect())
+        }
+    };
+    let default = parameter
+        .default
+        .as_ref()
+        .map(|d| format!(" default=\"{}\"", AnyQuoted.escape(d)))
+        .unwrap_or_default();
+    let obsoletes = parameter
+        .obsoletes
+        .as_ref()
+        .map(|o| format!(" obsoletes=\"{}\"", AnyQuoted.escape(o)))
+        .unwrap_or_default();
+    format!(
+        "\t<parameter name=\"{name}\" unique=\"0\" required=\"{required}\"{deprecated}{obsoletes}>\n\
+         \t\t<getopt mixed=\"--{option}=[{name}]\" />\n\
+         \t\t<content type=\"{kind}\"{default} >{options}</content>\n\
+         \t\t<shortdesc lang=\"en\">{short}</shortdesc>\n\t</parameter>\n",
+        name = AnyQuoted.escape(&parameter.name),
+        option = AnyQuoted.escape(&parameter.name.replace('_', "-")),
+        required = u8::from(parameter.required),
+        deprecated = if parameter.deprecated.is_some() { " deprecated=\"1\"" } else { "" },
+        short = AnyQuoted.escape(&parameter.shortdesc),
+    )
 }

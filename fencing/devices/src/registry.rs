@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, SystemTime};
 
+use rota_calling::metadata::{Metadata, Parameter};
 use rota_fencing::{Action, Reply};
 use rota_ids::Text;
 use strsim::levenshtein;
@@ -19,7 +20,7 @@ use crate::device::{DeviceCall, Params};
 use crate::glue;
 use crate::limits::{METADATA_TIMEOUT, MISSPELT_DISTANCE_MAX};
 use crate::listing::Listing;
-use crate::metadata::Metadata;
+use crate::metadata::{self, Kind};
 
 /// Where distributions install fence agents.
 const DIRECTORY: &str = "/usr/sbin";
@@ -38,7 +39,7 @@ pub struct Finding {
 /// Runs built-in fence devices and the agents in a directory.
 ///
 /// Clones are cheap and share the metadata cache, whose entries last until the agent's file changes. Call
-/// [`Registry::metadata`] for each configured agent at startup, so that the first fencing does not wait for it.
+/// [`Registry::agent_metadata`] for each configured agent at startup, so that the first fencing does not wait for it.
 #[derive(Clone, Debug)]
 pub struct Registry {
     directory: PathBuf,
@@ -144,12 +145,12 @@ impl Registry {
     }
 
     /// An agent's metadata.
-    pub async fn metadata(&self, agent: &str) -> Result<Arc<Metadata>, Error> {
+    pub async fn agent_metadata(&self, agent: &str) -> Result<Arc<Metadata>, Error> {
         if agent == glue::IPMI {
-            return Ok(Arc::new(glue::metadata()));
+            return Ok(Arc::new(glue::agent_metadata()));
         }
         if let Some(device) = BuiltIn::named(agent) {
-            return Ok(Arc::new(device.metadata()));
+            return Ok(Arc::new(device.agent_metadata()));
         }
         let end = Instant::now() + METADATA_TIMEOUT;
         self.metadata_until(agent, end).await.map(|(_, metadata)| metadata)
@@ -157,7 +158,7 @@ impl Registry {
 
     /// Validates parameters against the agent's metadata, without running an action.
     pub async fn validate(&self, agent: &str, params: &Params) -> Result<Vec<Finding>, Error> {
-        let metadata = self.metadata(agent).await?;
+        let metadata = self.agent_metadata(agent).await?;
         let mut findings = compare(&metadata, params);
         if let Some(device) = BuiltIn::named(agent)
             && let Err(Error::Parameter { name, problem }) = device.check(params)
@@ -221,7 +222,7 @@ async fn describe(agent: &str, path: &Path, end: Instant) -> Result<Metadata, Er
     let input = String::from("action=metadata\n").into();
     let ended = child::run(path, &["-o", "metadata"], &input, None, end).await;
     match ended.end {
-        End::Exited(0) => Metadata::parse(&ended.stdout).map_err(failed),
+        End::Exited(0) => metadata::parse(&ended.stdout).map_err(|error| failed(error.to_string())),
         End::TimedOut => Err(failed("timed out and was killed".into())),
         End::Failed(why) => Err(failed(format!("could not be run: {why}"))),
         _ => Err(failed("printed no metadata".into())),
@@ -252,7 +253,7 @@ fn compare(metadata: &Metadata, params: &Params) -> Vec<Finding> {
         let renamed = metadata.parameters.iter().find(|p| p.obsoletes.as_deref() == Some(name));
         match (metadata.parameter(name), renamed) {
             (Some(parameter), _) => {
-                if let Some(problem) = parameter.kind.problem_with(value) {
+                if let Some(problem) = Kind::from_parameter(parameter).problem_with(value) {
                     say(name, problem, true);
                 }
             }
@@ -275,7 +276,7 @@ fn compare(metadata: &Metadata, params: &Params) -> Vec<Finding> {
 }
 
 /// Whether the cluster supplies this parameter with each call.
-fn is_the_clusters(parameter: &crate::Parameter) -> bool {
+fn is_the_clusters(parameter: &Parameter) -> bool {
     ["action", "port", "plug", "nodename"].contains(&parameter.name.as_str())
 }
 

@@ -12,6 +12,27 @@ use zeroize::Zeroizing;
 
 use crate::builtin::BuiltIn;
 use crate::device::Params;
+use crate::metadata::render_xml;
+
+/// Why the agent's parameters could not be read.
+#[derive(Debug, thiserror::Error)]
+enum InputError {
+    #[error("the input is not a name=value line")]
+    MalformedLine,
+    #[error("{0} needs a value")]
+    MissingValue(String),
+    #[error("this fence agent takes no such arguments; give the parameters on standard input")]
+    UnknownArgument,
+    #[error("give the password on standard input: other users can read arguments")]
+    PasswordInArguments,
+    #[error(
+        "only the metadata action works with arguments; give the parameters on standard input, one name=value per \
+         line"
+    )]
+    ActionNeedsStdin,
+    #[error(transparent)]
+    Io(#[from] std::io::Error),
+}
 
 const OK: u8 = 0;
 const FAILED: u8 = 1;
@@ -41,7 +62,7 @@ fn act(device: BuiltIn, params: &Params) -> u8 {
     let action = params.get("action").unwrap_or("reboot");
     match action {
         "metadata" | "meta-data" => {
-            print!("{}", device.metadata().to_xml());
+            print!("{}", render_xml(&device.agent_metadata()));
             return OK;
         }
         "validate-all" => {
@@ -111,47 +132,41 @@ fn code(device: BuiltIn, reply: &Reply) -> u8 {
 }
 
 /// Options if there are any, standard input otherwise.
-fn parameters() -> Result<Params, String> {
+fn parameters() -> Result<Params, InputError> {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     if !arguments.is_empty() {
         return options(&arguments);
     }
     let mut params = Params::default();
     let mut text = Zeroizing::new(String::new());
-    std::io::stdin().read_to_string(&mut text).map_err(|error| error.to_string())?;
+    std::io::stdin().read_to_string(&mut text)?;
     for line in text.lines().map(str::trim).filter(|l| !l.is_empty() && !l.starts_with('#')) {
-        let (name, value) = line.split_once('=').ok_or("the input is not a name=value line")?;
+        let (name, value) = line.split_once('=').ok_or(InputError::MalformedLine)?;
         params.set(name.trim(), value);
     }
     Ok(params)
 }
 
 /// Parses command-line options. They support only the metadata action, because all others need a password.
-fn options(arguments: &[String]) -> Result<Params, String> {
+fn options(arguments: &[String]) -> Result<Params, InputError> {
     let mut params = Params::default();
     let mut rest = arguments.iter();
     while let Some(argument) = rest.next() {
         let (name, value) = match argument.strip_prefix("--").and_then(|a| a.split_once('=')) {
             Some((name, value)) => (name.replace('-', "_"), value),
             None if matches!(argument.as_str(), "-o" | "--action") => {
-                let value = rest.next().ok_or(format!("{argument} needs a value"))?;
+                let value = rest.next().ok_or(InputError::MissingValue(argument.clone()))?;
                 ("action".to_owned(), value.as_str())
             }
-            None => return Err(
-                "this fence agent takes no such arguments; give the parameters on standard input"
-                    .into(),
-            ),
+            None => return Err(InputError::UnknownArgument),
         };
         if name.starts_with("passw") {
-            return Err(
-                "give the password on standard input: other users can read arguments".into()
-            );
+            return Err(InputError::PasswordInArguments);
         }
         params.set(&name, value);
     }
     if !matches!(params.get("action"), Some("metadata" | "meta-data")) {
-        return Err("only the metadata action works with arguments; give the parameters on standard input, one name=value per \
-         line".into());
+        return Err(InputError::ActionNeedsStdin);
     }
     Ok(params)
 }

@@ -1,6 +1,7 @@
 //! The library behind `rota-agent`: the OCF interface and the agents.
 
 pub mod cinder_volume;
+mod compat;
 pub mod galera;
 pub mod galera_health;
 pub mod haproxy;

@@ -12,7 +12,7 @@ use rota_agents::cinder_volume::CinderVolume;
 use rota_agents::galera::Galera;
 use rota_agents::galera_health::GaleraHealth;
 use rota_agents::haproxy::Haproxy;
-use rota_agents::ocf::{self, Agent, Code};
+use rota_agents::ocf::{self, Agent, OcfCode};
 use rota_agents::rabbitmq::RabbitMq;
 use rota_agents::vip::Vip;
 
@@ -27,12 +27,12 @@ fn main() -> ExitCode {
     }
     if name == "list" {
         AGENTS.iter().for_each(|agent| println!("{}", agent.meta().name));
-        return Code::Success.into();
+        return ocf::exit_status(OcfCode::Success);
     }
     let Some(agent) = AGENTS.iter().find(|agent| agent.meta().name == name) else {
         let known: Vec<&str> = AGENTS.iter().map(|agent| agent.meta().name).collect();
         eprintln!("usage: rota-agent AGENT ACTION, with one of: {}", known.join(" "));
-        return Code::NotInstalled.into();
+        return ocf::exit_status(OcfCode::NotInstalled);
     };
     ocf::run(*agent, words.next().as_deref())
 }

@@ -13,7 +13,7 @@ use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::{Pid, User};
 
-use crate::ocf::{Code, Failure};
+use crate::ocf::{Failure, OcfCode};
 use crate::program::{Ended, run};
 
 /// The polling interval while waiting for processes to exit.
@@ -74,7 +74,7 @@ pub fn launch(server: &Command, log: &Path) -> Result<Child, Failure> {
 
 fn cannot_run(command: &Command, error: &std::io::Error) -> Failure {
     let program = command.get_program().to_string_lossy();
-    Failure::new(Code::NotInstalled, format!("{program}: {error}"))
+    Failure::new(OcfCode::NotInstalled, format!("{program}: {error}"))
 }
 
 /// What /proc says of a process.

@@ -11,7 +11,7 @@ use nix::sys::memfd::{MFdFlags, memfd_create};
 use nix::sys::signal::{Signal, killpg};
 use nix::unistd::Pid;
 
-use crate::ocf::{Code, Failure};
+use crate::ocf::{Failure, OcfCode};
 
 /// The polling interval while waiting for a program to exit.
 const LOOK: Duration = Duration::from_millis(2);
@@ -35,7 +35,7 @@ pub struct Ended {
 pub fn run(command: &mut Command, limit: Duration) -> Result<Ended, Failure> {
     let name = command.get_program().to_string_lossy().into_owned();
     let cannot = |error: std::io::Error| {
-        Failure::new(Code::NotInstalled, format!("{name} cannot be run: {error}"))
+        Failure::new(OcfCode::NotInstalled, format!("{name} cannot be run: {error}"))
     };
     // A pipe would need constant reading, and has no end of file while a child holds it open.
     let output = memfd_create("output", MFdFlags::MFD_CLOEXEC).map_err(|e| cannot(e.into()))?;

@@ -38,7 +38,7 @@ mod tests {
         let program = "/bin/true".into();
         let invocation = Invocation { program, args: Vec::new(), env, output_limit: 100 };
         let ended = run(invocation, Duration::from_secs(20), &Notify::new()).await;
-        let outcome = crate::command::outcome(wall_now(), ended, crate::OcfCode::from);
+        let outcome = crate::command::outcome(wall_now(), ended, |code| code);
         assert!(outcome.exit_reason.starts_with("could not be executed: "), "{outcome:?}");
         assert!(matches!(outcome.status, crate::Status::NotExecuted(_)), "{outcome:?}");
     }

@@ -6,11 +6,12 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
 use rota_ids::WallTime;
+use rota_instance::OcfCode;
 
 use crate::child::{End, Ended, Invocation, wall_now};
 use crate::environment::environment;
 use crate::limits::{METADATA_BYTES, OUTPUT_BYTES, REASON_CHARS_MAX};
-use crate::outcome::{OcfCode, Outcome, Status};
+use crate::outcome::{Outcome, Status};
 use crate::output::exit_reason;
 use crate::request::{Action, Class, Request};
 use crate::runner::Config;
@@ -70,7 +71,7 @@ fn lsb(config: &Config, request: &Request) -> Result<Plan, Box<Outcome>> {
 /// The outcome of an action that this class of agents does not have.
 pub(crate) fn unimplemented(request: &Request) -> Outcome {
     let reason = format!("{} has no action '{}'", request.agent, request.action);
-    Outcome::unstarted(OcfCode::Unimplemented, Status::Done, reason)
+    Outcome::new(OcfCode::Unimplemented, Status::Done, reason)
 }
 
 fn invocation(config: &Config, request: &Request, program: PathBuf, word: &str) -> Invocation {
@@ -86,13 +87,13 @@ pub(crate) fn is_executable(path: &Path) -> bool {
 
 fn executable(path: PathBuf) -> Result<PathBuf, Box<Outcome>> {
     let missing = |reason| {
-        let outcome = Outcome::unstarted(OcfCode::NotInstalled, Status::NotInstalled, reason);
+        let outcome = Outcome::new(OcfCode::NotInstalled, Status::NotInstalled, reason);
         Err(Box::new(outcome))
     };
     match fs::metadata(&path) {
         Ok(found) if !found.is_file() => missing(format!("{} is not a file", path.display())),
-        Ok(found) if found.permissions().mode() & 0o111 == 0 => Err(Box::new(Outcome::unstarted(
-            OcfCode::InsufficientPrivilege,
+        Ok(found) if found.permissions().mode() & 0o111 == 0 => Err(Box::new(Outcome::new(
+            OcfCode::InsufficientPrivileges,
             Status::NotExecuted("agent not executable".into()),
             format!("{} is not executable", path.display()),
         ))),
@@ -103,7 +104,7 @@ fn executable(path: PathBuf) -> Result<PathBuf, Box<Outcome>> {
         // The agent may exist and its service may be running, which "not installed" would deny.
         Err(error) => {
             let ended = Ended::unstarted(End::Failed(error.to_string()));
-            Err(Box::new(outcome(wall_now(), ended, OcfCode::from)))
+            Err(Box::new(outcome(wall_now(), ended, |code| code)))
         }
     }
 }
@@ -127,15 +128,15 @@ pub(crate) fn below_keeper(
 
 /// What an init script's exit code means. LSB Core 3.1 §20.2: `status` has codes of its own, the
 /// codes of the other actions are those of OCF up to 7.
-pub(crate) fn lsb_code(action: Action, code: i32) -> OcfCode {
+pub(crate) fn lsb_code(action: Action, code: i32) -> i32 {
     match (action, code) {
-        (Action::Monitor, 0) => OcfCode::Ok,
+        (Action::Monitor, 0) => OcfCode::Success.number(),
         // Dead, with or without a pid file or a lock left behind.
-        (Action::Monitor, 1..=3) => OcfCode::NotRunning,
-        (Action::Monitor, _) => OcfCode::UnknownError,
+        (Action::Monitor, 1..=3) => OcfCode::NotRunning.number(),
+        (Action::Monitor, _) => OcfCode::Error.number(),
         // "Not running" is a successful stop.
-        (Action::Stop, 7) => OcfCode::Ok,
-        (_, code) => OcfCode::from(code),
+        (Action::Stop, 7) => OcfCode::Success.number(),
+        (_, code) => code,
     }
 }
 
@@ -143,35 +144,34 @@ pub(crate) fn lsb_code(action: Action, code: i32) -> OcfCode {
 /// stop anything and must be fenced.
 fn is_of_a_dead_disk(why: &str) -> bool {
     use nix::errno::Errno::{EBADMSG, EIO, ENODEV, ENXIO, EUCLEAN};
-    let number = why.rsplit_once("(os error ").and_then(|(_, rest)| rest.strip_suffix(')'));
-    let number: Option<i32> = number.and_then(|number| number.parse().ok());
     let of_disks = [EBADMSG, EIO, ENODEV, ENXIO, EUCLEAN].map(|errno| errno as i32);
-    number.is_some_and(|number| of_disks.contains(&number))
+    crate::compat::errno_in_message(why).is_some_and(|number| of_disks.contains(&number))
 }
 
 /// Builds the outcome from how the process ended and the meaning of its exit code.
 pub(crate) fn outcome(
     started: WallTime,
     ended: Ended,
-    meaning: impl FnOnce(i32) -> OcfCode,
+    meaning: impl FnOnce(i32) -> i32,
 ) -> Outcome {
     let said = exit_reason(&ended.stderr).map(str::to_owned);
+    let error_code = OcfCode::Error.number();
     let (code, status, ours) = match ended.end {
         End::Exited(code) => (meaning(code), Status::Done, String::new()),
         End::Signaled(signal) => {
             let text = format!("killed by signal {signal}");
-            (OcfCode::UnknownError, Status::Error(text.clone()), text)
+            (error_code, Status::Error(text.clone()), text)
         }
         End::TimedOut => {
             let text = match last_words(&ended.stderr) {
                 said if said.is_empty() => "timed out".to_owned(),
                 said => format!("timed out; its last output was: {said}"),
             };
-            (OcfCode::UnknownError, Status::TimedOut, text)
+            (error_code, Status::TimedOut, text)
         }
-        End::Cancelled => (OcfCode::UnknownError, Status::Cancelled, "cancelled".into()),
+        End::Cancelled => (error_code, Status::Cancelled, "cancelled".into()),
         End::Lost => (
-            OcfCode::UnknownError,
+            error_code,
             Status::Lost,
             "the operation ended while the daemon was not running, and its result is unknown"
                 .into(),
@@ -179,11 +179,11 @@ pub(crate) fn outcome(
         End::Failed(why) => {
             let why = format!("could not be executed: {why}");
             let status = if is_of_a_dead_disk(&why) { Status::Error } else { Status::NotExecuted };
-            (OcfCode::UnknownError, status(why.clone()), why)
+            (error_code, status(why.clone()), why)
         }
     };
     Outcome {
-        code,
+        code: code.into(),
         status,
         exit_reason: said.unwrap_or(ours),
         stdout: ended.stdout,
@@ -197,8 +197,8 @@ pub(crate) fn outcome(
 /// Uses the last line of standard error as the exit reason of a failure that has none. "Not running" from a probe is
 /// not a failure.
 pub(crate) fn explained(is_probe: bool, outcome: Outcome) -> Outcome {
-    let is_good = match outcome.code {
-        OcfCode::Ok | OcfCode::RunningPromoted => true,
+    let is_good = match outcome.ocf_code() {
+        OcfCode::Success | OcfCode::Promoted => true,
         OcfCode::Degraded | OcfCode::DegradedPromoted => true,
         OcfCode::NotRunning => is_probe,
         _ => false,
@@ -227,7 +227,7 @@ mod tests {
         use nix::errno::Errno::{E2BIG, EIO, ENOENT, ENOEXEC, EUCLEAN};
         let of = |errno| {
             let ended = Ended::unstarted(End::Failed(std::io::Error::from(errno).to_string()));
-            outcome(wall_now(), ended, OcfCode::from).status
+            outcome(wall_now(), ended, |code| code).status
         };
         for errno in [EIO, EUCLEAN] {
             assert!(matches!(of(errno), Status::Error(_)), "{errno}");
@@ -247,7 +247,7 @@ mod tests {
         // A symlink loop stands in for a disk error.
         std::os::unix::fs::symlink(&path, &path).unwrap();
         let found = executable(path).unwrap_err();
-        assert_eq!(found.code, OcfCode::UnknownError);
+        assert_eq!(found.ocf_code(), OcfCode::Error);
         assert!(matches!(found.status, Status::NotExecuted(_)), "{found:?}");
     }
 
@@ -255,19 +255,19 @@ mod tests {
     fn lsb_exit_codes_map_to_ocf_codes() {
         use Action::*;
         for (action, code, meaning) in [
-            (Monitor, 0, OcfCode::Ok),
+            (Monitor, 0, OcfCode::Success),
             (Monitor, 1, OcfCode::NotRunning),
             (Monitor, 2, OcfCode::NotRunning),
             (Monitor, 3, OcfCode::NotRunning),
-            (Monitor, 4, OcfCode::UnknownError),
-            (Monitor, 150, OcfCode::UnknownError),
-            (Start, 0, OcfCode::Ok),
+            (Monitor, 4, OcfCode::Error),
+            (Monitor, 150, OcfCode::Error),
+            (Start, 0, OcfCode::Success),
             (Start, 5, OcfCode::NotInstalled),
             (Start, 7, OcfCode::NotRunning),
-            (Stop, 7, OcfCode::Ok),
-            (Stop, 1, OcfCode::UnknownError),
+            (Stop, 7, OcfCode::Success),
+            (Stop, 1, OcfCode::Error),
         ] {
-            assert_eq!(lsb_code(action, code), meaning, "{action} {code}");
+            assert_eq!(lsb_code(action, code), meaning.number(), "{action} {code}");
         }
     }
 }

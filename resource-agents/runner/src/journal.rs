@@ -224,8 +224,10 @@ fn decode(bytes: &[u8]) -> Option<(Record, usize)> {
 
 #[cfg(test)]
 mod tests {
+    use rota_instance::OcfCode;
+
     use super::*;
-    use crate::outcome::{OcfCode, Status};
+    use crate::outcome::Status;
 
     fn begun(op: u64) -> Begun {
         Begun {
@@ -242,7 +244,7 @@ mod tests {
     }
 
     fn ended(reason: &str) -> Outcome {
-        Outcome::unstarted(OcfCode::NotRunning, Status::Done, reason.into())
+        Outcome::new(OcfCode::NotRunning, Status::Done, reason.into())
     }
 
     fn names(journal: &Journal) -> Vec<(u64, bool)> {

@@ -11,6 +11,7 @@
 
 mod child;
 mod command;
+mod compat;
 mod drop_in;
 mod environment;
 pub mod journal;
@@ -28,8 +29,9 @@ mod stuck;
 mod systemd;
 mod unlisted;
 
+pub use compat::OcfCode;
 pub use environment::environment;
 pub use orphan::{InFlight, Recovered, RecoveredOutcome};
-pub use outcome::{OcfCode, Outcome, Status};
+pub use outcome::{Outcome, Status};
 pub use request::{Action, Agent, AgentError, Class, OpId, Request};
 pub use runner::{Config, Error, Keeper, Runner};

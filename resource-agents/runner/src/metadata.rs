@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::SystemTime;
 
+use rota_instance::OcfCode;
 use tokio::sync::Notify;
 use tokio::task::spawn_blocking;
 
@@ -94,7 +95,7 @@ fn locate(config: &Config, agent: &Agent) -> Result<(Invocation, Stamp), Metadat
     let invocation = match command::plan(config, &question(agent)) {
         Ok(Plan::Ocf(invocation)) => invocation,
         Ok(Plan::Lsb(_) | Plan::Unit) => return Err(MetadataError::NoSuchThing(agent.clone())),
-        Err(outcome) if outcome.code == crate::OcfCode::Unimplemented => {
+        Err(outcome) if outcome.ocf_code() == OcfCode::Unimplemented => {
             return Err(MetadataError::NoSuchThing(agent.clone()));
         }
         Err(outcome) => {

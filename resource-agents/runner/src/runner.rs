@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 
 use nix::sys::signal::Signal;
+use rota_instance::OcfCode;
 use tokio::sync::Notify;
 use tokio::task::spawn_blocking;
 use tokio::time::timeout;
@@ -17,7 +18,7 @@ use crate::journal::{Begun, Journal};
 use crate::keeper::{read_group, read_result};
 use crate::metadata::{Cache, Metadata, MetadataError};
 use crate::orphan::{InFlight, Recovered, RecoveredOutcome, boot_clock, keepers};
-use crate::outcome::{OcfCode, Outcome, Status};
+use crate::outcome::{Outcome, Status};
 use crate::queue::{Queues, Turn};
 use crate::redact::Secrets;
 use crate::request::{Action, Agent, Class, OpId, Request};
@@ -143,7 +144,7 @@ impl Runner {
         let asked = Instant::now();
         let Some(turn) = self.0.queues.turn(&request).await else {
             let reason = "cancelled before it began".to_owned();
-            return Outcome::unstarted(OcfCode::UnknownError, Status::Cancelled, reason);
+            return Outcome::new(OcfCode::Error, Status::Cancelled, reason);
         };
         request.action = self.0.metadata.action_for(&self.0.config, &request).await;
         let queue_time = asked.elapsed();
@@ -246,7 +247,7 @@ impl Runner {
             },
             () = stop.notified() => (Status::Cancelled, "cancelled"),
         };
-        Err(Box::new(Outcome::unstarted(OcfCode::UnknownError, status, reason.to_owned())))
+        Err(Box::new(Outcome::new(OcfCode::Error, status, reason.to_owned())))
     }
 
     /// Runs an agent, under a keeper if its result must survive the daemon.
@@ -333,12 +334,12 @@ fn true_end(result: &Path, end: child::End) -> child::End {
     }
 }
 
-fn meaning(class: Class, action: Action, code: i32) -> OcfCode {
+fn meaning(class: Class, action: Action, code: i32) -> i32 {
     match class {
-        Class::Ocf => OcfCode::from(code),
+        Class::Ocf => code,
         Class::Lsb | Class::Service => lsb_code(action, code),
         // Not reached: the `systemd` module handles units.
-        Class::Systemd => OcfCode::from(code),
+        Class::Systemd => code,
     }
 }
 

@@ -11,9 +11,10 @@ use std::time::{Duration, Instant};
 
 use nix::unistd::Pid;
 use rota_ids::Text;
+use rota_instance::OcfCode;
 
 use crate::child::is_alive;
-use crate::outcome::{OcfCode, Outcome};
+use crate::outcome::Outcome;
 use crate::request::{Action, Request};
 
 /// The polling interval for blocked processes.
@@ -66,7 +67,10 @@ impl Stuck {
             let groups = known.get(&request.resource);
             groups.is_some_and(|groups| groups.iter().any(|group| is_alive(Pid::from_raw(*group))))
         };
-        while is_stop && outcome.code == OcfCode::Ok && began.elapsed() < request.timeout && hangs()
+        while is_stop
+            && outcome.ocf_code() == OcfCode::Success
+            && began.elapsed() < request.timeout
+            && hangs()
         {
             tokio::time::sleep(LOOK_AGAIN).await;
         }
@@ -76,8 +80,8 @@ impl Stuck {
     /// process.
     pub(crate) fn judge(&self, resource: &Text, action: Action, outcome: Outcome) -> Outcome {
         let is_down = match action {
-            Action::Stop | Action::Demote => outcome.code == OcfCode::Ok,
-            Action::Monitor => outcome.code == OcfCode::NotRunning,
+            Action::Stop | Action::Demote => outcome.ocf_code() == OcfCode::Success,
+            Action::Monitor => outcome.ocf_code() == OcfCode::NotRunning,
             _ => false,
         };
         if !is_down {
@@ -94,7 +98,7 @@ impl Stuck {
         let exit_reason = format!(
             "the killed agent hangs in the kernel (process group {group}) and may still take effect"
         );
-        Outcome { code: OcfCode::UnknownError, exit_reason, ..outcome }
+        Outcome { code: OcfCode::Error.into(), exit_reason, ..outcome }
     }
 
     /// Saves the groups. If that fails, they remain in memory.
@@ -127,18 +131,18 @@ mod tests {
         Stuck::open(Some(dir.path())).note(&"data".into(), Action::Start, Some(group));
         // The record survives a daemon restart.
         let stuck = Stuck::open(Some(dir.path()));
-        let ended = |code| Outcome::unstarted(code, Status::Done, String::new());
+        let ended = |code| Outcome::new(code, Status::Done, String::new());
         let judge = |action, code| stuck.judge(&"data".into(), action, ended(code));
-        let told = judge(Action::Stop, OcfCode::Ok);
-        assert_eq!(told.code, OcfCode::UnknownError);
+        let told = judge(Action::Stop, OcfCode::Success);
+        assert_eq!(told.ocf_code(), OcfCode::Error);
         assert!(told.exit_reason.contains("hangs in the kernel"), "{}", told.exit_reason);
-        assert_eq!(judge(Action::Monitor, OcfCode::Ok).code, OcfCode::Ok);
-        assert_eq!(judge(Action::Monitor, OcfCode::NotRunning).code, OcfCode::UnknownError);
+        assert_eq!(judge(Action::Monitor, OcfCode::Success).ocf_code(), OcfCode::Success);
+        assert_eq!(judge(Action::Monitor, OcfCode::NotRunning).ocf_code(), OcfCode::Error);
         // The process is left unreaped, because a zombie must not count.
         hanging.kill().unwrap();
         std::thread::sleep(Duration::from_millis(200));
-        assert_eq!(judge(Action::Stop, OcfCode::Ok).code, OcfCode::Ok);
-        assert_eq!(judge(Action::Monitor, OcfCode::NotRunning).code, OcfCode::NotRunning);
+        assert_eq!(judge(Action::Stop, OcfCode::Success).ocf_code(), OcfCode::Success);
+        assert_eq!(judge(Action::Monitor, OcfCode::NotRunning).ocf_code(), OcfCode::NotRunning);
         hanging.wait().unwrap();
     }
 }

@@ -4,6 +4,7 @@
 
 use std::time::Duration;
 
+use rota_instance::OcfCode;
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep};
 
@@ -11,7 +12,7 @@ use crate::child::{self, End, Ended, Invocation, wall_now};
 use crate::command::{outcome, unimplemented};
 use crate::environment::environment;
 use crate::limits::{OUTPUT_BYTES, UNIT_POLL};
-use crate::outcome::{OcfCode, Outcome, Status};
+use crate::outcome::{Outcome, Status};
 use crate::request::{Action, Class, Request};
 use crate::runner::Config;
 use crate::stuck::Stuck;
@@ -92,8 +93,8 @@ pub(crate) async fn run(
     let unit = name::unit(request.agent.name());
     if let Some(why) = name::lacks_instance(&unit) {
         let is_stop = request.action == Action::Stop;
-        let code = if is_stop { OcfCode::Ok } else { OcfCode::NotInstalled };
-        return Outcome::unstarted(code, Status::Done, why);
+        let code = if is_stop { OcfCode::Success } else { OcfCode::NotInstalled };
+        return Outcome::new(code, Status::Done, why);
     }
     if is_booted(config) {
         host.signals().listen();
@@ -120,11 +121,11 @@ pub(crate) async fn run(
             // The unit's state decides, not the exit status: a removed unit is stopped, and systemd drops its
             // connections when it is upgraded.
             End::Exited(_) | End::Signaled(_) => said = reason::last_words(&ended.stderr),
-            _ => return outcome(started, ended, |_| unanswered(config, request.action)),
+            _ => return outcome(started, ended, |_| unanswered(config, request.action).number()),
         }
     }
     let (code, ended, why) = settle(&call, host.signals(), &units, &said).await;
-    if code == Some(OcfCode::Ok) {
+    if code == Some(OcfCode::Success) {
         host.mark(config, request, units[0]);
         if request.is_recurring() {
             host.signals().watch(&request.resource, &ended.stdout);
@@ -132,9 +133,10 @@ pub(crate) async fn run(
         leaving.members.note_survivor(&ended.stdout, request, stuck).await;
     }
     host.complain_of_boot(request, units[0], &ended.stdout);
-    let mut outcome =
-        outcome(started, ended, |_| code.unwrap_or_else(|| unanswered(config, request.action)));
-    if outcome.code != OcfCode::Ok && !why.is_empty() {
+    let mut outcome = outcome(started, ended, |_| {
+        code.unwrap_or_else(|| unanswered(config, request.action)).number()
+    });
+    if outcome.ocf_code() != OcfCode::Success && !why.is_empty() {
         outcome.exit_reason = why;
     }
     outcome
@@ -161,11 +163,11 @@ async fn settle(
             _ => state::parse_state(&ended.stdout),
         };
         if let Some(code) = answer(action, state) {
-            if code == OcfCode::Ok
+            if code == OcfCode::Success
                 && action != Action::Stop
                 && let Some(why) = parts::fault(call, &ended.stdout).await
             {
-                return (Some(OcfCode::UnknownError), ended, why);
+                return (Some(OcfCode::Error), ended, why);
             }
             let why = why_not(call.request, units[0], &ended.stdout, said);
             return (Some(code), ended, why);
@@ -222,8 +224,8 @@ pub(crate) async fn goes_before_script(config: &Config, request: &Request, stop:
 /// probe would lead to a failed stop and fencing.
 fn unanswered(config: &Config, action: Action) -> OcfCode {
     match (is_booted(config), action) {
-        (true, _) => OcfCode::UnknownError,
-        (false, Action::Stop) => OcfCode::Ok,
+        (true, _) => OcfCode::Error,
+        (false, Action::Stop) => OcfCode::Success,
         (false, _) => OcfCode::NotInstalled,
     }
 }

@@ -5,6 +5,7 @@ use std::time::Duration;
 use rota_cib::node::Node;
 use rota_cib::{Cib, Text};
 use rota_fencing::{Action, Device, Reply, Targets};
+use rota_fencing_devices::metadata::render_xml;
 use rota_fencing_devices::{DeviceCall, Params, Registry};
 use rota_ids::NodeName;
 use tokio::runtime::LocalRuntime;
@@ -33,8 +34,8 @@ fn failed(error: impl std::fmt::Display) -> Failure {
 /// # Errors
 /// When the agent does not exist or prints no metadata.
 pub fn metadata(agent: &str) -> Result<String, Failure> {
-    let said = runtime()?.block_on(Registry::default().metadata(agent));
-    said.map(|metadata| metadata.to_xml()).map_err(failed)
+    let said = runtime()?.block_on(Registry::default().agent_metadata(agent));
+    said.map(|metadata| render_xml(&metadata)).map_err(failed)
 }
 
 /// The agents of this host.

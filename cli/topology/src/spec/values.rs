@@ -7,6 +7,24 @@ use toml::{Spanned, Table, Value};
 
 use super::Placed;
 
+/// Why a value in the topology spec is invalid.
+#[derive(Debug, thiserror::Error)]
+enum ValueError {
+    #[error("expected a string or a number, found {0}")]
+    NotScalar(&'static str),
+    #[error("the value contains a line break or control character")]
+    ControlCharacter,
+    #[error("the list item '{text}' is empty or contains a space")]
+    InvalidListItem { text: String },
+    #[error(
+        "invalid service in the topology spec: expected the name of a systemd unit, or false to omit the \
+         service"
+    )]
+    InvalidUnitName,
+    #[error("{name:?} is not a valid option name")]
+    InvalidOptionName { name: String },
+}
+
 /// A duration, written as `300`, `"300s"`, `"5min"` or `"1h"`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
 #[serde(try_from = "Value")]
@@ -19,7 +37,7 @@ impl TryFrom<Value> for Seconds {
     type Error = String;
 
     fn try_from(value: Value) -> Result<Self, String> {
-        let text = Scalar::try_from(value)?.0;
+        let text = Scalar::try_from(value).map_err(|error| error.to_string())?.0;
         let (digits, unit) = text.split_at(text.bytes().take_while(u8::is_ascii_digit).count());
         let factor = match unit.trim() {
             "" | "s" => Some(1),
@@ -40,15 +58,15 @@ impl TryFrom<Value> for Seconds {
 struct Scalar(String);
 
 impl TryFrom<Value> for Scalar {
-    type Error = String;
+    type Error = ValueError;
 
-    fn try_from(value: Value) -> Result<Self, String> {
+    fn try_from(value: Value) -> Result<Self, ValueError> {
         match value {
             Value::String(text) => Line::try_from(text).map(|line| Self(line.0)),
             Value::Integer(number) => Ok(Self(number.to_string())),
             Value::Float(number) => Ok(Self(number.to_string())),
             Value::Boolean(flag) => Ok(Self(flag.to_string())),
-            other => Err(format!("expected a string or a number, found {}", other.type_str())),
+            other => Err(ValueError::NotScalar(other.type_str())),
         }
     }
 }
@@ -59,11 +77,11 @@ impl TryFrom<Value> for Scalar {
 struct Line(String);
 
 impl TryFrom<String> for Line {
-    type Error = String;
+    type Error = ValueError;
 
-    fn try_from(text: String) -> Result<Self, String> {
+    fn try_from(text: String) -> Result<Self, ValueError> {
         match text.contains(char::is_control) {
-            true => Err("the value contains a line break or control character".to_owned()),
+            true => Err(ValueError::ControlCharacter),
             false => Ok(Self(text)),
         }
     }
@@ -75,9 +93,9 @@ impl TryFrom<String> for Line {
 struct List(String);
 
 impl TryFrom<Value> for List {
-    type Error = String;
+    type Error = ValueError;
 
-    fn try_from(value: Value) -> Result<Self, String> {
+    fn try_from(value: Value) -> Result<Self, ValueError> {
         let items = match value {
             Value::String(text) => return Ok(Self(text)),
             Value::Array(items) => items,
@@ -85,9 +103,9 @@ impl TryFrom<Value> for List {
         };
         let word = |item| match Scalar::try_from(item)?.0 {
             text if text.split_whitespace().count() == 1 => Ok(text),
-            text => Err(format!("the list item '{text}' is empty or contains a space")),
+            text => Err(ValueError::InvalidListItem { text }),
         };
-        let words: Result<Vec<String>, String> = items.into_iter().map(word).collect();
+        let words: Result<Vec<String>, ValueError> = items.into_iter().map(word).collect();
         Ok(Self(words?.join(" ")))
     }
 }
@@ -98,16 +116,13 @@ impl TryFrom<Value> for List {
 struct UnitName(String);
 
 impl TryFrom<Value> for UnitName {
-    type Error = String;
+    type Error = ValueError;
 
-    fn try_from(value: Value) -> Result<Self, String> {
+    fn try_from(value: Value) -> Result<Self, ValueError> {
         match value {
             Value::String(name) => Ok(Self(name)),
             Value::Boolean(false) => Ok(Self(String::new())),
-            _ => {
-                Err("invalid service in the topology spec: expected the name of a systemd unit, or false to omit the \
-                 service".to_owned())
-            }
+            _ => Err(ValueError::InvalidUnitName),
         }
     }
 }
@@ -118,15 +133,15 @@ impl TryFrom<Value> for UnitName {
 struct Options(BTreeMap<String, String>);
 
 impl TryFrom<Table> for Options {
-    type Error = String;
+    type Error = ValueError;
 
-    fn try_from(table: Table) -> Result<Self, String> {
+    fn try_from(table: Table) -> Result<Self, ValueError> {
         let mut options = BTreeMap::new();
         for (name, value) in table {
             let is_name = name.starts_with(|c: char| c.is_ascii_alphabetic())
                 && name.chars().all(|c| c.is_ascii_alphanumeric() || "-_.".contains(c));
             if !is_name {
-                return Err(format!("{name:?} is not a valid option name"));
+                return Err(ValueError::InvalidOptionName { name });
             }
             if let Value::Table(table) = value {
                 let nested = Self::try_from(table)?.0.into_iter();

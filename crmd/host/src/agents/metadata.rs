@@ -42,7 +42,8 @@ pub async fn params(lookup: Option<Lookup>) -> Option<AgentParams> {
 mod tests {
     use std::collections::BTreeMap;
 
-    use rota_runner::{Action, Config, OcfCode, OpId};
+    use rota_instance::OcfCode;
+    use rota_runner::{Action, Config, OpId};
     use rota_test_programs::write_program;
 
     use super::*;
@@ -83,7 +84,7 @@ esac
             meta: BTreeMap::new(),
         };
         let (outcome, metadata) = run_with_params(&runner, request).await;
-        assert_eq!(outcome.code, OcfCode::Ok);
+        assert_eq!(outcome.ocf_code(), OcfCode::Success);
         assert!(metadata.is_some(), "a change of its edition would restart it");
     }
 }

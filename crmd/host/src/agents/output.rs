@@ -1,7 +1,8 @@
 //! Logs the output and the failures of agents, on the node that ran them.
 
 use rota_cib::status::state_of_exit;
-use rota_runner::{Action, OcfCode, Outcome, Status};
+use rota_instance::OcfCode;
+use rota_runner::{Action, Outcome, Status};
 
 /// Limits on the logged output of one run.
 const LINES_MAX: usize = 50;
@@ -27,19 +28,19 @@ pub fn log(resource: &str, action: Action, expected: Expected, outcome: &Outcome
 }
 
 fn failure(expected: Expected, outcome: &Outcome) -> Option<String> {
-    use OcfCode::{NotInstalled, NotRunning, RunningPromoted};
+    use OcfCode::{NotInstalled, NotRunning, Promoted};
     let code = i32::from(outcome.code);
     let state = state_of_exit(code);
     let is_expected = match expected {
         Expected::Code(expected) => state == expected,
         Expected::AnyState => {
-            matches!(state.into(), OcfCode::Ok | NotRunning | RunningPromoted | NotInstalled)
+            matches!(OcfCode::parse(state), OcfCode::Success | NotRunning | Promoted | NotInstalled)
         }
     };
     let cause = match &outcome.status {
         Status::Cancelled => return None,
         Status::Done | Status::NotInstalled if is_expected => return None,
-        Status::Done if matches!(outcome.code, OcfCode::Other(_)) => outcome.code.to_string(),
+        Status::Done if outcome.ocf_code().number() != code => outcome.code.to_string(),
         Status::Done | Status::NotInstalled => format!("exit code {code} ({})", outcome.code),
         Status::TimedOut => format!("timed out after {:.1} s", outcome.exec_time.as_secs_f64()),
         Status::Error(why) | Status::NotExecuted(why) => why.clone(),
@@ -66,7 +67,7 @@ mod tests {
     #[test]
     fn agent_output_is_logged_by_line_and_bounded() {
         let of = |stderr: String| {
-            let mut outcome = Outcome::unstarted(OcfCode::Ok, Status::Done, String::new());
+            let mut outcome = Outcome::new(OcfCode::Success, Status::Done, String::new());
             outcome.stderr = stderr;
             stderr_lines(&outcome)
         };
@@ -79,7 +80,8 @@ mod tests {
     #[test]
     fn a_failure_is_logged_with_its_cause() {
         let of = |expected, code: i32, status, reason: &str| {
-            let mut outcome = Outcome::unstarted(code.into(), status, reason.to_owned());
+            let mut outcome = Outcome::new(OcfCode::Error, status, reason.to_owned());
+            outcome.code = code.into();
             outcome.exec_time = std::time::Duration::from_secs(3);
             failure(expected, &outcome)
         };

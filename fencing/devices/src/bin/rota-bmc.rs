@@ -14,6 +14,27 @@ use rota_fencing_devices::ipmi::Suite;
 use rota_fencing_devices::ipmi::server::{Account, Behaviour, Bmc, Power};
 use rota_fencing_devices::redfish::server as redfish;
 
+/// What is wrong with the arguments or the accounts file.
+#[derive(Debug, thiserror::Error)]
+enum UsageError {
+    #[error("{0} needs a value")]
+    MissingValue(String),
+    #[error("unknown option {0}")]
+    UnknownOption(String),
+    #[error("{0} is needed")]
+    MissingOption(&'static str),
+    #[error("missing argument: give the simulated BMC's power control program after --")]
+    MissingProgram,
+    #[error("{file}: {error}")]
+    UnreadableAccounts { file: String, error: std::io::Error },
+    #[error("--certificate and --key must be given together")]
+    IncompleteIdentity,
+    #[error("IPMI cipher suite {0} is not supported; use 3 or 17")]
+    UnsupportedSuite(String),
+    #[error("each line of the accounts file must be name:password:privilege")]
+    MalformedAccount,
+}
+
 const USAGE: &str = "usage: rota-bmc --listen ADDRESS:PORT --accounts FILE [--suites 3,17] \
                      [--redfish ADDRESS:PORT [--certificate FILE --key FILE]] \
                      -- PROGRAM [ARGUMENT...]";
@@ -71,12 +92,12 @@ fn serve(settings: Settings) -> std::io::Result<()> {
     })
 }
 
-fn settings() -> Result<Settings, String> {
+fn settings() -> Result<Settings, UsageError> {
     let (mut listen, mut accounts, mut suites) = (None, None, "3,17".to_owned());
     let (mut redfish, mut certificate, mut key) = (None, None, None);
     let mut arguments = std::env::args().skip(1);
     while let Some(argument) = arguments.next() {
-        let mut value = || arguments.next().ok_or(format!("{argument} needs a value"));
+        let mut value = || arguments.next().ok_or(UsageError::MissingValue(argument.clone()));
         match argument.as_str() {
             "--listen" => listen = Some(value()?),
             "--accounts" => accounts = Some(value()?),
@@ -85,29 +106,28 @@ fn settings() -> Result<Settings, String> {
             "--certificate" => certificate = Some(value()?),
             "--key" => key = Some(value()?),
             "--" => break,
-            other => return Err(format!("unknown option {other}")),
+            other => return Err(UsageError::UnknownOption(other.into())),
         }
     }
     let program: Vec<String> = arguments.collect();
     if program.is_empty() {
-        return Err(
-            "missing argument: give the simulated BMC's power control program after --".into()
-        );
+        return Err(UsageError::MissingProgram);
     }
-    let file = accounts.ok_or("--accounts is needed")?;
-    let text = std::fs::read_to_string(&file).map_err(|error| format!("{file}: {error}"))?;
+    let file = accounts.ok_or(UsageError::MissingOption("--accounts"))?;
+    let text = std::fs::read_to_string(&file)
+        .map_err(|error| UsageError::UnreadableAccounts { file, error })?;
     let identity = match (certificate, key) {
         (None, None) => None,
         (Some(certificate), Some(key)) => Some((certificate, key)),
-        _ => return Err("--certificate and --key must be given together".into()),
+        _ => return Err(UsageError::IncompleteIdentity),
     };
     let suite = |name: &str| match name {
         "3" => Ok(Suite::Three),
         "17" => Ok(Suite::Seventeen),
-        other => Err(format!("IPMI cipher suite {other} is not supported; use 3 or 17")),
+        other => Err(UsageError::UnsupportedSuite(other.into())),
     };
     Ok(Settings {
-        listen: listen.ok_or("--listen is needed")?,
+        listen: listen.ok_or(UsageError::MissingOption("--listen"))?,
         accounts: text.lines().filter(|l| !l.is_empty()).map(account).collect::<Result<_, _>>()?,
         zero: suites.split(',').any(|name| name == "0"),
         suites: suites
@@ -121,15 +141,14 @@ fn settings() -> Result<Settings, String> {
     })
 }
 
-fn account(line: &str) -> Result<Account, String> {
-    let wrong = || "each line of the accounts file must be name:password:privilege".to_owned();
-    let (name, rest) = line.split_once(':').ok_or_else(wrong)?;
-    let (password, privilege) = rest.rsplit_once(':').ok_or_else(wrong)?;
+fn account(line: &str) -> Result<Account, UsageError> {
+    let (name, rest) = line.split_once(':').ok_or(UsageError::MalformedAccount)?;
+    let (password, privilege) = rest.rsplit_once(':').ok_or(UsageError::MalformedAccount)?;
     let privilege = match privilege {
         "user" => 2,
         "operator" => 3,
         "administrator" => 4,
-        _ => return Err(wrong()),
+        _ => return Err(UsageError::MalformedAccount),
     };
     Ok(Account::new(name, password, privilege))
 }

@@ -30,11 +30,13 @@ use std::time::Duration;
 use rota_fencing::{Action, Reply};
 use tokio::time::{Instant, sleep, timeout_at};
 
+pub use crate::compat::ipmi_metadata as metadata;
 pub use crypto::Suite;
 pub(crate) use look::lets_anybody_in;
 pub use look::look;
 pub(crate) use options::DEFAULT_LOGIN_TIMEOUT;
-pub use options::{NAME, metadata};
+pub use options::NAME;
+pub(crate) use options::agent_metadata;
 pub use warm::{KEEP_WARM_EVERY, keep_warm, keeps_session};
 
 use crate::device::Params;
@@ -65,7 +67,7 @@ async fn login(params: &Params, end: Instant) -> Result<Login, Reply> {
         Options::read(params).map_err(|why| Reply::Refused { why: why.to_string().into() })?;
     match timeout_at(end, options.logins()).await {
         Ok(Ok(logins)) => Ok(first_reachable(logins, end).await),
-        Ok(Err(why)) => Err(Reply::Unreachable { why: why.into() }),
+        Ok(Err(error)) => Err(Reply::Unreachable { why: error.to_string().into() }),
         Err(_) => Err(Reply::TimedOut { why: "looking up the BMC's name".into() }),
     }
 }

@@ -3,6 +3,7 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use rota_calling::metadata::{Metadata, Parameter};
 use rota_ids::duration::parse_limit;
 use zeroize::Zeroizing;
 
@@ -11,7 +12,19 @@ use super::session::Login;
 use crate::Error;
 use crate::address::split_port;
 use crate::device::Params;
-use crate::metadata::{Metadata, Parameter};
+use crate::metadata::{ParameterBuilder as _, built_in_actions};
+
+/// Why the BMC's host name yields no usable address.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum ResolveError {
+    #[error("{host}: {error}")]
+    Lookup { host: String, error: std::io::Error },
+    #[error(
+        "BMC host {host} has no address of the IP version that the parameter inet4_only \
+         or inet6_only requires"
+    )]
+    WrongIpVersion { host: String },
+}
 
 /// The agent's name.
 pub const NAME: &str = "fence_rota_ipmi";
@@ -135,20 +148,17 @@ impl Options {
         })
     }
 
-    /// A login for each address of the BMC, at least one. The error is a message for the operator.
-    pub(crate) async fn logins(&self) -> Result<Vec<Login>, String> {
+    /// A login for each address of the BMC, at least one.
+    pub(crate) async fn logins(&self) -> Result<Vec<Login>, ResolveError> {
         let found = tokio::net::lookup_host((self.host.as_str(), self.port)).await;
-        let found = found.map_err(|error| format!("{}: {error}", self.host))?;
+        let found =
+            found.map_err(|error| ResolveError::Lookup { host: self.host.to_string(), error })?;
         let is_excluded =
             |at: &SocketAddr| if at.is_ipv4() { self.inet6_only } else { self.inet4_only };
         let logins: Vec<Login> =
             found.filter(|at| !is_excluded(at)).map(|at| self.login(at)).collect();
         match logins.is_empty() {
-            true => Err(format!(
-                "BMC host {} has no address of the IP version that the parameter inet4_only \
-                     or inet6_only requires",
-                self.host
-            )),
+            true => Err(ResolveError::WrongIpVersion { host: self.host.to_string() }),
             false => Ok(logins),
         }
     }
@@ -223,51 +233,50 @@ fn key(hex: &str) -> Result<Zeroizing<Vec<u8>>, Error> {
 }
 
 /// The agent metadata.
-pub fn metadata() -> Metadata {
+pub(crate) fn agent_metadata() -> Metadata {
     let text = Parameter::string;
     Metadata {
         name: NAME.into(),
-        short: "Fence agent for IPMI 2.0 BMCs (iDRAC, iLO and others), built into Rota".into(),
-        long: "Supports RMCP+ (lanplus) with cipher suites 3 and 17 only. \"off\" succeeds once two status queries \
+        shortdesc: "Fence agent for IPMI 2.0 BMCs (iDRAC, iLO and others), built into Rota".into(),
+        longdesc: "Supports RMCP+ (lanplus) with cipher suites 3 and 17 only. \"off\" succeeds once two status queries \
              report the power as off; a user with the OPERATOR level is enough."
             .into(),
         parameters: vec![
-            text("action", "Fencing action").required().default("reboot"),
+            text("action", "Fencing action").required().default_value("reboot"),
             text("ip", "Address or name of the BMC").required().obsoletes("ipaddr"),
-            Parameter::integer("ipport", "UDP port of the BMC").default("623"),
+            Parameter::integer("ipport", "UDP port of the BMC").default_value("623"),
             text("username", "User on the BMC, at most 16 bytes").obsoletes("login"),
             text("password", "Password, at most 20 bytes").required().obsoletes("passwd"),
-            Parameter::select("cipher", "Cipher suite", &["auto", "17", "3"]).default("auto"),
+            Parameter::select("cipher", "Cipher suite", &["auto", "17", "3"]).default_value("auto"),
             Parameter::select(
                 "privlvl",
                 "Privilege level of the session",
                 &["operator", "administrator", "user"],
             )
-            .default("operator"),
-            Parameter::boolean("lanplus", "IPMI 2.0, the only supported version").default("1"),
+            .default_value("operator"),
+            Parameter::boolean("lanplus", "IPMI 2.0, the only supported version").default_value("1"),
             text("hexadecimal_kg", "The BMC's own key (K_g), in hexadecimal"),
             Parameter::second("login_timeout", "Time without a response after which the BMC counts as unreachable")
-                .default("5"),
+                .default_value("5"),
             Parameter::boolean(
                 "keep_session",
                 "Keep a session open on two cluster nodes, so that fencing needs no login",
             )
-            .default("0"),
-            Parameter::second("delay", "Delay before the power-off").default("0"),
+            .default_value("0"),
+            Parameter::second("delay", "Delay before the power-off").default_value("0"),
             Parameter::second(
                 "power_timeout",
                 "Time for the power to change, when run standalone",
             )
-            .default("20"),
+            .default_value("20"),
             Parameter::second("power_wait", "Delay between power-off and power-on, when run standalone")
-                .default("0"),
-            Parameter::boolean("inet4_only", "Use only the name's IPv4 addresses").default("0"),
-            Parameter::boolean("inet6_only", "Use only the name's IPv6 addresses").default("0"),
+                .default_value("0"),
+            Parameter::boolean("inet4_only", "Use only the name's IPv4 addresses").default_value("0"),
+            Parameter::boolean("inet6_only", "Use only the name's IPv6 addresses").default_value("0"),
             text("plug", "Accepted and ignored: a BMC has one host").obsoletes("port"),
             text("nodename", "Accepted and ignored"),
         ],
-        actions: ["on", "off", "reboot", "status", "monitor", "metadata", "validate-all"]
-            .map(crate::metadata::ActionInfo::plain)
-            .into(),
+        actions: built_in_actions(),
+        ..Metadata::default()
     }
 }

@@ -48,12 +48,12 @@ impl Client {
                     .await
                     .map_err(|_| Failure::TimeUp("reading the trusted certificates".into()))?;
                 let judge = judge.map_err(|error| Failure::Silent(error.to_string()))?;
-                Some(judge.map_err(Failure::Refused)?)
+                Some(judge.map_err(|error| Failure::Refused(error.to_string()))?)
             }
         };
         let door = Door::new(&options.host, options.port, judge);
         Ok(Self {
-            door: door.map_err(Failure::Refused)?,
+            door: door.map_err(|error| Failure::Refused(error.to_string()))?,
             password: basic(&options)?,
             options,
             deadline,

@@ -105,11 +105,15 @@ struct Connection {
 }
 
 impl Door {
-    /// Uses TLS if a certificate verifier is given. The error is a message for the operator.
-    pub(crate) fn new(host: &str, port: u16, judge: Option<Arc<Judge>>) -> Result<Self, String> {
+    /// Uses TLS if a certificate verifier is given.
+    pub(crate) fn new(
+        host: &str,
+        port: u16,
+        judge: Option<Arc<Judge>>,
+    ) -> Result<Self, rustls::Error> {
         let secure = |judge: Arc<Judge>| {
-            let config = judge.config().map_err(|error| error.to_string())?;
-            Ok::<_, String>((TlsConnector::from(Arc::new(config)), judge))
+            let config = judge.config()?;
+            Ok::<_, rustls::Error>((TlsConnector::from(Arc::new(config)), judge))
         };
         let tls = judge.map(secure).transpose()?;
         Ok(Self { host: host.into(), port, tls, open: None, waits_for: "a connection" })

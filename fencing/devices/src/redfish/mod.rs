@@ -34,7 +34,9 @@ use rota_ids::{NodeName, Text};
 use tokio::sync::oneshot;
 use tokio::time::{Instant, sleep, timeout_at};
 
-pub use about::{NAME, metadata};
+pub use crate::compat::redfish_metadata as metadata;
+pub use about::NAME;
+pub(crate) use about::agent_metadata;
 pub(crate) use options::PATIENCE;
 
 use crate::Error;

@@ -4,16 +4,16 @@
 use std::time::Duration;
 
 use hyper::Uri;
+use rota_calling::metadata::Metadata;
 use rota_fencing::several::{HOST_CHECK, LISTS, NODE_NAME, SEVERAL};
 use rota_ids::duration::parse_limit;
 use zeroize::Zeroizing;
 
-use super::about::metadata;
+use super::about::agent_metadata;
 use super::trust::{Fingerprint, Trust};
 use crate::Error;
 use crate::address::split_port;
 use crate::device::Params;
-use crate::metadata::Metadata;
 
 /// The usual ports.
 pub(super) const HTTPS: u16 = 443;
@@ -58,7 +58,7 @@ pub(crate) struct Options {
 impl Options {
     /// Reads and checks the parameters; `pcmk_*` ones belong to the fencer and are ignored.
     pub(crate) fn read(params: &Params) -> Result<Self, Error> {
-        let given = Given { params, known: metadata() };
+        let given = Given { params, known: agent_metadata() };
         given.only_known_names()?;
         if given.get("password_script").is_some() {
             return Err(bad("password_script", "is not supported; set password instead"));

@@ -7,6 +7,7 @@ use std::fmt;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 
+use rustls::client::VerifierBuilderError;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::client::{WebPkiServerVerifier, verify_server_name};
 use rustls::crypto::CryptoProvider;
@@ -83,25 +84,34 @@ enum Rule {
     Any,
 }
 
+/// Why the trusted certificates could not be loaded.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum TrustError {
+    #[error("this host trusts no certificate authority ({0}): give tls_fingerprint")]
+    NoSystemAuthority(VerifierBuilderError),
+    #[error("tls_ca_file {0}: {1}")]
+    UnreadableCaFile(PathBuf, rustls::pki_types::pem::Error),
+    #[error("tls_ca_file {0}: {1}")]
+    UnusableCaFile(PathBuf, VerifierBuilderError),
+}
+
 impl Judge {
-    /// Loads the trusted certificates. The error is a message for the operator.
-    pub(crate) fn new(trust: &Trust) -> Result<Arc<Self>, String> {
+    /// Loads the trusted certificates.
+    pub(crate) fn new(trust: &Trust) -> Result<Arc<Self>, TrustError> {
         let provider = Arc::new(rustls::crypto::ring::default_provider());
         let rule = match trust {
             Trust::Anyone => Rule::Any,
             Trust::Pinned(print) => Rule::Is(*print),
             Trust::System => {
                 let found = rustls_native_certs::load_native_certs();
-                signed(found.certs, &provider).map_err(|problem| {
-                    format!("this host trusts no certificate authority ({problem}): give tls_fingerprint")
-                })?
+                signed(found.certs, &provider).map_err(TrustError::NoSystemAuthority)?
             }
             Trust::File(path) => {
-                let failed = |why: String| format!("tls_ca_file {}: {why}", path.display());
                 let certificates = CertificateDer::pem_file_iter(path)
                     .and_then(Iterator::collect::<Result<Vec<_>, _>>)
-                    .map_err(|error| failed(error.to_string()))?;
-                signed(certificates, &provider).map_err(failed)?
+                    .map_err(|error| TrustError::UnreadableCaFile(path.clone(), error))?;
+                signed(certificates, &provider)
+                    .map_err(|error| TrustError::UnusableCaFile(path.clone(), error))?
             }
         };
         Ok(Arc::new(Self { rule, provider, seen: Mutex::default() }))
@@ -127,13 +137,12 @@ impl Judge {
 fn signed(
     known: Vec<CertificateDer<'static>>,
     provider: &Arc<CryptoProvider>,
-) -> Result<Rule, String> {
+) -> Result<Rule, VerifierBuilderError> {
     let mut roots = RootCertStore::empty();
     // A system trust store usually has some certificates that are too old to parse.
     roots.add_parsable_certificates(known.iter().cloned());
     let by = WebPkiServerVerifier::builder_with_provider(Arc::new(roots), Arc::clone(provider))
-        .build()
-        .map_err(|error| error.to_string())?;
+        .build()?;
     Ok(Rule::Signed { by, known })
 }
 

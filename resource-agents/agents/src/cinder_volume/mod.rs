@@ -11,7 +11,7 @@ mod service;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use crate::ocf::{Agent, Call, Code, Failure, Meta, State};
+use crate::ocf::{Agent, Call, Failure, Meta, OcfCode, State};
 use report::FirstHeartbeats;
 use service::Service;
 
@@ -34,7 +34,7 @@ impl Agent for CinderVolume {
             let path = call.needed(name)?;
             if !std::path::Path::new(path).exists() {
                 return Err(Failure::new(
-                    Code::NotInstalled,
+                    OcfCode::NotInstalled,
                     format!("the file {path} does not exist"),
                 ));
             }

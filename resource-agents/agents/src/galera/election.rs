@@ -10,6 +10,62 @@ use std::collections::BTreeMap;
 use super::position::Position;
 use super::word::{Waiting, Word};
 
+/// Why no node can be elected yet.
+#[derive(Debug, thiserror::Error)]
+enum ElectionError {
+    #[error("only one node can bootstrap the Galera cluster, but several were chosen: {}", .0.join(" and "))]
+    SeveralChosen(Vec<String>),
+    #[error("{} may have newer data and has not reported its Galera sequence number yet, so the \
+         bootstrap has to wait", .0.join(", "))]
+    Unreported(Vec<String>),
+    #[error(
+        "{node} may have newer data than {chosen}, which was chosen to bootstrap Galera, but that data is from \
+         a backup or an interrupted state transfer. To use it, choose {node}; to discard it, stop the \
+         resource on {node}"
+    )]
+    ChosenBehindIncompleteData { node: String, chosen: String },
+    #[error(
+        "{node} has newer data than {chosen}, which was chosen to bootstrap Galera; choose \
+         {node} instead, or the newer transactions would be lost"
+    )]
+    ChosenOutdated { node: String, chosen: String },
+    #[error(
+        "{chosen} has no database to bootstrap from; choose another node to bootstrap \
+         Galera"
+    )]
+    ChosenWithoutDatabase { chosen: String },
+    #[error("no node is waiting to start Galera")]
+    NoCandidate,
+    #[error(
+        "{node} may have newer data than {best}, but the data on {node} may be incomplete \
+         (restored backup or interrupted state transfer); choose the Galera bootstrap node \
+         manually"
+    )]
+    NewestDataIncomplete { node: String, best: String },
+    #[error(
+        "no node has a database: create one with mariadb-install-db, or set \
+         enable_creation=true"
+    )]
+    NoDatabase,
+    #[error(
+        "cannot choose a Galera bootstrap node automatically: the database on {node} \
+         is damaged, and may have had the newest data"
+    )]
+    Damaged { node: String },
+    #[error(
+        "{first} and {node} both have data that never belonged to a Galera cluster, \
+         so the agent cannot tell whose data is newer; choose the bootstrap node \
+         manually"
+    )]
+    BothStandalone { first: String, node: String },
+    #[error(
+        "{first} and {node} have data from different Galera clusters, so the \
+         agent cannot tell whose data is newer; choose the bootstrap node \
+         manually"
+    )]
+    DifferentClusters { first: String, node: String },
+}
+
 /// What a waiting node does next.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Course {
@@ -42,7 +98,7 @@ pub fn course(me: &str, nodes: &[String], words: &BTreeMap<String, Word>) -> Cou
         .collect();
     let founder = match founder(nodes, &waiting) {
         Ok(founder) => founder,
-        Err(reason) => return Course::Wait(reason),
+        Err(reason) => return Course::Wait(reason.to_string()),
     };
     let Some((own, first)) = waiting.get(me).zip(waiting.get(founder)) else {
         return Course::Wait(
@@ -71,27 +127,25 @@ fn others_agree(
 }
 
 /// The node with the newest data, or the one that the administrator has named.
-fn founder<'a>(nodes: &[String], waiting: &BTreeMap<&'a str, &Waiting>) -> Result<&'a str, String> {
+fn founder<'a>(
+    nodes: &[String],
+    waiting: &BTreeMap<&'a str, &Waiting>,
+) -> Result<&'a str, ElectionError> {
     let told: Vec<&str> =
         waiting.iter().filter(|(_, one)| one.is_told).map(|(node, _)| *node).collect();
     match told[..] {
         [] => {}
         [one] => return check_told(one, &waiting[one].position, waiting).map(|()| one),
         _ => {
-            return Err(format!(
-                "only one node can bootstrap the Galera cluster, but several were chosen: {}",
-                told.join(" and ")
+            return Err(ElectionError::SeveralChosen(
+                told.iter().map(ToString::to_string).collect(),
             ));
         }
     }
-    let missing: Vec<&str> =
-        nodes.iter().map(String::as_str).filter(|node| !waiting.contains_key(node)).collect();
+    let missing: Vec<String> =
+        nodes.iter().filter(|node| !waiting.contains_key(node.as_str())).cloned().collect();
     if !missing.is_empty() {
-        return Err(format!(
-            "{} may have newer data and has not reported its Galera sequence number yet, so the \
-             bootstrap has to wait",
-            missing.join(", ")
-        ));
+        return Err(ElectionError::Unreported(missing));
     }
     newest(waiting)
 }
@@ -102,21 +156,20 @@ fn check_told(
     told: &str,
     own: &Position,
     waiting: &BTreeMap<&str, &Waiting>,
-) -> Result<(), String> {
+) -> Result<(), ElectionError> {
     match waiting.iter().find(|(_, other)| has_more(&other.position, own)) {
-        Some((node, other)) if is_torn(&other.position) => Err(format!(
-            "{node} may have newer data than {told}, which was chosen to bootstrap Galera, but that data is from \
-             a backup or an interrupted state transfer. To use it, choose {node}; to discard it, stop the \
-             resource on {node}"
-        )),
-        Some((node, _)) => Err(format!(
-            "{node} has newer data than {told}, which was chosen to bootstrap Galera; choose \
-                 {node} instead, or the newer transactions would be lost"
-        )),
-        None if *own == Position::Nothing => Err(format!(
-            "{told} has no database to bootstrap from; choose another node to bootstrap \
-                 Galera"
-        )),
+        Some((node, other)) if is_torn(&other.position) => {
+            Err(ElectionError::ChosenBehindIncompleteData {
+                node: (*node).into(),
+                chosen: told.into(),
+            })
+        }
+        Some((node, _)) => {
+            Err(ElectionError::ChosenOutdated { node: (*node).into(), chosen: told.into() })
+        }
+        None if *own == Position::Nothing => {
+            Err(ElectionError::ChosenWithoutDatabase { chosen: told.into() })
+        }
         None => Ok(()),
     }
 }
@@ -137,13 +190,11 @@ fn is_torn(position: &Position) -> bool {
 }
 
 /// The node with the newest data. Incomplete data never replaces complete data.
-fn newest<'a>(waiting: &BTreeMap<&'a str, &Waiting>) -> Result<&'a str, String> {
+fn newest<'a>(waiting: &BTreeMap<&'a str, &Waiting>) -> Result<&'a str, ElectionError> {
     let all = || waiting.iter().map(|(node, one)| (*node, &one.position));
     let Some((best, whole)) = best(all().filter(|(_, position)| !is_torn(position)))? else {
         let torn = best(all())?;
-        return torn
-            .map(|(node, _)| node)
-            .ok_or_else(|| "no node is waiting to start Galera".to_owned());
+        return torn.map(|(node, _)| node).ok_or(ElectionError::NoCandidate);
     };
     // A node with another history was in the middle of receiving this one.
     let is_ahead = |position: &Position| match (position, whole.place()) {
@@ -151,16 +202,10 @@ fn newest<'a>(waiting: &BTreeMap<&'a str, &Waiting>) -> Result<&'a str, String> 
         (position, _) => is_torn(position),
     };
     match all().find(|(_, position)| is_ahead(position)) {
-        Some((node, _)) => Err(format!(
-            "{node} may have newer data than {best}, but the data on {node} may be incomplete \
-             (restored backup or interrupted state transfer); choose the Galera bootstrap node \
-             manually"
-        )),
-        None if *whole == Position::Nothing => {
-            Err("no node has a database: create one with mariadb-install-db, or set \
-             enable_creation=true"
-                .to_owned())
+        Some((node, _)) => {
+            Err(ElectionError::NewestDataIncomplete { node: node.into(), best: best.into() })
         }
+        None if *whole == Position::Nothing => Err(ElectionError::NoDatabase),
         None => Ok(best),
     }
 }
@@ -168,7 +213,7 @@ fn newest<'a>(waiting: &BTreeMap<&'a str, &Waiting>) -> Result<&'a str, String> 
 /// Ties are broken by name, so that all nodes make the same choice.
 fn best<'a, 'p>(
     nodes: impl Iterator<Item = (&'a str, &'p Position)>,
-) -> Result<Option<(&'a str, &'p Position)>, String> {
+) -> Result<Option<(&'a str, &'p Position)>, ElectionError> {
     let mut best: Option<(&str, &Position)> = None;
     for (node, position) in nodes {
         let Some((first, newest)) = best else {
@@ -177,31 +222,23 @@ fn best<'a, 'p>(
         };
         let is_newer = match (position, newest) {
             (Position::Damaged, _) => {
-                return Err(format!(
-                    "cannot choose a Galera bootstrap node automatically: the database on {node} \
-                     is damaged, and may have had the newest data"
-                ));
+                return Err(ElectionError::Damaged { node: node.into() });
             }
             (_, Position::Damaged) => {
-                return Err(format!(
-                    "cannot choose a Galera bootstrap node automatically: the database on \
-                     {first} is damaged, and may have had the newest data"
-                ));
+                return Err(ElectionError::Damaged { node: first.into() });
             }
             (Position::Alone, Position::Alone) => {
-                return Err(format!(
-                    "{first} and {node} both have data that never belonged to a Galera cluster, \
-                     so the agent cannot tell whose data is newer; choose the bootstrap node \
-                     manually"
-                ));
+                return Err(ElectionError::BothStandalone {
+                    first: first.into(),
+                    node: node.into(),
+                });
             }
             _ => match (position.place(), newest.place()) {
                 (Some((a, _)), Some((b, _))) if a != b => {
-                    return Err(format!(
-                        "{first} and {node} have data from different Galera clusters, so the \
-                         agent cannot tell whose data is newer; choose the bootstrap node \
-                         manually"
-                    ));
+                    return Err(ElectionError::DifferentClusters {
+                        first: first.into(),
+                        node: node.into(),
+                    });
                 }
                 (Some((_, change)), Some((_, has))) if change != has => change > has,
                 // Otherwise use the order of `Position`, which ranks cluster data above standalone data.

@@ -16,6 +16,26 @@ use super::server::Server;
 use crate::ocf::{Call, Failure};
 use crate::peers;
 
+/// Why an eviction would be unsafe.
+#[derive(Debug, thiserror::Error)]
+enum EvictionError {
+    #[error(
+        "this database server is not in the Primary component (the Galera partition that has \
+         quorum)"
+    )]
+    NotPrimary,
+    #[error(
+        "the Galera members have different weights (pc.weight), so the agent cannot tell \
+         whether Galera would keep quorum after an eviction"
+    )]
+    UnequalWeights,
+    #[error(
+        "cannot evict the lost Galera members: the remaining {remaining} of {size} Galera members would not \
+         be a majority"
+    )]
+    NoMajority { remaining: usize, size: usize },
+}
+
 /// The ID and name of every other member of the last Primary component.
 const OTHER_MEMBERS: &str = "SELECT node_uuid, node_name FROM mysql.wsrep_cluster_members \
                              WHERE node_name <> @@wsrep_node_name";
@@ -94,33 +114,22 @@ fn check_majority(
     members: &str,
     stopped: &BTreeSet<&str>,
     has_one_vote: bool,
-) -> Result<(), String> {
+) -> Result<(), EvictionError> {
     let number = |name| value(component, name).and_then(|text| text.parse::<usize>().ok());
     let is_primary = value(component, "wsrep_cluster_status") == Some("Primary");
     let Some(size) = number("wsrep_cluster_size").filter(|_| is_primary) else {
-        return Err(
-            "this database server is not in the Primary component (the Galera partition that has \
-             quorum)"
-                .to_owned(),
-        );
+        return Err(EvictionError::NotPrimary);
     };
     // Galera does not show the weights of other members.
     if !has_one_vote || number("wsrep_cluster_weight").is_some_and(|weight| weight != size) {
-        return Err(
-            "the Galera members have different weights (pc.weight), so the agent cannot tell \
-             whether Galera would keep quorum after an eviction"
-                .to_owned(),
-        );
+        return Err(EvictionError::UnequalWeights);
     }
     let listed = value(component, "wsrep_evs_evict_list").unwrap_or_default().split(',');
     let pending = listed.map(str::trim).filter(|id| value(members, id).is_some());
     let evicted: BTreeSet<&str> = pending.chain(stopped.iter().copied()).collect();
     match size.saturating_sub(evicted.len()) {
         remaining if remaining * 2 > size => Ok(()),
-        remaining => Err(format!(
-            "cannot evict the lost Galera members: the remaining {remaining} of {size} Galera members would not \
-             be a majority"
-        )),
+        remaining => Err(EvictionError::NoMajority { remaining, size }),
     }
 }
 

@@ -18,7 +18,7 @@ mod word;
 
 use std::time::Duration;
 
-use crate::ocf::{Agent, Call, Code, Failure, Meta, State};
+use crate::ocf::{Agent, Call, Failure, Meta, OcfCode, State};
 use crate::peers;
 use node::Node;
 use status::Status;
@@ -62,7 +62,10 @@ impl Agent for Galera {
             (Some(_), false) => {
                 // Joining nodes must not wait for this server.
                 peers::not_needed(node.serves_no_more());
-                Err(Failure::new(Code::FailedPromoted, "the database server exited unexpectedly"))
+                Err(Failure::new(
+                    OcfCode::FailedPromoted,
+                    "the database server exited unexpectedly",
+                ))
             }
             (_, true) => node.check_serves(),
         }

@@ -12,7 +12,7 @@ use super::status::Status;
 use super::word::{Waiting, Word};
 use crate::mark::Known;
 use crate::note::Note;
-use crate::ocf::{Call, Code, Failure, State};
+use crate::ocf::{Call, Failure, OcfCode, State};
 use crate::peers;
 
 /// How long a member may be outside the Primary component before the monitor fails. This covers Galera's view change,
@@ -387,7 +387,7 @@ impl<'a> Node<'a> {
             // Retry after one slow response if there is time.
             let may_ask_again = asked < 2 && self.call.time_left() > CUT_OFF + ASK;
             if begun.elapsed() >= patience && !may_ask_again || self.server.has_ended() {
-                return Err(Failure::new(Code::FailedPromoted, reason));
+                return Err(Failure::new(OcfCode::FailedPromoted, reason));
             }
             thread::sleep(ASK);
         }

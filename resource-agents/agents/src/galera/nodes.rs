@@ -1,6 +1,6 @@
 //! The cluster nodes that run a Galera server.
 
-use crate::ocf::{Call, Code, Failure};
+use crate::ocf::{Call, Failure, OcfCode};
 use crate::peers;
 
 /// The nodes of `wsrep_cluster_address`, by their cluster node names.
@@ -32,13 +32,13 @@ pub fn check_known(call: &Call, has_cluster: bool) -> Result<(), Failure> {
                  to a node in cluster_host_map (NODE:{stranger}), or remove it"
         );
         if !has_cluster {
-            return Err(Failure::new(Code::Arguments, reason));
+            return Err(Failure::new(OcfCode::InvalidParameter, reason));
         }
         eprintln!("{reason}; until that is fixed, the Galera cluster cannot be bootstrapped");
     }
     if !nodes.contains(&call.node()) {
         let reason = format!("{} is not in wsrep_cluster_address", call.node());
-        return Err(Failure::new(Code::Arguments, reason));
+        return Err(Failure::new(OcfCode::InvalidParameter, reason));
     }
     Ok(())
 }

@@ -6,7 +6,7 @@ use std::process::Command;
 use std::time::Duration;
 
 use crate::mark::Mark;
-use crate::ocf::{Call, Code, Failure};
+use crate::ocf::{Call, Failure, OcfCode};
 use crate::process::done;
 
 /// How long it may take to read some small files.
@@ -44,7 +44,7 @@ pub fn check(call: &Call, datadir: &Path, mark: &Mark) -> Result<(), Failure> {
                 "the server's configuration sets the data directory to {other}, not \
                      {datadir}: correct the parameter datadir"
             );
-            Err(Failure::new(Code::Arguments, reason))
+            Err(Failure::new(OcfCode::InvalidParameter, reason))
         }
         _ => Ok(()),
     }

@@ -14,7 +14,7 @@ use super::place;
 use super::position::{COPIES_ALL, NOTE, Position, rewrite_note};
 use super::status::{QUESTION, Status, noted, progress, read};
 use crate::mark::{Known, Mark};
-use crate::ocf::{Call, Code, Failure};
+use crate::ocf::{Call, Failure, OcfCode};
 use crate::process::{Home, done, end, last_line, launch, patience};
 use crate::program::run;
 
@@ -84,7 +84,7 @@ impl<'a> Server<'a> {
     fn user(&self) -> Result<User, Failure> {
         let user = self.call.needed("user")?;
         User::from_name(user).ok().flatten().ok_or_else(|| {
-            Failure::new(Code::NotInstalled, format!("there is no user '{user}' on this host"))
+            Failure::new(OcfCode::NotInstalled, format!("there is no user '{user}' on this host"))
         })
     }
 

@@ -14,7 +14,7 @@ use std::time::Duration;
 use nix::sys::signal::Signal;
 
 use crate::instance::Instance;
-use crate::ocf::{Agent, Call, Code, Failure, Meta, State};
+use crate::ocf::{Agent, Call, Failure, Meta, OcfCode, State};
 use crate::program::begin;
 use node::Node;
 
@@ -105,7 +105,9 @@ fn place(call: &Call) -> Result<SocketAddr, Failure> {
     match map.iter().find(|(name, _)| *name == node) {
         Some((_, address)) => Ok(SocketAddr::new(*address, listen.port())),
         None if map.is_empty() => Ok(listen),
-        None => Err(Failure::new(Code::Arguments, format!("{node} is not in address_map"))),
+        None => {
+            Err(Failure::new(OcfCode::InvalidParameter, format!("{node} is not in address_map")))
+        }
     }
 }
 

@@ -14,7 +14,7 @@ use nix::sys::signal::Signal;
 
 use crate::instance::Instance;
 use crate::note::Note;
-use crate::ocf::{Agent, Call, Code, Failure, Meta, State};
+use crate::ocf::{Agent, Call, Failure, Meta, OcfCode, State};
 use crate::peers::not_needed;
 use crate::process::Process;
 use crate::program::run;
@@ -41,8 +41,8 @@ impl Agent for Haproxy {
     fn validate(&self, call: &Call) -> Result<(), Failure> {
         let checked = successful(command(call)?.arg("-c"), call.time_left());
         // The file may be valid on another node.
-        checked.map_err(|failure| match failure.code {
-            Code::Generic => Failure::new(Code::Arguments, failure.reason),
+        checked.map_err(|failure| match failure.ocf_code() {
+            OcfCode::Error => Failure::new(OcfCode::InvalidParameter, failure.reason),
             _ => failure,
         })
     }

@@ -2,7 +2,9 @@
 
 use std::process::ExitCode;
 
-use super::{Call, Code, Failure, Meta};
+use rota_instance::OcfCode;
+
+use super::{Call, Failure, Meta, exit_status};
 
 /// What a monitor finds.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -88,28 +90,27 @@ pub fn run(agent: &dyn Agent, action: Option<&str>) -> ExitCode {
     let done = match action {
         Some("meta-data") => {
             print!("{}", agent.meta().xml());
-            Ok(Code::Success)
+            Ok(OcfCode::Success)
         }
         Some("usage" | "help") => {
             println!("{}", usage(agent.meta()));
-            Ok(Code::Success)
+            Ok(OcfCode::Success)
         }
         Some(action) => act(agent, action, &call),
-        None => Err(Failure::new(Code::Unimplemented, usage(agent.meta()))),
+        None => Err(Failure::new(OcfCode::Unimplemented, usage(agent.meta()))),
     };
-    done.unwrap_or_else(|failure| {
+    exit_status(done.unwrap_or_else(|failure| {
         eprintln!("ocf-exit-reason:{failure}");
-        failure.code
-    })
-    .into()
+        failure.ocf_code()
+    }))
 }
 
-fn act(agent: &dyn Agent, action: &str, call: &Call) -> Result<Code, Failure> {
+fn act(agent: &dyn Agent, action: &str, call: &Call) -> Result<OcfCode, Failure> {
     // A stop must work even if the parameters have become invalid.
     if !matches!(action, "stop" | "notify") {
         call.check()?;
     }
-    let done = |()| Code::Success;
+    let done = |()| OcfCode::Success;
     match action {
         "monitor" | "status" => agent.monitor(call).map(found),
         "start" => agent.validate(call).and_then(|()| agent.start(call)).map(done),
@@ -128,13 +129,13 @@ fn act(agent: &dyn Agent, action: &str, call: &Call) -> Result<Code, Failure> {
 }
 
 /// The exit code of a monitor. Also prints the exit reason of a degraded state.
-fn found(state: State) -> Code {
+fn found(state: State) -> OcfCode {
     let (code, reason) = match state {
-        State::Stopped => return Code::NotRunning,
-        State::Running => return Code::Success,
-        State::Promoted => return Code::RunningPromoted,
-        State::Degraded(reason) => (Code::Degraded, reason),
-        State::DegradedPromoted(reason) => (Code::DegradedPromoted, reason),
+        State::Stopped => return OcfCode::NotRunning,
+        State::Running => return OcfCode::Success,
+        State::Promoted => return OcfCode::Promoted,
+        State::Degraded(reason) => (OcfCode::Degraded, reason),
+        State::DegradedPromoted(reason) => (OcfCode::DegradedPromoted, reason),
     };
     eprintln!("ocf-exit-reason:{reason}");
     code

@@ -4,7 +4,9 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use super::{Code, Failure, Kind, Meta};
+use rota_instance::OcfCode;
+
+use super::{Failure, Kind, Meta};
 
 /// One call of an agent.
 pub struct Call {
@@ -121,7 +123,7 @@ impl Call {
                     if let Some(text) = self.text(name).filter(|text| !words.contains(text)) {
                         let all = words.join(", ");
                         let reason = format!("'{name}' must be one of {all}, not '{text}'");
-                        return Err(Failure::new(Code::Configured, reason));
+                        return Err(Failure::new(OcfCode::NotConfigured, reason));
                     }
                 }
             }

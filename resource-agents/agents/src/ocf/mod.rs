@@ -6,7 +6,9 @@ mod call;
 mod code;
 mod meta;
 
+pub use crate::compat::Code;
 pub use agent::{Agent, State, run};
 pub use call::Call;
-pub use code::{Code, Failure};
+pub use code::{Failure, exit_status};
 pub use meta::{Action, Kind, Meta, Parameter};
+pub use rota_instance::OcfCode;

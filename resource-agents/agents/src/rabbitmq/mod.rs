@@ -11,7 +11,7 @@ mod meta;
 mod node;
 mod server;
 
-use crate::ocf::{Agent, Call, Code, Failure, Meta, State};
+use crate::ocf::{Agent, Call, Failure, Meta, OcfCode, State};
 use crate::peers;
 use node::{Launch, Node, Phase};
 use server::{Answer, Server};
@@ -39,7 +39,7 @@ impl Agent for RabbitMq {
             "RabbitMQ's node name would be {name} here, but the other brokers expect \
                  {wanted}: give the host and its cluster node the same name, including case"
         );
-        Err(Failure::new(Code::Arguments, reason))
+        Err(Failure::new(OcfCode::InvalidParameter, reason))
     }
 
     fn monitor(&self, call: &Call) -> Result<State, Failure> {

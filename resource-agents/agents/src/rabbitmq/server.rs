@@ -12,7 +12,7 @@ use nix::unistd::{User, gethostname};
 use super::database::Database;
 use super::formation::short;
 use crate::mark::Mark;
-use crate::ocf::{Call, Code, Failure};
+use crate::ocf::{Call, Failure, OcfCode};
 use crate::process::{Home, Process, end, launch, patience};
 
 /// The timeout of the AMQP handshake. It is long because restarting a busy server does not help.
@@ -82,7 +82,7 @@ impl<'a> Server<'a> {
                  another directory if its queues are not needed, or give the host its old \
                  name again (NODENAME in rabbitmq-env.conf is ignored)"
         );
-        Err(Failure::new(Code::Arguments, reason))
+        Err(Failure::new(OcfCode::InvalidParameter, reason))
     }
 
     /// Checks that a running server's database is where the agent expects it. Otherwise the next start would treat the
@@ -121,12 +121,12 @@ impl<'a> Server<'a> {
         let (user, home) = (self.call.needed("user")?, self.call.needed("home")?);
         let known = User::from_name(user).ok().flatten();
         let known = known.ok_or_else(|| {
-            Failure::new(Code::NotInstalled, format!("there is no user '{user}' on this host"))
+            Failure::new(OcfCode::NotInstalled, format!("there is no user '{user}' on this host"))
         })?;
         let binary = self.call.needed("binary")?;
         if !PathBuf::from(binary).exists() {
             return Err(Failure::new(
-                Code::NotInstalled,
+                OcfCode::NotInstalled,
                 format!("the program {binary} does not exist"),
             ));
         }

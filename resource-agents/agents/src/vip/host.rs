@@ -7,7 +7,7 @@ use rota_segment::Link;
 
 use super::kernel::{self, Held, New, Route};
 use super::settings::Settings;
-use crate::ocf::{Call, Code, Failure};
+use crate::ocf::{Call, Failure, OcfCode};
 
 /// Removal attempts per stop. More than one is needed only if another process re-adds an address.
 const REMOVALS_MAX: usize = 5;
@@ -106,7 +106,7 @@ impl Host {
         };
         let place = self.usable(link)?;
         if let Some(reason) = place.refusal() {
-            return Err(Failure::new(Code::Arguments, reason));
+            return Err(Failure::new(OcfCode::InvalidParameter, reason));
         }
         let name = &place.name;
         let label = settings.label.as_ref().filter(|_| ip.is_ipv4());
@@ -115,7 +115,7 @@ impl Host {
             let reason =
                 format!("the label '{label}' has more than {LABEL_LETTERS_MAX} characters");
             // The interface may have a shorter name on another node.
-            return Err(Failure::new(Code::Arguments, reason));
+            return Err(Failure::new(OcfCode::InvalidParameter, reason));
         }
         Ok(New {
             ip,

@@ -7,18 +7,40 @@ use rota_ids::duration::{self, parse_limit};
 use super::{ActionSpec, Metadata, Parameter, Unreadable};
 use crate::limits::METADATA_DEPTH;
 
+/// What is wrong at one position of a metadata document.
+#[derive(Debug, thiserror::Error)]
+enum ParseError {
+    #[error("the metadata is nested too deeply")]
+    TooDeep,
+    #[error("the metadata is truncated")]
+    Truncated,
+    #[error("unknown entity '{0}'")]
+    UnknownEntity(String),
+    #[error(
+        "the root element of the agent's metadata is <{0}>, but must be \
+         <resource-agent>"
+    )]
+    WrongRoot(String),
+    #[error(transparent)]
+    Xml(#[from] quick_xml::Error),
+    #[error(transparent)]
+    Attribute(#[from] quick_xml::events::attributes::AttrError),
+    #[error(transparent)]
+    Escape(#[from] quick_xml::escape::EscapeError),
+}
+
 pub(super) fn parse(xml: &str) -> Result<Metadata, Unreadable> {
     let mut reader = Reader::from_str(xml);
     let mut state = State::default();
     loop {
         let at = reader.buffer_position();
-        let wrong = |what: String| Unreadable { at, what };
-        match reader.read_event().map_err(|error| wrong(error.to_string()))? {
+        let wrong = |error: ParseError| Unreadable { at, what: error.to_string() };
+        match reader.read_event().map_err(|error| wrong(error.into()))? {
             Event::Start(element) => {
                 state.open(&element).map_err(wrong)?;
                 state.path.push(name(&element));
                 if state.path.len() > METADATA_DEPTH {
-                    return Err(wrong("the metadata is nested too deeply".into()));
+                    return Err(wrong(ParseError::TooDeep));
                 }
                 state.text.clear();
             }
@@ -35,7 +57,7 @@ pub(super) fn parse(xml: &str) -> Result<Metadata, Unreadable> {
                 state.text.push_str(&resolve(&reference).map_err(wrong)?);
             }
             Event::Eof if state.seen && state.path.is_empty() => return Ok(state.metadata),
-            Event::Eof => return Err(wrong("the metadata is truncated".into())),
+            Event::Eof => return Err(wrong(ParseError::Truncated)),
             Event::Comment(_) | Event::Decl(_) | Event::PI(_) | Event::DocType(_) => {}
         }
     }
@@ -54,29 +76,28 @@ fn name(element: &BytesStart<'_>) -> String {
 }
 
 /// Resolves predefined entities and character references. Agents need no others.
-fn resolve(reference: &BytesRef<'_>) -> Result<String, String> {
-    if let Some(character) = reference.resolve_char_ref().map_err(|e| e.to_string())? {
+fn resolve(reference: &BytesRef<'_>) -> Result<String, ParseError> {
+    if let Some(character) = reference.resolve_char_ref()? {
         return Ok(character.to_string());
     }
     let name: &str = reference;
     quick_xml::escape::resolve_predefined_entity(name)
         .map(str::to_owned)
-        .ok_or_else(|| format!("unknown entity '{name}'"))
+        .ok_or_else(|| ParseError::UnknownEntity(name.into()))
 }
 
-fn attribute(element: &BytesStart<'_>, wanted: &str) -> Result<Option<String>, String> {
+fn attribute(element: &BytesStart<'_>, wanted: &str) -> Result<Option<String>, ParseError> {
     for attribute in element.attributes() {
-        let attribute = attribute.map_err(|error| error.to_string())?;
+        let attribute = attribute?;
         if attribute.key.local_name().as_ref() == wanted {
-            let value = quick_xml::escape::unescape(&attribute.value);
-            let value = value.map_err(|error| error.to_string())?;
+            let value = quick_xml::escape::unescape(&attribute.value)?;
             return Ok(Some(value.into_owned()));
         }
     }
     Ok(None)
 }
 
-fn flag(element: &BytesStart<'_>, wanted: &str) -> Result<bool, String> {
+fn flag(element: &BytesStart<'_>, wanted: &str) -> Result<bool, ParseError> {
     let value = attribute(element, wanted)?;
     Ok(matches!(value.as_deref(), Some("1" | "true" | "yes" | "on" | "y")))
 }
@@ -86,7 +107,7 @@ impl State {
         self.path.last().map_or("", String::as_str)
     }
 
-    fn open(&mut self, element: &BytesStart<'_>) -> Result<(), String> {
+    fn open(&mut self, element: &BytesStart<'_>) -> Result<(), ParseError> {
         match (self.parent(), name(element).as_str()) {
             ("", "resource-agent") => {
                 self.seen = true;
@@ -95,10 +116,7 @@ impl State {
                 self.metadata.standard = "1.0".into();
             }
             ("", other) => {
-                return Err(format!(
-                    "the root element of the agent's metadata is <{other}>, but must be \
-                 <resource-agent>"
-                ));
+                return Err(ParseError::WrongRoot(other.into()));
             }
             ("parameters", "parameter") => {
                 let parameter = Parameter {

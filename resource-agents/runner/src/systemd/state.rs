@@ -1,6 +1,7 @@
 //! Parses unit states and maps them to action results.
 
-use crate::outcome::OcfCode;
+use rota_instance::OcfCode;
+
 use crate::request::Action;
 
 /// The properties queried for every action.
@@ -45,14 +46,14 @@ pub(super) fn parse_state(properties: &str) -> UnitState {
 pub(super) fn answer(action: Action, state: UnitState) -> Option<OcfCode> {
     match (action, state) {
         // `RestartSec` may be longer than a start may take, and another host may do better.
-        (Action::Start, UnitState::Returning) => Some(OcfCode::UnknownError),
+        (Action::Start, UnitState::Returning) => Some(OcfCode::Error),
         (_, UnitState::Changing | UnitState::Returning) => None,
-        (Action::Stop, UnitState::Inactive | UnitState::NotFound) => Some(OcfCode::Ok),
-        (Action::Stop, UnitState::Active) => Some(OcfCode::UnknownError),
-        (_, UnitState::Active) => Some(OcfCode::Ok),
+        (Action::Stop, UnitState::Inactive | UnitState::NotFound) => Some(OcfCode::Success),
+        (Action::Stop, UnitState::Active) => Some(OcfCode::Error),
+        (_, UnitState::Active) => Some(OcfCode::Success),
         (_, UnitState::NotFound) => Some(OcfCode::NotInstalled),
         (Action::Monitor, UnitState::Inactive) => Some(OcfCode::NotRunning),
-        (_, UnitState::Inactive) => Some(OcfCode::UnknownError),
+        (_, UnitState::Inactive) => Some(OcfCode::Error),
     }
 }
 
@@ -82,11 +83,11 @@ mod tests {
         use UnitState::*;
         assert_eq!(answer(Action::Monitor, Inactive), Some(OcfCode::NotRunning));
         assert_eq!(answer(Action::Monitor, NotFound), Some(OcfCode::NotInstalled));
-        assert_eq!(answer(Action::Start, Active), Some(OcfCode::Ok));
-        assert_eq!(answer(Action::Start, Inactive), Some(OcfCode::UnknownError));
+        assert_eq!(answer(Action::Start, Active), Some(OcfCode::Success));
+        assert_eq!(answer(Action::Start, Inactive), Some(OcfCode::Error));
         assert_eq!(answer(Action::Start, Changing), None);
         assert_eq!(answer(Action::Monitor, Returning), None);
-        assert_eq!(answer(Action::Stop, Inactive), Some(OcfCode::Ok));
-        assert_eq!(answer(Action::Stop, Active), Some(OcfCode::UnknownError));
+        assert_eq!(answer(Action::Stop, Inactive), Some(OcfCode::Success));
+        assert_eq!(answer(Action::Stop, Active), Some(OcfCode::Error));
     }
 }

@@ -114,7 +114,7 @@ fn incomplete_data_bootstraps_only_if_no_node_is_complete() {
             Word::Waits(waiting) => Some((node.as_str(), waiting)),
             _ => None,
         });
-        founder(&nodes(), &waiting.collect()).map(str::to_owned)
+        founder(&nodes(), &waiting.collect()).map(str::to_owned).map_err(|error| error.to_string())
     };
     assert_eq!(founder([torn(9), at(9), at(9)]).unwrap(), "node2");
     assert_eq!(founder([torn(4), torn(9), torn(5)]).unwrap(), "node2");
