@@ -171,8 +171,8 @@ fn write_settings(folder: &Path, place: &Directory) -> std::io::Result<()> {
 }
 
 /// A document with all passwords redacted.
-fn without_secrets(document: &str) -> Result<String, String> {
-    let mut root = Element::parse(document)?;
+fn without_secrets(document: &str) -> Result<String, rota_tree::XmlError> {
+    let mut root = Element::from_xml(document)?;
     hide(&mut root);
     Ok(root.text())
 }

@@ -7,87 +7,14 @@ use std::time::{Duration, Instant};
 
 use rota_test_programs::skip;
 
-const ROTA: &str = env!("CARGO_BIN_EXE_rota");
+use crate::fixture::{Cluster, ROTA};
+
 const SHELL_LIBRARY: &str = "/usr/lib/ocf/lib/heartbeat/ocf-shellfuncs";
-
-/// A cluster of one node; it ends with the test.
-struct Cluster {
-    directory: tempfile::TempDir,
-    daemon: Child,
-}
-
-impl Drop for Cluster {
-    fn drop(&mut self) {
-        let _ = self.daemon.kill();
-        let _ = self.daemon.wait();
-    }
-}
-
-impl Cluster {
-    /// Starts one, if the daemon has been built.
-    fn start() -> Option<Self> {
-        let rotad = rota_test_programs::rotad_beside(ROTA)?;
-        let directory = tempfile::tempdir().unwrap();
-        let config = directory.path().join("etc");
-        let port = rota_test_programs::own_port();
-        let link = format!("127.0.0.1:{port}");
-        let init = Command::new(ROTA)
-            .args(["cluster", "init", "--node", "n1", "--link", &link, "--no-start", "--config"])
-            .arg(&config)
-            .output()
-            .unwrap();
-        assert!(init.status.success(), "{}", String::from_utf8_lossy(&init.stderr));
-        let daemon = Command::new(rotad)
-            .arg("--config")
-            .arg(&config)
-            .stdout(Stdio::null())
-            .stderr(Stdio::null())
-            .spawn()
-            .unwrap();
-        let cluster = Self { directory, daemon };
-        let install =
-            Command::new(ROTA).args(["compat", "install"]).arg(cluster.tools()).output().unwrap();
-        assert!(install.status.success());
-        let deadline = Instant::now() + Duration::from_secs(30);
-        while cluster.run("crm_node -q") != (0, "1\n".to_owned()) {
-            assert!(Instant::now() < deadline, "the cluster of one node has no quorum after 30 s");
-            std::thread::sleep(Duration::from_millis(50));
-        }
-        Some(cluster)
-    }
-
-    fn tools(&self) -> PathBuf {
-        self.directory.path().join("sbin")
-    }
-
-    /// Runs a line as an agent of the resource `st` would; its exit code and output.
-    fn run(&self, line: &str) -> (i32, String) {
-        let path = format!("{}:/usr/sbin:/usr/bin:/sbin:/bin", self.tools().display());
-        let output = Command::new("/bin/bash")
-            .args(["-c", line])
-            .env("PATH", path)
-            .env("ROTA_SOCKET", self.directory.path().join("etc/run/rota.sock"))
-            .env("OCF_ROOT", "/usr/lib/ocf")
-            // The library calls some tools by this path, and not by PATH.
-            .env("HA_SBIN_DIR", self.tools())
-            .env("OCF_RESOURCE_INSTANCE", "st")
-            .env("OCF_RESKEY_crm_feature_set", "3.16.1")
-            .env_remove("CIB_file")
-            .env_remove("SHELL")
-            .output()
-            .unwrap();
-        (output.status.code().unwrap_or(-1), String::from_utf8_lossy(&output.stdout).into_owned())
-    }
-
-    fn check(&self, line: &str, code: i32, out: &str) {
-        assert_eq!(self.run(line), (code, out.to_owned()), "{line}");
-    }
-}
 
 #[test]
 fn tools_that_agents_call_work_on_a_live_cluster() {
-    let Some(cluster) = Cluster::start() else { return };
-    let check = |line: &str, code: i32, out: &str| cluster.check(line, code, out);
+    let Some(cluster) = Cluster::with_tools() else { return };
+    let check = |line: &str, code: i32, out: &str| cluster.assert_as_agent(line, code, out);
     check("crm_node -n", 0, "n1\n");
     check("crm_node -i", 0, "1\n");
     check("crm_node -l", 0, "1 n1 member\n");
@@ -160,7 +87,7 @@ fn tools_that_agents_call_work_on_a_live_cluster() {
     check("crmadmin -D", 0, "Designated Controller is: n1\n");
     let link = "Local node ID 1, transport knet\nLINK ID 0 udp\n\taddr\t= n1\n\tstatus\t= n\n";
     check("corosync-cfgtool -b -s", 0, link);
-    let (code, text) = cluster.run("crm_mon -1");
+    let (code, text) = cluster.run_as_agent("crm_mon -1");
     assert_eq!(code, 0);
     assert!(text.contains("- partition with quorum\n"), "{text}");
     assert!(text.contains("  * Online: [ n1 ]\n"), "{text}");
@@ -171,8 +98,8 @@ fn tools_that_agents_call_work_on_a_live_cluster() {
 /// Deployment scripts match text in `pcs status`.
 #[test]
 fn pcs_mode_prints_what_scripts_expect() {
-    let Some(cluster) = Cluster::start() else { return };
-    let pcs = cluster.directory.path().join("pcs");
+    let Some(cluster) = Cluster::with_tools() else { return };
+    let pcs = cluster.path("pcs");
     std::os::unix::fs::symlink(ROTA, &pcs).unwrap();
     let pcs = pcs.display();
     for (line, words) in [
@@ -190,18 +117,18 @@ fn pcs_mode_prints_what_scripts_expect() {
         // Rota-only arguments keep Rota's output.
         ("status n1", "Cluster rota seen from n1"),
     ] {
-        let (code, said) = cluster.run(&format!("{pcs} {line}"));
+        let (code, said) = cluster.run_as_agent(&format!("{pcs} {line}"));
         assert!(code == 0 && said.contains(words), "pcs {line}: {code}: {said}");
     }
     // Use a private state file: other tests run the same agent.
-    let state = cluster.directory.path().join("d.state");
+    let state = cluster.path("d.state");
     let make = format!("resource create d ocf:pacemaker:Dummy state={}", state.display());
-    let (code, said) = cluster.run(&format!("{pcs} {make} --disabled --force --wait=60"));
+    let (code, said) = cluster.run_as_agent(&format!("{pcs} {make} --disabled --force --wait=60"));
     assert_eq!(code, 0, "{said}");
-    let (_, said) = cluster.run(&format!("{pcs} resource"));
+    let (_, said) = cluster.run_as_agent(&format!("{pcs} resource"));
     assert_eq!(said, "  * d\t(ocf:pacemaker:Dummy):\t Stopped (disabled)\n");
-    assert_eq!(cluster.run(&format!("{pcs} resource status d")), (0, said));
-    let (code, said) = cluster.run(&format!("{pcs} resource status x 2>&1"));
+    assert_eq!(cluster.run_as_agent(&format!("{pcs} resource status d")), (0, said));
+    let (code, said) = cluster.run_as_agent(&format!("{pcs} resource status x 2>&1"));
     assert!(code != 0 && said.contains("'x' does not exist"), "{code}: {said}");
 }
 
@@ -245,9 +172,9 @@ fn slow_pcs_and_crmsh_read_and_edit() {
         skip::missing("root, pcs and crmsh are needed");
         return;
     }
-    let Some(cluster) = Cluster::start() else { return };
-    let script = cluster.directory.path().join("inside");
-    let run = cluster.directory.path().join("etc/run");
+    let Some(cluster) = Cluster::with_tools() else { return };
+    let script = cluster.path("inside");
+    let run = cluster.path("etc/run");
     let text = format!(
         "set -e\nconf={conf}\n{rota} compat corosync.conf >$conf\n\
          for tool in $({rota} compat list); do\n\
@@ -256,13 +183,14 @@ fn slow_pcs_and_crmsh_read_and_edit() {
          [ ! -e /etc/corosync/corosync.conf ] || mount --bind $conf /etc/corosync/corosync.conf\n\
          mount -t tmpfs tmpfs /run\nmkdir /run/rota\nmount --bind {run} /run/rota\n\
          unset ROTA_SOCKET\nexec \"$@\" </dev/null 2>&1\n",
-        conf = cluster.directory.path().join("corosync.conf").display(),
+        conf = cluster.path("corosync.conf").display(),
         rota = ROTA,
         run = run.display(),
     );
     std::fs::write(&script, text).unwrap();
     for (line, expected) in CLIENTS {
-        let (code, said) = cluster.run(&format!("unshare -m bash {} {line}", script.display()));
+        let (code, said) =
+            cluster.run_as_agent(&format!("unshare -m bash {} {line}", script.display()));
         assert!(code == 0 && said.contains(expected), "{line}: rc {code}\n{said}");
     }
 }
@@ -273,9 +201,9 @@ fn the_shell_library_of_the_agents_works_unmodified() {
         skip::missing(&format!("there is no {SHELL_LIBRARY}"));
         return;
     }
-    let Some(cluster) = Cluster::start() else { return };
+    let Some(cluster) = Cluster::with_tools() else { return };
     let check = |line: &str, code: i32, out: &str| {
-        cluster.check(&format!(". {SHELL_LIBRARY}; {line}"), code, out);
+        cluster.assert_as_agent(&format!(". {SHELL_LIBRARY}; {line}"), code, out);
     };
     check("ocf_local_nodename", 0, "n1\n");
     check("ocf_promotion_score -v 5", 0, "");
@@ -298,40 +226,44 @@ fn crm_resource_restarts_and_fails_a_resource() {
         skip::missing("there is no ocf:pacemaker:Dummy");
         return;
     }
-    let Some(cluster) = Cluster::start() else { return };
-    cluster.check("crm_attribute -n stonith-enabled -v false", 0, "");
+    let Some(cluster) = Cluster::with_tools() else { return };
+    cluster.assert_as_agent("crm_attribute -n stonith-enabled -v false", 0, "");
     // Use a private state file: other tests run the same agent.
-    let state = cluster.directory.path().join("d.state");
+    let state = cluster.path("d.state");
     let make = format!(
         "cibadmin -C -o resources -X '<primitive id=\"d\" class=\"ocf\" provider=\"pacemaker\" \
          type=\"Dummy\"><instance_attributes id=\"i\"><nvpair id=\"s\" name=\"state\" \
          value=\"{}\"/></instance_attributes></primitive>'",
         state.display()
     );
-    cluster.check(&make, 0, "");
-    cluster.check("crm_resource --wait", 0, "");
-    cluster.check("crm_resource -W -r d", 0, "resource d is running on: n1\n");
+    cluster.assert_as_agent(&make, 0, "");
+    cluster.assert_as_agent("crm_resource --wait", 0, "");
+    cluster.assert_as_agent("crm_resource -W -r d", 0, "resource d is running on: n1\n");
     let starts = "cibadmin -Q --xpath \"//lrm_rsc_op[@operation='start']/@call-id\" | \
                   sed 's/.*call-id=\"\\([0-9]*\\)\".*/\\1/'";
-    let started = || cluster.run(starts).1.trim().parse::<u32>().unwrap();
+    let started = || cluster.run_as_agent(starts).1.trim().parse::<u32>().unwrap();
     let first = started();
     let waits = "Waiting for d to stop\nWaiting for d to start again\n";
-    cluster.check("crm_resource --restart -r d", 0, waits);
+    cluster.assert_as_agent("crm_resource --restart -r d", 0, waits);
     let second = started();
     assert!(second > first, "{second} is not after {first}");
     // A restart on a named node keeps the resource there, and keeps its constraints.
     let wish = "<rsc_location id=\"cli-prefer-d\" rsc=\"d\" node=\"n1\" score=\"INFINITY\"/>";
-    cluster.check(&format!("cibadmin -C -o constraints -X '{wish}'"), 0, "");
-    cluster.check("crm_resource --restart -r d -N n1", 0, waits);
+    cluster.assert_as_agent(&format!("cibadmin -C -o constraints -X '{wish}'"), 0, "");
+    cluster.assert_as_agent("crm_resource --restart -r d -N n1", 0, waits);
     let kept = format!("<constraints>\n  {wish}\n</constraints>\n");
-    cluster.check("cibadmin -Q -o constraints", 0, &kept);
+    cluster.assert_as_agent("cibadmin -Q -o constraints", 0, &kept);
     let second = started();
-    cluster.check("crm_resource -r d -m -g target-role", 0, "");
-    cluster.check("crm_resource --fail -r d -N n1", 0, "");
-    cluster.check("crm_resource --wait", 0, "");
-    cluster.check("crm_failcount -G -r d", 0, "scope=status  name=fail-count-d value=1\n");
+    cluster.assert_as_agent("crm_resource -r d -m -g target-role", 0, "");
+    cluster.assert_as_agent("crm_resource --fail -r d -N n1", 0, "");
+    cluster.assert_as_agent("crm_resource --wait", 0, "");
+    cluster.assert_as_agent(
+        "crm_failcount -G -r d",
+        0,
+        "scope=status  name=fail-count-d value=1\n",
+    );
     assert!(started() > second, "it was not recovered");
-    let force = cluster.run("crm_resource --force-start -r d");
+    let force = cluster.run_as_agent("crm_resource --force-start -r d");
     assert_eq!(force.0, 0, "{}", force.1);
 }
 
@@ -342,9 +274,9 @@ fn restart_reverts_only_its_own_changes() {
         skip::missing("there is no ocf:pacemaker:Dummy");
         return;
     }
-    let Some(cluster) = Cluster::start() else { return };
-    cluster.check("crm_attribute -n stonith-enabled -v false", 0, "");
-    let state = cluster.directory.path().join("d.state");
+    let Some(cluster) = Cluster::with_tools() else { return };
+    cluster.assert_as_agent("crm_attribute -n stonith-enabled -v false", 0, "");
+    let state = cluster.path("d.state");
     let make = format!(
         "cibadmin -C -o resources -X '<primitive id=\"d\" class=\"ocf\" provider=\"pacemaker\" \
          type=\"Dummy\"><instance_attributes id=\"i\"><nvpair id=\"s\" name=\"state\" \
@@ -352,8 +284,8 @@ fn restart_reverts_only_its_own_changes() {
          </primitive>'",
         state.display()
     );
-    cluster.check(&make, 0, "");
-    cluster.check("crm_resource --wait", 0, "");
+    cluster.assert_as_agent(&make, 0, "");
+    cluster.assert_as_agent("crm_resource --wait", 0, "");
     // The tool's exit code, with `meanwhile` run during the stop.
     let restarted = |meanwhile: &str| {
         let line = format!(
@@ -361,12 +293,12 @@ fn restart_reverts_only_its_own_changes() {
              cibadmin -Q -o constraints | grep -q cli-restart-d-on-n1 && break; sleep 0.1; done; \
              sleep 0.5; {meanwhile}; wait $tool; echo $?"
         );
-        cluster.run(&line).1
+        cluster.run_as_agent(&line).1
     };
     assert_eq!(restarted("kill $tool"), "124\n");
-    cluster.check("cibadmin -Q -o constraints", 0, "<constraints/>\n");
-    cluster.check("crm_resource --wait", 0, "");
-    cluster.check("crm_resource -W -r d", 0, "resource d is running on: n1\n");
+    cluster.assert_as_agent("cibadmin -Q -o constraints", 0, "<constraints/>\n");
+    cluster.assert_as_agent("crm_resource --wait", 0, "");
+    cluster.assert_as_agent("crm_resource -W -r d", 0, "resource d is running on: n1\n");
     assert_eq!(restarted("crm_resource -Q -r d -m -p target-role -v Stopped"), "1\n");
-    cluster.check("crm_resource -r d -m -g target-role", 0, "Stopped\n");
+    cluster.assert_as_agent("crm_resource -r d -m -g target-role", 0, "Stopped\n");
 }

@@ -17,7 +17,7 @@ fn xpath_never_panics_and_selects_only_elements_in_order() {
         "( // * ) [ count( following:: * ) > - 1.5 div 0 ] / ancestor-or-self:: node()",
         "// @ * [ substring( translate( . , 'ä' , '' ) , 2 , 9 ) != concat( // @ id , name() ) ]",
     ];
-    let (root, mut accepted) = (Element::parse(CIB).unwrap(), 0);
+    let (root, mut accepted) = (Element::from_xml(CIB).unwrap(), 0);
     for seed in 0..count("ROTA_FUZZ_CASES", 2_000) {
         let text = Random::new(seed).mutation(&samples, " ");
         let Ok(paths) = XPath::try_parse(&text).and_then(|xpath| xpath.try_select(&root)) else {

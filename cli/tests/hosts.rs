@@ -16,184 +16,60 @@ use nix::unistd::Pid;
 use rota_test_programs::skip;
 use rota_test_programs::write_program;
 
-const ROTA: &str = env!("CARGO_BIN_EXE_rota");
-
-/// Hosts that are directories; their daemons end with the test.
-struct Hosts {
-    directory: tempfile::TempDir,
-    ports: Vec<u16>,
-}
-
-impl Drop for Hosts {
-    fn drop(&mut self) {
-        self.kill("");
-    }
-}
-
-impl Hosts {
-    fn new() -> Option<Self> {
-        rota_test_programs::rotad_beside(ROTA)?;
-        let ports = (0..3).map(|_| rota_test_programs::own_port()).collect();
-        let hosts = Self { directory: tempfile::tempdir().unwrap(), ports };
-        let script = format!(
-            "#!/bin/sh\nexport ROTA_CONFIG={0}/$1 ROTA_SOCKET={0}/$1/run/rota.sock\nshift 2\nexec \
-             {ROTA} \"$@\"\n",
-            hosts.directory.path().display()
-        );
-        write_program(&hosts.path("rsh"), &script);
-        Some(hosts)
-    }
-
-    fn path(&self, name: &str) -> PathBuf {
-        self.directory.path().join(name)
-    }
-
-    /// Kills a host's daemons, or those of all hosts if the name is empty.
-    fn kill(&self, host: &str) {
-        // Supervisors first, or they would start their daemons again.
-        for word in ["supervise", "--config"] {
-            for pid in self.daemons(host, word) {
-                // It may have ended by itself.
-                let _ = kill(pid, Signal::SIGKILL);
-            }
-        }
-    }
-
-    /// Processes of a host, or of all, by the directory that they were started with.
-    fn daemons(&self, host: &str, word: &str) -> Vec<Pid> {
-        let ours = self.path(host).to_string_lossy().into_owned();
-        let entries = std::fs::read_dir("/proc").unwrap().flatten();
-        let pids = entries.filter_map(|entry| entry.file_name().to_str()?.parse::<i32>().ok());
-        let is_ours = |pid: &i32| {
-            let line = std::fs::read(format!("/proc/{pid}/cmdline")).unwrap_or_default();
-            let line = String::from_utf8_lossy(&line).into_owned();
-            line.contains("rotad") && line.contains(word) && line.contains(&ours)
-        };
-        pids.filter(is_ours).map(Pid::from_raw).collect()
-    }
-
-    /// Returns the exit code and the combined output.
-    fn run(&self, host: &str, words: &str) -> (i32, String) {
-        let done = Command::new(self.path("rsh"))
-            .args([host, "rota"])
-            .args(words.split_whitespace())
-            .env("ROTA_RSH", self.path("rsh"))
-            .output()
-            .unwrap();
-        let said = [done.stdout, done.stderr].concat();
-        (done.status.code().unwrap_or(-1), String::from_utf8_lossy(&said).into_owned())
-    }
-
-    /// Ends what runs on a host, and waits until it is gone.
-    fn power_cut(&self, host: &str) {
-        while !self.daemons(host, "--config").is_empty() {
-            self.kill(host);
-            std::thread::sleep(Duration::from_millis(20));
-        }
-    }
-
-    /// Repeats a command until its output satisfies `is_so`.
-    #[track_caller]
-    fn until(&self, host: &str, words: &str, is_so: impl Fn(&str) -> bool) {
-        let deadline = Instant::now() + Duration::from_secs(60);
-        loop {
-            let (_, said) = self.run(host, words);
-            if is_so(&said) {
-                return;
-            }
-            assert!(Instant::now() < deadline, "{host}: rota {words}: {said}");
-            std::thread::sleep(Duration::from_millis(100));
-        }
-    }
-
-    /// Creates and starts a three-node cluster.
-    fn found(&self) {
-        let [a, b, c] = self.ports[..] else { panic!("three ports") };
-        let found = format!(
-            "cluster setup shop n1 addr=127.0.0.1:{a} n2 addr=127.0.0.1:{b} n3 addr=127.0.0.1:{c} --node n1 \
-             --start --wait=60"
-        );
-        self.good("n1", &found);
-    }
-
-    /// A running cluster of n1 and n2.
-    fn found_pair(&self) {
-        let [a, b, _] = self.ports[..] else { panic!("three ports") };
-        let nodes = format!("n1 addr=127.0.0.1:{a} n2 addr=127.0.0.1:{b}");
-        self.good("n1", &format!("cluster setup shop {nodes} --node n1 --start --wait=60"));
-        self.until("n1", "quorum", |said| said.contains("Total votes:      2"));
-    }
-
-    /// Runs a compatibility tool on n1. Returns its exit code and messages.
-    fn tool(&self, line: &str, agent_of: Option<&str>) -> (i32, String) {
-        let mut words = line.split_whitespace();
-        let mut tool = Command::new(ROTA);
-        tool.arg0(words.next().unwrap()).args(words);
-        tool.env("ROTA_SOCKET", self.path("n1/run/rota.sock"));
-        tool.env_remove("CIB_file").env_remove("OCF_RESOURCE_INSTANCE");
-        tool.envs(agent_of.map(|resource| ("OCF_RESOURCE_INSTANCE", resource)));
-        let done = tool.output().unwrap();
-        (done.status.code().unwrap_or(-1), String::from_utf8_lossy(&done.stderr).into_owned())
-    }
-
-    #[track_caller]
-    fn good(&self, host: &str, words: &str) -> String {
-        let (code, said) = self.run(host, words);
-        assert_eq!(code, 0, "{host}: rota {words}: {said}");
-        said
-    }
-}
+use crate::fixture::{Cluster, ROTA};
 
 #[test]
 fn slow_cluster_is_created_stopped_and_started_from_one_host() {
-    let Some(hosts) = Hosts::new() else { return };
-    hosts.found();
+    let Some(hosts) = Cluster::unconfigured_hosts() else { return };
+    hosts.set_up_three_nodes();
     let c = hosts.ports[2];
-    assert!(hosts.good("n3", "status nodes").contains("Online: n1 n2 n3"));
+    assert!(hosts.run_ok_on("n3", "status nodes").contains("Online: n1 n2 n3"));
     assert!(
-        hosts.good("n1", "cluster config --output-format cmd").contains("setup shop n1 addr=127")
+        hosts
+            .run_ok_on("n1", "cluster config --output-format cmd")
+            .contains("setup shop n1 addr=127")
     );
-    assert!(hosts.good("n2", "host auth n1 n3 -u hacluster -p x").contains("n3: rota"));
+    assert!(hosts.run_ok_on("n2", "host auth n1 n3 -u hacluster -p x").contains("n3: rota"));
 
     // Two of three nodes have quorum; one does not.
-    hosts.good("n1", "cluster stop n3");
-    assert!(hosts.good("n1", "status nodes").contains("Offline: n3"));
-    let (code, said) = hosts.run("n1", "cluster stop n2");
+    hosts.run_ok_on("n1", "cluster stop n3");
+    assert!(hosts.run_ok_on("n1", "status nodes").contains("Offline: n3"));
+    let (code, said) = hosts.run_on("n1", "cluster stop n2");
     assert!(code != 0 && said.contains("--all"), "{said}");
-    hosts.good("n2", "cluster start n3 --wait=60");
+    hosts.run_ok_on("n2", "cluster start n3 --wait=60");
 
-    hosts.good("n1", "node attribute n3 rack=a");
-    let said = hosts.good("n1", "cluster node remove n3");
+    hosts.run_ok_on("n1", "node attribute n3 rack=a");
+    let said = hosts.run_ok_on("n1", "cluster node remove n3");
     assert!(said.contains("rota node attribute n3 rack=a"), "{said}");
-    assert!(!hosts.good("n1", "status nodes").contains("n3"));
-    let status = hosts.good("n1", "status --output-format json");
+    assert!(!hosts.run_ok_on("n1", "status nodes").contains("n3"));
+    let status = hosts.run_ok_on("n1", "status --output-format json");
     assert!(status.contains(r#""keys":{"number":1,"is_changing":false"#), "the way in is shut");
     assert!(!hosts.path("n3/rotad.toml").exists(), "it has forgotten the cluster");
     // With two nodes the remaining one keeps quorum, and its peer can rejoin.
-    hosts.good("n1", "cluster stop n2");
-    hosts.good("n1", "property set batch-limit=20");
-    assert!(hosts.good("n1", "status").contains("has quorum"));
-    hosts.good("n1", "cluster start n2 --wait=60");
-    assert!(hosts.good("n1", "status nodes").contains("Online: n1 n2"));
-    hosts.good("n1", &format!("cluster node add n3 addr=127.0.0.1:{c} --wait=60"));
+    hosts.run_ok_on("n1", "cluster stop n2");
+    hosts.run_ok_on("n1", "property set batch-limit=20");
+    assert!(hosts.run_ok_on("n1", "status").contains("has quorum"));
+    hosts.run_ok_on("n1", "cluster start n2 --wait=60");
+    assert!(hosts.run_ok_on("n1", "status nodes").contains("Online: n1 n2"));
+    hosts.run_ok_on("n1", &format!("cluster node add n3 addr=127.0.0.1:{c} --wait=60"));
 
     a_lost_host_stays_to_be_fenced(&hosts);
 
-    let said = hosts.good("n2", "cluster stop --all");
+    let said = hosts.run_ok_on("n2", "cluster stop --all");
     for other in ["n1", "n3"] {
         assert!(said.contains(&format!("{other} has left and its daemon has ended")), "{said}");
     }
     for again in ["cluster stop", "cluster stop --all"] {
-        assert!(hosts.good("n2", again).contains("has already left"), "{again}");
+        assert!(hosts.run_ok_on("n2", again).contains("has already left"), "{again}");
     }
-    hosts.good("n3", "cluster start --all --wait=60");
+    hosts.run_ok_on("n3", "cluster start --all --wait=60");
 
     // Without `--force`, destroy fails while any daemon is running.
-    hosts.good("n1", "cluster stop --force");
-    let (code, said) = hosts.run("n1", "cluster destroy --all --yes");
+    hosts.run_ok_on("n1", "cluster stop --force");
+    let (code, said) = hosts.run_on("n1", "cluster destroy --all --yes");
     assert!(code != 0 && said.contains("the daemon is running"), "{said}");
     assert!(hosts.path("n1/rotad.toml").exists(), "it could not be repeated");
-    hosts.good("n2", "cluster destroy --all --force");
+    hosts.run_ok_on("n2", "cluster destroy --all --force");
     for host in ["n1", "n2", "n3"] {
         assert!(!hosts.path(&format!("{host}/rotad.toml")).exists(), "{host}");
     }
@@ -201,22 +77,22 @@ fn slow_cluster_is_created_stopped_and_started_from_one_host() {
 
 #[test]
 fn slow_one_of_two_concurrent_stops_is_refused() {
-    let Some(hosts) = Hosts::new() else { return };
-    hosts.found();
+    let Some(hosts) = Cluster::unconfigured_hosts() else { return };
+    hosts.set_up_three_nodes();
     let said = std::thread::scope(|scope| {
-        let stop = |host| (host, hosts.run(host, "cluster stop"));
+        let stop = |host| (host, hosts.run_on(host, "cluster stop"));
         ["n2", "n3"].map(|host| scope.spawn(move || stop(host))).map(|one| one.join().unwrap())
     });
     let refused =
         said.iter().filter(|(_, (code, said))| *code != 0 && said.contains("not a majority"));
     assert!(refused.count() >= 1, "{said:?}");
-    assert!(!hosts.good("n1", "status").contains("no quorum"), "{said:?}");
+    assert!(!hosts.run_ok_on("n1", "status").contains("no quorum"), "{said:?}");
 }
 
 #[test]
 fn slow_renaming_a_node_and_the_cluster_keeps_all_settings() {
-    let Some(hosts) = Hosts::new() else { return };
-    hosts.found();
+    let Some(hosts) = Cluster::unconfigured_hosts() else { return };
+    hosts.set_up_three_nodes();
     for line in [
         "stonith create f fence_rota_ipmi ip=127.0.0.1 username=u password=p pcmk_host_list=n3 --disabled",
         "stonith create g fence_rota_ipmi ip=127.0.0.1 username=u password=p pcmk_host_check=none --disabled --force",
@@ -227,7 +103,7 @@ fn slow_renaming_a_node_and_the_cluster_keeps_all_settings() {
         "node standby n3",
         "constraint location f avoids n4 --force",
     ] {
-        hosts.good("n1", line);
+        hosts.run_ok_on("n1", line);
     }
     let settings =
         |host: &str| std::fs::read_to_string(hosts.path(&format!("{host}/rotad.toml"))).unwrap();
@@ -242,24 +118,24 @@ fn slow_renaming_a_node_and_the_cluster_keeps_all_settings() {
         ("cluster node rename-cib nn3 m3", "does not refer to nn3"),
         ("cluster rename a/b", "not a valid"),
     ] {
-        let (code, said) = hosts.run("n1", line);
+        let (code, said) = hosts.run_on("n1", line);
         assert!(code != 0 && said.contains(why), "{line}: {said}");
     }
 
     // A current node cannot join again under another name.
-    hosts.good("n1", "cluster stop n3");
-    let line = hosts.good("n1", "cluster token");
+    hosts.run_ok_on("n1", "cluster stop n3");
+    let line = hosts.run_ok_on("n1", "cluster token");
     let line = line.split_whitespace().last().unwrap();
-    let (code, said) = hosts.run("n3", &format!("cluster join {line} --anew --node m3"));
+    let (code, said) = hosts.run_on("n3", &format!("cluster join {line} --anew --node m3"));
     assert!(code != 0 && said.contains("still a node"), "{said}");
-    hosts.good("n1", "cluster start n3 --wait=60");
+    hosts.run_ok_on("n1", "cluster start n3 --wait=60");
 
-    hosts.good("n2", "cluster rename store");
-    hosts.until("n1", "cluster config", |said| said.contains("Cluster Name: store"));
-    assert!(hosts.good("n1", "property config").contains("store"));
-    hosts.good("n1", "cluster node rename n3 m3 --force");
-    assert!(hosts.good("n1", "status nodes").contains("Standby: m3"));
-    let cib = hosts.good("n1", "cib query");
+    hosts.run_ok_on("n2", "cluster rename store");
+    hosts.wait_for_output("n1", "cluster config", |said| said.contains("Cluster Name: store"));
+    assert!(hosts.run_ok_on("n1", "property config").contains("store"));
+    hosts.run_ok_on("n1", "cluster node rename n3 m3 --force");
+    assert!(hosts.run_ok_on("n1", "status nodes").contains("Standby: m3"));
+    let cib = hosts.run_ok_on("n1", "cib query");
     for kept in [r#"value="m3:n3""#, r#"target="m3""#, r#"node="m3""#, r#"name="rack" value="a""#] {
         assert!(cib.contains(kept), "{kept}: {cib}");
     }
@@ -272,90 +148,90 @@ fn slow_renaming_a_node_and_the_cluster_keeps_all_settings() {
 
 #[test]
 fn slow_unanswered_change_is_applied_later_only_if_the_error_says_so() {
-    let Some(hosts) = Hosts::new() else { return };
-    hosts.found();
-    hosts.good("n1", "property set stonith-enabled=false");
+    let Some(hosts) = Cluster::unconfigured_hosts() else { return };
+    hosts.set_up_three_nodes();
+    hosts.run_ok_on("n1", "property set stonith-enabled=false");
     let signal = |signal| {
-        let others = ["n2", "n3"].iter().flat_map(|host| hosts.daemons(host, "--config"));
+        let others = ["n2", "n3"].iter().flat_map(|host| hosts.daemon_pids(host, "--config"));
         others.for_each(|pid| kill(pid, signal).unwrap());
     };
     signal(Signal::SIGSTOP);
-    let (code, said) = hosts.run("n1", "property set batch-limit=77");
+    let (code, said) = hosts.run_on("n1", "property set batch-limit=77");
     signal(Signal::SIGCONT);
     assert_ne!(code, 0, "{said}");
-    hosts.until("n1", "status", |said| said.contains("3 of 3 nodes online"));
-    hosts.good("n1", "property set migration-limit=3");
-    let is_made = hosts.good("n1", "property config").contains("77");
+    hosts.wait_for_output("n1", "status", |said| said.contains("3 of 3 nodes online"));
+    hosts.run_ok_on("n1", "property set migration-limit=3");
+    let is_made = hosts.run_ok_on("n1", "property config").contains("77");
     assert!(!is_made || said.contains("may still be made"), "{said}");
 }
 
 /// An undo must not cancel the fencing of a lost node as a side effect.
-fn a_lost_host_stays_to_be_fenced(hosts: &Hosts) {
-    hosts.good("n1", "property set stonith-enabled=false");
-    hosts.good("n1", "property set stonith-enabled=true");
-    let changes = hosts.good("n1", "history --changes");
+fn a_lost_host_stays_to_be_fenced(hosts: &Cluster) {
+    hosts.run_ok_on("n1", "property set stonith-enabled=false");
+    hosts.run_ok_on("n1", "property set stonith-enabled=true");
+    let changes = hosts.run_ok_on("n1", "history --changes");
     let number = changes.lines().last().and_then(|line| line.split_whitespace().next());
     let undo = format!("history undo {} --yes", number.unwrap());
     hosts.power_cut("n3");
-    hosts.until("n1", "status nodes", |said| said.contains("Unclean: n3"));
+    hosts.wait_for_output("n1", "status nodes", |said| said.contains("Unclean: n3"));
     // The Raft log records the loss shortly after heartbeats stop.
-    hosts.until("n1", "compat cibadmin -Q", |said| {
+    hosts.wait_for_output("n1", "compat cibadmin -Q", |said| {
         let mut lines = said.lines().filter(|line| line.contains("<node_state"));
         lines.any(|line| line.contains("uname=\"n3\"") && line.contains("in_ccm=\"false\""))
     });
-    let (code, said) = hosts.run("n1", &undo);
+    let (code, said) = hosts.run_on("n1", &undo);
     assert!(code != 0 && said.contains("n3 may still be running resources"), "{said}");
-    hosts.good("n1", &format!("{undo} --force"));
-    hosts.good("n3", "cluster start --wait=60");
+    hosts.run_ok_on("n1", &format!("{undo} --force"));
+    hosts.run_ok_on("n3", "cluster start --wait=60");
 }
 
 /// The two hosts that a recovery removed are a majority of the old Raft log, and must not form a second cluster.
 #[test]
 fn slow_recovered_cluster_prevents_the_old_one_from_restarting() {
-    let Some(hosts) = Hosts::new() else { return };
-    hosts.found();
-    hosts.good("n1", "node attribute n2 host-role=compute");
+    let Some(hosts) = Cluster::unconfigured_hosts() else { return };
+    hosts.set_up_three_nodes();
+    hosts.run_ok_on("n1", "node attribute n2 host-role=compute");
     hosts.power_cut("n1");
     // Confirm its fencing, so that the others do not wait for it.
-    hosts.until("n2", "status nodes", |said| said.contains("Unclean: n1"));
+    hosts.wait_for_output("n2", "status nodes", |said| said.contains("Unclean: n1"));
     // Retry, because the loss may not be committed yet.
-    hosts.until("n2", "stonith confirm n1 --force", |said| said.contains("is confirmed"));
-    hosts.until("n2", "status nodes", |said| said.contains("Offline: n1"));
-    let (code, said) = hosts.run("n1", "cluster recover --yes");
+    hosts.wait_for_output("n2", "stonith confirm n1 --force", |said| said.contains("is confirmed"));
+    hosts.wait_for_output("n2", "status nodes", |said| said.contains("Offline: n1"));
+    let (code, said) = hosts.run_on("n1", "cluster recover --yes");
     assert!(code != 0 && said.contains("rotad answers on n2, n3"), "{said}");
     hosts.power_cut("n2");
     hosts.power_cut("n3");
 
-    let said = hosts.good("n1", "cluster recover --yes");
+    let said = hosts.run_ok_on("n1", "cluster recover --yes");
     assert!(said.contains("rota node attribute n2 host-role=compute"), "{said}");
-    hosts.good("n1", "cluster start");
-    let (code, said) = hosts.run("n2", "cluster recover --yes");
+    hosts.run_ok_on("n1", "cluster start");
+    let (code, said) = hosts.run_on("n2", "cluster recover --yes");
     assert!(code != 0 && said.contains("rotad answers on n1"), "{said}");
 
     // Power returns.
     for host in ["n2", "n3"] {
-        hosts.good(host, "cluster start");
+        hosts.run_ok_on(host, "cluster start");
     }
     let told = "n1 reports that this host was removed from the cluster";
     for host in ["n2", "n3"] {
-        hosts.until(host, "status", |said| said.contains(told));
+        hosts.wait_for_output(host, "status", |said| said.contains(told));
     }
     let both = "still running: n2, n3";
-    hosts.until("n1", "status", |said| said.contains(both));
+    hosts.wait_for_output("n1", "status", |said| said.contains(both));
     stays_out(&hosts, "n2");
     // They stay out even when n1 is offline.
-    hosts.good("n1", "cluster stop --force");
+    hosts.run_ok_on("n1", "cluster stop --force");
     for host in ["n2", "n3"] {
         hosts.power_cut(host);
-        hosts.good(host, "cluster start");
+        hosts.run_ok_on(host, "cluster start");
     }
     stays_out(&hosts, "n2");
 }
 
-fn stays_out(hosts: &Hosts, host: &str) {
+fn stays_out(hosts: &Cluster, host: &str) {
     let began = Instant::now();
     while began.elapsed() < Duration::from_secs(6) {
-        let said = hosts.good(host, "status");
+        let said = hosts.run_ok_on(host, "status");
         assert!(said.contains("no quorum") && !said.contains("cluster recover"), "{said}");
         std::thread::sleep(Duration::from_millis(200));
     }
@@ -364,22 +240,22 @@ fn stays_out(hosts: &Hosts, host: &str) {
 /// Hosts with the old keys must still learn of their removal, or they would restart the old cluster and fence n1.
 #[test]
 fn slow_old_cluster_does_not_restart_after_key_rotation() {
-    let Some(hosts) = Hosts::new() else { return };
-    hosts.found();
+    let Some(hosts) = Cluster::unconfigured_hosts() else { return };
+    hosts.set_up_three_nodes();
     for host in ["n1", "n2", "n3"] {
         hosts.power_cut(host);
     }
-    hosts.good("n1", "cluster recover --yes");
-    hosts.good("n1", "cluster start --wait=60");
+    hosts.run_ok_on("n1", "cluster recover --yes");
+    hosts.run_ok_on("n1", "cluster start --wait=60");
     for _ in 0..2 {
-        hosts.good("n1", "cluster keys rotate");
+        hosts.run_ok_on("n1", "cluster keys rotate");
     }
     for host in ["n2", "n3"] {
-        hosts.good(host, "cluster start");
+        hosts.run_ok_on(host, "cluster start");
     }
     for host in ["n2", "n3"] {
         let told = "n1 reports that this host was removed from the cluster";
-        hosts.until(host, "status", |said| said.contains(told));
+        hosts.wait_for_output(host, "status", |said| said.contains(told));
     }
     stays_out(&hosts, "n3");
 }
@@ -387,27 +263,27 @@ fn slow_old_cluster_does_not_restart_after_key_rotation() {
 /// A mistaken recovery on one host must not keep others out of the running cluster.
 #[test]
 fn slow_running_cluster_ignores_a_wrongly_recovered_host() {
-    let Some(hosts) = Hosts::new() else { return };
-    hosts.found();
+    let Some(hosts) = Cluster::unconfigured_hosts() else { return };
+    hosts.set_up_three_nodes();
     hosts.power_cut("n1");
-    hosts.good("n1", "cluster recover --yes --force");
-    hosts.good("n1", "cluster start");
-    hosts.until("n2", "status nodes", |said| said.contains("Unclean: n1"));
+    hosts.run_ok_on("n1", "cluster recover --yes --force");
+    hosts.run_ok_on("n1", "cluster start");
+    hosts.wait_for_output("n2", "status nodes", |said| said.contains("Unclean: n1"));
     // n2 needs the vote of n3 for quorum.
     hosts.power_cut("n3");
-    hosts.until("n2", "status", |said| said.contains("no quorum"));
-    hosts.good("n3", "cluster start");
+    hosts.wait_for_output("n2", "status", |said| said.contains("no quorum"));
+    hosts.run_ok_on("n3", "cluster start");
     for host in ["n2", "n3"] {
-        hosts.until(host, "status nodes", |said| said.contains("Online: n2 n3"));
-        hosts.until(host, "status", |said| !said.contains("no quorum"));
+        hosts.wait_for_output(host, "status nodes", |said| said.contains("Online: n2 n3"));
+        hosts.wait_for_output(host, "status", |said| !said.contains("no quorum"));
     }
 }
 
 /// With two of three Raft logs lost, no leader can be elected.
 #[test]
 fn slow_status_reports_that_the_majority_lost_their_raft_logs() {
-    let Some(hosts) = Hosts::new() else { return };
-    hosts.found();
+    let Some(hosts) = Cluster::unconfigured_hosts() else { return };
+    hosts.set_up_three_nodes();
     for host in ["n1", "n2", "n3"] {
         hosts.power_cut(host);
     }
@@ -415,22 +291,24 @@ fn slow_status_reports_that_the_majority_lost_their_raft_logs() {
         std::fs::remove_dir_all(hosts.path(&format!("{host}/state/log"))).unwrap();
     }
     for host in ["n1", "n2", "n3"] {
-        hosts.good(host, "cluster start");
+        hosts.run_ok_on(host, "cluster start");
     }
-    hosts.until("n3", "status", |said| said.contains("n1 and n2 have lost their Raft logs"));
-    hosts.until("n1", "status", |said| said.contains("this node has no Raft log"));
-    let (_, said) = hosts.run("n1", "status");
+    hosts.wait_for_output("n3", "status", |said| {
+        said.contains("n1 and n2 have lost their Raft logs")
+    });
+    hosts.wait_for_output("n1", "status", |said| said.contains("this node has no Raft log"));
+    let (_, said) = hosts.run_on("n1", "status");
     assert!(!said.contains("fence device"), "{said}");
 }
 
 #[test]
 fn slow_a_host_whose_disk_fills_up_keeps_voting() {
-    let Some(hosts) = Hosts::new() else { return };
+    let Some(hosts) = Cluster::unconfigured_hosts() else { return };
     if !may_mount() {
         return skip::missing("could not create a mount namespace");
     }
-    hosts.found();
-    hosts.good("n3", "cluster stop");
+    hosts.set_up_three_nodes();
+    hosts.run_ok_on("n3", "cluster stop");
     let (etc, rotad) = (hosts.path("n3"), Path::new(ROTA).with_file_name("rotad"));
     let (etc, rotad) = (etc.display(), rotad.display());
     let script = format!(
@@ -439,12 +317,12 @@ fn slow_a_host_whose_disk_fills_up_keeps_voting() {
          exec {rotad} --config {etc}"
     );
     let mut daemon = Command::new("unshare").args(["-rm", "sh", "-c", &script]).spawn().unwrap();
-    hosts.until("n1", "status nodes", |said| said.contains("Online: n1 n2 n3"));
+    hosts.wait_for_output("n1", "status nodes", |said| said.contains("Online: n1 n2 n3"));
     std::fs::write(hosts.path("n3/fill"), "").unwrap();
-    hosts.until("n3", "status", |said| said.contains(": 0 MB are left on the disk"));
+    hosts.wait_for_output("n3", "status", |said| said.contains(": 0 MB are left on the disk"));
     // From here on, every commit needs the full disk.
-    hosts.good("n2", "cluster stop");
-    hosts.good("n3", &format!("node attribute n3 large={}", "x".repeat(50_000)));
+    hosts.run_ok_on("n2", "cluster stop");
+    hosts.run_ok_on("n3", &format!("node attribute n3 large={}", "x".repeat(50_000)));
     assert!(daemon.try_wait().unwrap().is_none());
     daemon.kill().and_then(|()| daemon.wait()).unwrap();
 }
@@ -458,9 +336,9 @@ fn may_mount() -> bool {
 /// Some agents retry a score update until it succeeds, before they demote.
 #[test]
 fn slow_agent_updates_without_quorum_only_warn() {
-    let Some(hosts) = Hosts::new() else { return };
-    hosts.found();
-    assert_eq!(hosts.tool("crm_master -l reboot -v 3", Some("db")).0, 0);
+    let Some(hosts) = Cluster::unconfigured_hosts() else { return };
+    hosts.set_up_three_nodes();
+    assert_eq!(hosts.run_tool("crm_master -l reboot -v 3", Some("db")).0, 0);
     hosts.kill("n2");
     hosts.kill("n3");
     let none = "has no quorum";
@@ -471,14 +349,14 @@ fn slow_agent_updates_without_quorum_only_warn() {
         "crm_master -l reboot -v 5",
         "attrd_updater -n a -U 5",
     ] {
-        let (code, said) = hosts.tool(line, Some("db"));
+        let (code, said) = hosts.run_tool(line, Some("db"));
         assert!(code == 0 && said.contains(none), "{line}: {code}: {said}");
     }
     for line in ["crm_attribute -N n1 -l reboot -n a -v 5", "attrd_updater -p -n a -U 5"] {
-        let (code, said) = hosts.tool(line, None);
+        let (code, said) = hosts.run_tool(line, None);
         assert!(code == 106 && said.contains(none), "{line}: {code}: {said}");
     }
-    let (code, said) = hosts.tool("attrd_updater -p -n a -U 5", Some("db"));
+    let (code, said) = hosts.run_tool("attrd_updater -p -n a -U 5", Some("db"));
     assert!(
         code == 106 && said.contains(none),
         "who tells others must know that they do not hear it: {said}"
@@ -560,25 +438,25 @@ fn init_refuses_an_address_of_another_host() {
 /// Otherwise `ssh -t HOST rota cluster start` would get the host fenced.
 #[test]
 fn a_daemon_outlives_the_terminal_in_which_it_was_started() {
-    let Some(hosts) = Hosts::new() else { return };
+    let Some(hosts) = Cluster::unconfigured_hosts() else { return };
     let link = hosts.ports[0];
-    hosts.good("n1", &format!("cluster init --node n1 --link 127.0.0.1:{link} --no-start"));
+    hosts.run_ok_on("n1", &format!("cluster init --node n1 --link 127.0.0.1:{link} --no-start"));
     let start = format!("{} n1 rota cluster start", hosts.path("rsh").display());
     let terminal = Command::new("script").args(["-qec", &start, "/dev/null"]).output().unwrap();
     assert!(terminal.status.success(), "{terminal:?}");
-    let daemons = hosts.daemons("n1", "--config");
-    hosts.until("n1", "status", |said| said.contains("has quorum"));
+    let daemons = hosts.daemon_pids("n1", "--config");
+    hosts.wait_for_output("n1", "status", |said| said.contains("has quorum"));
     assert!(daemons.len() >= 2 && daemons.iter().all(|pid| kill(*pid, None).is_ok()));
 }
 
 /// `--dry-run` must predict the fencing, and a removal must be refused before the node leaves.
 #[test]
 fn slow_previews_account_for_resources_left_running_by_a_node() {
-    let Some(hosts) = Hosts::new() else { return };
+    let Some(hosts) = Cluster::unconfigured_hosts() else { return };
     if !Path::new("/usr/lib/ocf/resource.d/pacemaker/Dummy").exists() {
         return skip::missing("there is no ocf:pacemaker:Dummy");
     }
-    hosts.found();
+    hosts.set_up_three_nodes();
     let state = hosts.path("u.state");
     for line in [
         &format!(
@@ -589,34 +467,36 @@ fn slow_previews_account_for_resources_left_running_by_a_node() {
         "resource enable u --wait=60",
         "resource unmanage u",
     ] {
-        hosts.good("n1", line);
+        hosts.run_ok_on("n1", line);
     }
     for line in ["cluster node remove n3", "cluster node rename n3 m3"] {
-        let (code, said) = hosts.run("n1", line);
+        let (code, said) = hosts.run_on("n1", line);
         assert!(code != 0 && said.contains("u runs on n3"), "{said}");
     }
-    assert!(hosts.good("n1", "status").contains("3 of 3 nodes online"));
-    hosts.good("n1", "cluster stop n3");
+    assert!(hosts.run_ok_on("n1", "status").contains("3 of 3 nodes online"));
+    hosts.run_ok_on("n1", "cluster stop n3");
     for line in ["status", "resource why u"] {
-        hosts.until("n2", line, |said| said.contains("n3 left the cluster without stopping it"));
+        hosts.wait_for_output("n2", line, |said| {
+            said.contains("n3 left the cluster without stopping it")
+        });
     }
-    let foretold = hosts.good("n2", "resource manage u --dry-run");
+    let foretold = hosts.run_ok_on("n2", "resource manage u --dry-run");
     assert!(foretold.contains("Fence") && foretold.contains("n3"), "{foretold}");
 }
 
 /// Heartbeats still work, so only the warning reveals the problem.
 #[test]
 fn slow_a_host_whose_port_is_taken_says_so_and_joins_when_it_is_free() {
-    let Some(hosts) = Hosts::new() else { return };
-    hosts.found();
-    hosts.good("n1", "cluster stop n2");
+    let Some(hosts) = Cluster::unconfigured_hosts() else { return };
+    hosts.set_up_three_nodes();
+    hosts.run_ok_on("n1", "cluster stop n2");
     hosts.power_cut("n2");
     let port = hosts.ports[1];
     let other = std::net::TcpListener::bind(("127.0.0.1", port)).unwrap();
-    hosts.good("n2", "cluster start");
+    hosts.run_ok_on("n2", "cluster start");
     let warning = format!("n2: another program has TCP port {port} of 127.0.0.1");
-    hosts.until("n2", "status", |said| said.contains(&warning));
+    hosts.wait_for_output("n2", "status", |said| said.contains(&warning));
     drop(other);
-    hosts.until("n1", "status nodes", |said| said.contains("Online: n1 n2 n3"));
-    assert!(!hosts.good("n2", "status").contains("another program"));
+    hosts.wait_for_output("n1", "status nodes", |said| said.contains("Online: n1 n2 n3"));
+    assert!(!hosts.run_ok_on("n2", "status").contains("another program"));
 }

@@ -19,142 +19,52 @@ use std::fs::Permissions;
 use std::os::unix::fs::PermissionsExt as _;
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
 use rota_test_programs::skip;
 
 use nix::unistd::{Group, User, geteuid};
 
-const ROTA: &str = env!("CARGO_BIN_EXE_rota");
-
-/// A cluster of one node; it ends with the test.
-struct Cluster {
-    directory: tempfile::TempDir,
-    daemon: Child,
-}
-
-impl Drop for Cluster {
-    fn drop(&mut self) {
-        let _ = self.daemon.kill();
-        let _ = self.daemon.wait();
-    }
-}
-
-impl Cluster {
-    /// Starts one, if the daemon has been built; in CI it has been.
-    fn start() -> Option<Self> {
-        Self::with_settings("")
-    }
-
-    /// The same with these lines at the head of `rotad.toml`.
-    fn with_settings(lines: &str) -> Option<Self> {
-        Self::node(&["init", "--node", "n1"], lines)
-    }
-
-    /// Starts a node that this `rota cluster` command sets up.
-    fn node(command: &[&str], lines: &str) -> Option<Self> {
-        let rotad = rota_test_programs::rotad_beside(ROTA)?;
-        let directory = tempfile::tempdir().unwrap();
-        let config = directory.path().join("etc");
-        let port = rota_test_programs::own_port();
-        let link = format!("127.0.0.1:{port}");
-        let init = Command::new(ROTA)
-            .arg("cluster")
-            .args(command)
-            .args(["--link", &link, "--no-start", "--config"])
-            .arg(&config)
-            .output()
-            .unwrap();
-        assert!(init.status.success(), "{}", String::from_utf8_lossy(&init.stderr));
-        let settings = config.join("rotad.toml");
-        std::fs::write(&settings, lines.to_owned() + &std::fs::read_to_string(&settings).unwrap())
-            .unwrap();
-        let daemon = Command::new(rotad)
-            .arg("--config")
-            .arg(&config)
-            .stdout(Stdio::null())
-            .stderr(Stdio::null())
-            .spawn()
-            .unwrap();
-        let cluster = Self { directory, daemon };
-        let deadline = Instant::now() + Duration::from_secs(30);
-        while !cluster.run("status").1.contains("has quorum") {
-            assert!(Instant::now() < deadline, "the cluster of one node has no quorum after 30 s");
-            std::thread::sleep(Duration::from_millis(20));
-        }
-        Some(cluster)
-    }
-
-    fn path(&self, name: &str) -> PathBuf {
-        self.directory.path().join(name)
-    }
-
-    /// Runs `rota` in the cluster's directory. Returns the exit code and the combined output.
-    fn run(&self, words: &str) -> (i32, String) {
-        let done = Command::new(ROTA)
-            .args(words.split_whitespace())
-            .current_dir(self.directory.path())
-            .env("ROTA_SOCKET", self.path("etc/run/rota.sock"))
-            .env_remove("CIB_file")
-            .output()
-            .unwrap();
-        let said = [done.stdout, done.stderr].concat();
-        (done.status.code().unwrap_or(-1), String::from_utf8_lossy(&said).into_owned())
-    }
-
-    #[track_caller]
-    fn good(&self, words: &str) -> String {
-        let (code, said) = self.run(words);
-        assert_eq!(code, 0, "rota {words}: {said}");
-        said
-    }
-
-    /// Asserts that a command fails with `why` in its output.
-    #[track_caller]
-    fn bad(&self, words: &str, why: &str) {
-        let (code, said) = self.run(words);
-        assert!(code != 0 && said.contains(why), "rota {words}: {code}: {said}");
-    }
-}
+use crate::fixture::{Cluster, ROTA};
 
 #[test]
 fn stale_document_does_not_overwrite_newer_changes() {
     let Some(cluster) = Cluster::start() else { return };
-    cluster.good("tag");
-    cluster.good("property set batch-limit=7");
-    cluster.good("cluster cib mine.xml");
-    cluster.good("cluster cib part.xml scope=crm_config");
+    cluster.run_ok("tag");
+    cluster.run_ok("property set batch-limit=7");
+    cluster.run_ok("cluster cib mine.xml");
+    cluster.run_ok("cluster cib part.xml scope=crm_config");
     std::fs::copy(cluster.path("mine.xml"), cluster.path("original.xml")).unwrap();
     // A document based on the current version can be pushed.
-    cluster.good("-f mine.xml property set cluster-delay=61s");
-    cluster.good("cluster cib-push mine.xml");
-    cluster.good("cluster cib mine.xml");
+    cluster.run_ok("-f mine.xml property set cluster-delay=61s");
+    cluster.run_ok("cluster cib-push mine.xml");
+    cluster.run_ok("cluster cib mine.xml");
     std::fs::copy(cluster.path("mine.xml"), cluster.path("original.xml")).unwrap();
 
-    cluster.good("property set cluster-recheck-interval=5min");
-    cluster.good("-f mine.xml property set batch-limit=9");
+    cluster.run_ok("property set cluster-recheck-interval=5min");
+    cluster.run_ok("-f mine.xml property set batch-limit=9");
     for stale in ["cluster cib-push mine.xml", "cib replace mine.xml", "cib push mine.xml"] {
-        cluster.bad(stale, "diff-against=ORIGINAL");
+        cluster.assert_fails(stale, "diff-against=ORIGINAL");
     }
-    cluster.bad("cluster cib-push part.xml scope=crm_config", "would be lost");
-    cluster.good("cluster cib-push mine.xml diff-against=original.xml --wait=30");
-    let said = cluster.good("property");
+    cluster.assert_fails("cluster cib-push part.xml scope=crm_config", "would be lost");
+    cluster.run_ok("cluster cib-push mine.xml diff-against=original.xml --wait=30");
+    let said = cluster.run_ok("property");
     for kept in ["cluster-recheck-interval=5min", "batch-limit=9", "cluster-delay=61s"] {
         assert!(said.contains(kept), "no {kept} in {said}");
     }
     // Conflicting changes are refused.
-    cluster.good("property set batch-limit=11");
-    cluster.good("-f mine.xml property set batch-limit=12");
-    cluster.bad("cluster cib-push mine.xml diff-against=original.xml", "batch-limit");
-    cluster.good("cluster cib-push mine.xml --force");
-    assert!(cluster.good("property config").contains("batch-limit=12"));
+    cluster.run_ok("property set batch-limit=11");
+    cluster.run_ok("-f mine.xml property set batch-limit=12");
+    cluster.assert_fails("cluster cib-push mine.xml diff-against=original.xml", "batch-limit");
+    cluster.run_ok("cluster cib-push mine.xml --force");
+    assert!(cluster.run_ok("property config").contains("batch-limit=12"));
 }
 
 #[test]
 fn invalid_arguments_are_refused_without_effect() {
     let Some(cluster) = Cluster::start() else { return };
-    cluster.bad("cluster stop n2", "no node 'n2'");
+    cluster.assert_fails("cluster stop n2", "no node 'n2'");
     for (words, why) in [
         ("status nodez", "rota status nodes"),
         ("status wait 10 x", "'x'"),
@@ -164,26 +74,26 @@ fn invalid_arguments_are_refused_without_effect() {
         ("cluster setup c n1 n2", "not among the listed hosts (n1, n2)"),
         ("-f F stonith fence n1", "not a file"),
     ] {
-        cluster.bad(words, why);
+        cluster.assert_fails(words, why);
     }
-    cluster.good("status wait 10");
-    assert!(cluster.good("status").contains("has quorum"), "nobody was stopped");
+    cluster.run_ok("status wait 10");
+    assert!(cluster.run_ok("status").contains("has quorum"), "nobody was stopped");
 }
 
 #[test]
 fn empty_document_does_not_silently_delete_resources() {
     let Some(cluster) = Cluster::start() else { return };
-    cluster.good("resource create a ocf:pacemaker:Dummy --disabled --force");
+    cluster.run_ok("resource create a ocf:pacemaker:Dummy --disabled --force");
     std::fs::write(cluster.path("empty.xml"), "<cib/>").unwrap();
     for words in ["cib replace empty.xml", "cib replace empty.xml --force"] {
-        cluster.bad(words, "contains no configuration");
+        cluster.assert_fails(words, "contains no configuration");
     }
-    cluster.good("cluster cib bare.xml");
-    cluster.good("-f bare.xml resource delete a");
-    cluster.bad("cluster cib-push bare.xml", "a would be stopped");
-    assert!(cluster.good("resource config").contains("Resource: a"));
+    cluster.run_ok("cluster cib bare.xml");
+    cluster.run_ok("-f bare.xml resource delete a");
+    cluster.assert_fails("cluster cib-push bare.xml", "a would be stopped");
+    assert!(cluster.run_ok("resource config").contains("Resource: a"));
     assert!(
-        cluster.good("cluster cib-push bare.xml --force").contains("deleting all resources: a")
+        cluster.run_ok("cluster cib-push bare.xml --force").contains("deleting all resources: a")
     );
 }
 
@@ -222,10 +132,10 @@ fn pcs_queries_work_on_a_live_cluster() {
         ("help resource move", "rota resource move"),
         ("resource --help", "Create a resource"),
     ] {
-        let said = cluster.good(words);
+        let said = cluster.run_ok(words);
         assert!(said.contains(answer), "rota {words}: {said}");
     }
-    cluster.bad("cluster report all --config etc", "--overwrite");
+    cluster.assert_fails("cluster report all --config etc", "--overwrite");
     let listed = Command::new("tar").arg("-tzf").arg(cluster.path("all.tar.gz")).output().unwrap();
     let listed = String::from_utf8_lossy(&listed.stdout).into_owned();
     assert!(listed.contains("cib.xml") && listed.contains("status.json"), "{listed}");
@@ -234,29 +144,29 @@ fn pcs_queries_work_on_a_live_cluster() {
 #[test]
 fn duplicate_ids_are_refused() {
     let Some(cluster) = Cluster::start() else { return };
-    cluster.good("acl group create web");
-    cluster.bad("resource create web ocf:pacemaker:Dummy --force", "in use already");
-    cluster.good("cluster cib part.xml scope=resources");
+    cluster.run_ok("acl group create web");
+    cluster.assert_fails("resource create web ocf:pacemaker:Dummy --force", "in use already");
+    cluster.run_ok("cluster cib part.xml scope=resources");
     let part = std::fs::read_to_string(cluster.path("part.xml")).unwrap();
     let web = "<resources><primitive id=\"web\" class=\"ocf\" provider=\"pacemaker\" type=\"Dummy\"/></resources>";
     let part = part.replace("<resources/>", web);
     std::fs::write(cluster.path("part.xml"), part).unwrap();
-    cluster.bad("cluster cib-push part.xml scope=resources --force", "in use already");
-    cluster.good("config");
+    cluster.assert_fails("cluster cib-push part.xml scope=resources --force", "in use already");
+    cluster.run_ok("config");
 }
 
 #[test]
 fn editing_one_resource_keeps_the_others_and_resolves_their_names() {
     let Some(cluster) = Cluster::start() else { return };
     for id in ["a", "b", "c"] {
-        cluster.good(&format!("resource create {id} ocf:pacemaker:Dummy --force --disabled"));
+        cluster.run_ok(&format!("resource create {id} ocf:pacemaker:Dummy --force --disabled"));
     }
-    cluster.good("constraint order a then b");
-    cluster.good("tag create both a c");
-    cluster.good("resource meta b priority=7");
-    cluster.good("resource unmanage both");
-    cluster.bad("resource disable bb", "'b'");
-    let said = cluster.good("config");
+    cluster.run_ok("constraint order a then b");
+    cluster.run_ok("tag create both a c");
+    cluster.run_ok("resource meta b priority=7");
+    cluster.run_ok("resource unmanage both");
+    cluster.assert_fails("resource disable bb", "'b'");
+    let said = cluster.run_ok("config");
     for (text, times) in [("priority=7", 1), ("is-managed=false", 2), ("'a' then start", 1)] {
         assert_eq!(said.matches(text).count(), times, "{text} in {said}");
     }
@@ -328,7 +238,7 @@ fn agent_tools_exist_without_a_setting() {
 #[test]
 fn slow_status_times_out_on_a_frozen_daemon() {
     let Some(cluster) = Cluster::start() else { return };
-    let daemon = nix::unistd::Pid::from_raw(cluster.daemon.id().try_into().unwrap());
+    let daemon = cluster.daemon_pid();
     nix::sys::signal::kill(daemon, nix::sys::signal::Signal::SIGSTOP).unwrap();
     let done = Command::new("timeout")
         .args(["30", ROTA, "status"])
@@ -346,14 +256,14 @@ fn failures_are_deleted_with_their_resource() {
     if !Path::new("/usr/lib/ocf/resource.d/pacemaker/Dummy").exists() {
         return skip::missing("ocf:pacemaker:Dummy is not installed");
     }
-    cluster.good("property set stonith-enabled=false");
-    cluster.good("resource create doomed ocf:pacemaker:Dummy state=/nonexistent/state");
-    cluster.good("resource create absent ocf:nobody:Nothing --force");
-    cluster.good("status wait 30");
-    assert!(cluster.good("status").contains("doomed_"), "it has not failed");
-    cluster.good("resource delete doomed absent");
-    cluster.good("status wait 30");
-    for shown in [cluster.good("status"), cluster.good("compat crm_mon -1 -f")] {
+    cluster.run_ok("property set stonith-enabled=false");
+    cluster.run_ok("resource create doomed ocf:pacemaker:Dummy state=/nonexistent/state");
+    cluster.run_ok("resource create absent ocf:nobody:Nothing --force");
+    cluster.run_ok("status wait 30");
+    assert!(cluster.run_ok("status").contains("doomed_"), "it has not failed");
+    cluster.run_ok("resource delete doomed absent");
+    cluster.run_ok("status wait 30");
+    for shown in [cluster.run_ok("status"), cluster.run_ok("compat crm_mon -1 -f")] {
         assert!(!shown.contains("doomed") && !shown.contains("absent"), "{shown}");
     }
 }
@@ -365,12 +275,12 @@ fn shop() -> Option<Cluster> {
         return None;
     }
     let cluster = Cluster::start()?;
-    cluster.good("property set stonith-enabled=false");
+    cluster.run_ok("property set stonith-enabled=false");
     for (id, place) in [("a", ""), ("b", ""), ("g1", "--group g"), ("g2", "--group g")] {
         // Use a private state file: other tests run the same agent.
         let state = cluster.path(id).display().to_string();
-        cluster.good(&format!("resource create {id} ocf:pacemaker:Dummy state={state} {place}"));
+        cluster.run_ok(&format!("resource create {id} ocf:pacemaker:Dummy state={state} {place}"));
     }
-    cluster.good("constraint order a then b id=first --wait=60");
+    cluster.run_ok("constraint order a then b id=first --wait=60");
     Some(cluster)
 }

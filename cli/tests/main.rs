@@ -6,6 +6,7 @@
 mod commands;
 mod compat;
 mod compat_live;
+mod fixture;
 mod fuzz;
 mod hosts;
 mod inputs;

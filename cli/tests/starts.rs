@@ -10,56 +10,7 @@ use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use rota_test_programs::write_program;
 
-const ROTA: &str = env!("CARGO_BIN_EXE_rota");
-
-/// The first node of a new cluster, before its daemon starts.
-struct Host {
-    directory: tempfile::TempDir,
-    rotad: PathBuf,
-}
-
-impl Host {
-    fn new() -> Option<Self> {
-        let rotad = rota_test_programs::rotad_beside(ROTA)?;
-        let host = Self { directory: tempfile::tempdir().unwrap(), rotad };
-        let port = rota_test_programs::own_port();
-        let link = format!("127.0.0.1:{port}");
-        let init = Command::new(ROTA)
-            .args(["cluster", "init", "--node", "n1", "--link", &link, "--no-start", "--config"])
-            .arg(host.path("etc"))
-            .output()
-            .unwrap();
-        assert!(init.status.success(), "{}", String::from_utf8_lossy(&init.stderr));
-        Some(host)
-    }
-
-    fn path(&self, name: &str) -> PathBuf {
-        self.directory.path().join(name)
-    }
-
-    fn daemon(&self, program: &Path) -> Command {
-        let mut daemon = Command::new(program);
-        daemon.arg("--config").arg(self.path("etc")).stdout(Stdio::piped());
-        daemon
-    }
-
-    fn status(&self) -> String {
-        let socket = self.path("etc/run/rota.sock");
-        let status = Command::new(ROTA).arg("status").env("ROTA_SOCKET", socket).output().unwrap();
-        said(&status)
-    }
-
-    fn has_quorum(&self) -> bool {
-        self.status().contains("has quorum")
-    }
-
-    fn comes_up(&self, deadline: Instant) {
-        while !self.has_quorum() {
-            assert!(Instant::now() < deadline, "it does not come up");
-            std::thread::sleep(Duration::from_millis(50));
-        }
-    }
-}
+use crate::fixture::{Cluster, Daemon, ROTA};
 
 fn said(done: &Output) -> String {
     String::from_utf8_lossy(&done.stdout).into_owned()
@@ -68,23 +19,24 @@ fn said(done: &Output) -> String {
 /// systemd restarts the daemon after 50 ms, which would flood the journal.
 #[test]
 fn failed_start_delays_its_exit() {
-    let Some(host) = Host::new() else { return };
+    let Some(host) = Cluster::configured() else { return };
     // No directory can be made there.
     std::fs::write(host.path("etc/state"), "").unwrap();
     let began = Instant::now();
-    let failed = host.daemon(&host.rotad).env("NOTIFY_SOCKET", host.path("none")).output().unwrap();
+    let failed =
+        host.daemon_command(&host.rotad).env("NOTIFY_SOCKET", host.path("none")).output().unwrap();
     assert_eq!(failed.status.code(), Some(1), "{}", said(&failed));
     assert!(began.elapsed() > Duration::from_secs(4), "nobody misses it yet");
 }
 
 #[test]
 fn invalid_settings_exit_with_the_configuration_error_code() {
-    let Some(host) = Host::new() else { return };
+    let Some(host) = Cluster::configured() else { return };
     // The second file is in Latin-1.
     let slips: [&[u8]; 2] = [b"cluster = \n", b"cluster = \"caf\xe9\"\n"];
     for slip in slips {
         std::fs::write(host.path("etc/rotad.toml"), slip).unwrap();
-        let failed = host.daemon(&host.rotad).output().unwrap();
+        let failed = host.daemon_command(&host.rotad).output().unwrap();
         assert_eq!(failed.status.code(), Some(78), "{}", said(&failed));
     }
 }
@@ -92,24 +44,24 @@ fn invalid_settings_exit_with_the_configuration_error_code() {
 /// If a crashed daemon could not restart because of an old typo, the node would be fenced.
 #[test]
 fn invalid_settings_do_not_prevent_a_restart_after_a_crash() {
-    let Some(host) = Host::new() else { return };
+    let Some(host) = Cluster::configured() else { return };
     let deadline = Instant::now() + Duration::from_secs(60);
-    let start = || Running(host.daemon(&host.rotad).stdout(Stdio::null()).spawn().unwrap());
+    let start = || Daemon(host.daemon_command(&host.rotad).stdout(Stdio::null()).spawn().unwrap());
     let first = start();
-    host.comes_up(deadline);
+    host.wait_for_quorum(deadline);
     let settings = host.path("etc/rotad.toml");
     let text = std::fs::read_to_string(&settings).unwrap();
     std::fs::write(&settings, format!("metrics = nonsense\n{text}")).unwrap();
     // Killed.
     drop(first);
     let mut next = start();
-    host.comes_up(deadline);
-    let status = host.status();
+    host.wait_for_quorum(deadline);
+    let status = host.run("status").1;
     assert!(status.contains("rotad.toml cannot be used"), "people are told: {status}");
 
     kill(Pid::from_raw(next.0.id().try_into().unwrap()), Signal::SIGTERM).unwrap();
     assert_eq!(next.0.wait().unwrap().code(), Some(0));
-    let idle = host.daemon(&host.rotad).output().unwrap();
+    let idle = host.daemon_command(&host.rotad).output().unwrap();
     assert_eq!(idle.status.code(), Some(78), "nothing runs here: {}", said(&idle));
 }
 
@@ -134,21 +86,12 @@ fn join_checks_write_access_before_using_the_token() {
     assert!(member.accept().is_err(), "a member was asked");
 }
 
-struct Running(Child);
-
-impl Drop for Running {
-    fn drop(&mut self) {
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
-}
-
 /// A downgraded daemon would exit at the first unknown log entry, and the node would be fenced.
 #[test]
 fn reload_checks_the_feature_level_of_the_new_program() {
-    let Some(host) = Host::new() else { return };
+    let Some(host) = Cluster::configured() else { return };
     let check = |level: &str| {
-        host.daemon(&host.rotad).args(["check", "--understands", level]).output().unwrap()
+        host.daemon_command(&host.rotad).args(["check", "--understands", level]).output().unwrap()
     };
     assert!(check("0").status.success());
     let refused = check("4000000000");
@@ -156,9 +99,9 @@ fn reload_checks_the_feature_level_of_the_new_program() {
 
     let (program, asked) = (host.path("rotad"), host.path("asked"));
     std::fs::copy(&host.rotad, &program).unwrap();
-    let daemon = Running(host.daemon(&program).stdout(Stdio::null()).spawn().unwrap());
+    let daemon = Daemon(host.daemon_command(&program).stdout(Stdio::null()).spawn().unwrap());
     let deadline = Instant::now() + Duration::from_secs(30);
-    host.comes_up(deadline);
+    host.wait_for_quorum(deadline);
     std::fs::remove_file(&program).unwrap();
     write_program(&program, &format!("#!/bin/sh\necho \"$@\" > {}\nexit 2\n", asked.display()));
     kill(Pid::from_raw(daemon.0.id().try_into().unwrap()), Signal::SIGHUP).unwrap();
@@ -173,12 +116,12 @@ fn reload_checks_the_feature_level_of_the_new_program() {
 /// As in `apt upgrade && reboot`: SIGTERM arrives before the new program handles signals.
 #[test]
 fn sigterm_just_after_a_reload_shuts_down_gracefully() {
-    let Some(host) = Host::new() else { return };
+    let Some(host) = Cluster::configured() else { return };
     let (program, begun) = (host.path("rotad"), host.path("begun"));
     std::fs::copy(&host.rotad, &program).unwrap();
-    let mut daemon = Running(host.daemon(&program).stdout(Stdio::null()).spawn().unwrap());
+    let mut daemon = Daemon(host.daemon_command(&program).stdout(Stdio::null()).spawn().unwrap());
     let deadline = Instant::now() + Duration::from_secs(30);
-    host.comes_up(deadline);
+    host.wait_for_quorum(deadline);
     std::fs::remove_file(&program).unwrap();
     // Simulates slow loading. bash is used because sh unblocks inherited signals.
     let slow = format!(
@@ -201,13 +144,13 @@ fn sigterm_just_after_a_reload_shuts_down_gracefully() {
 /// Another thread of the old program must not consume the signal just before the exec.
 #[test]
 fn sigterm_just_before_a_reload_is_not_lost() {
-    let Some(host) = Host::new() else { return };
+    let Some(host) = Cluster::configured() else { return };
     let systemd = UnixDatagram::bind(host.path("notify")).unwrap();
-    let mut daemon = host.daemon(&host.rotad);
+    let mut daemon = host.daemon_command(&host.rotad);
     daemon.env("NOTIFY_SOCKET", host.path("notify")).env_remove("WATCHDOG_PID");
-    let mut daemon = Running(daemon.env("WATCHDOG_USEC", "900000000").spawn().unwrap());
+    let mut daemon = Daemon(daemon.env("WATCHDOG_USEC", "900000000").spawn().unwrap());
     let deadline = Instant::now() + Duration::from_secs(60);
-    host.comes_up(deadline);
+    host.wait_for_quorum(deadline);
     // The daemon notifies systemd just before the exec, so a full socket blocks it there.
     let other = || UnixDatagram::unbound().inspect(|it| it.set_nonblocking(true).unwrap()).unwrap();
     while other().send_to(b"\n", host.path("notify")).is_ok() {}
@@ -230,7 +173,7 @@ fn sigterm_just_before_a_reload_is_not_lost() {
 /// Opening a large Raft log can take longer than systemd's watchdog timeout.
 #[test]
 fn systemd_watchdog_is_extended_during_a_reload() {
-    let Some(host) = Host::new() else { return };
+    let Some(host) = Cluster::configured() else { return };
     let systemd = UnixDatagram::bind(host.path("notify")).unwrap();
     systemd.set_read_timeout(Some(Duration::from_secs(30))).unwrap();
     let watchdog = || {
@@ -243,10 +186,10 @@ fn systemd_watchdog_is_extended_during_a_reload() {
             }
         }
     };
-    let mut daemon = host.daemon(&host.rotad);
+    let mut daemon = host.daemon_command(&host.rotad);
     daemon.env("NOTIFY_SOCKET", host.path("notify")).env_remove("WATCHDOG_PID");
     daemon.env("WATCHDOG_USEC", "9000000").stdout(Stdio::null());
-    let daemon = Running(daemon.spawn().unwrap());
+    let daemon = Daemon(daemon.spawn().unwrap());
     assert_eq!(watchdog(), 9);
     kill(Pid::from_raw(daemon.0.id().try_into().unwrap()), Signal::SIGHUP).unwrap();
     assert_eq!([watchdog(), watchdog()], [40, 9]);
@@ -256,14 +199,18 @@ fn systemd_watchdog_is_extended_during_a_reload() {
 fn lines_for_the_journal_carry_their_priority() {
     use std::os::unix::fs::MetadataExt as _;
 
-    let Some(host) = Host::new() else { return };
+    let Some(host) = Cluster::configured() else { return };
     // The parser's message has several lines.
     std::fs::write(host.path("etc/rotad.toml"), "cluster = \n").unwrap();
     for is_journal in [true, false] {
         let log = std::fs::File::create(host.path("log")).unwrap();
         let file = log.metadata().unwrap();
         let stream = format!("{}:{}", file.dev(), if is_journal { file.ino() } else { 0 });
-        host.daemon(&host.rotad).env("JOURNAL_STREAM", stream).stdout(log).status().unwrap();
+        host.daemon_command(&host.rotad)
+            .env("JOURNAL_STREAM", stream)
+            .stdout(log)
+            .status()
+            .unwrap();
         let log = std::fs::read_to_string(host.path("log")).unwrap();
         assert!(log.contains("ERROR"), "{log}");
         assert!(log.lines().all(|line| line.starts_with("<3>") == is_journal), "{log}");
@@ -273,12 +220,12 @@ fn lines_for_the_journal_carry_their_priority() {
 /// The daemon locks every page that it touches, so buffers that are initialised and never used stay in RAM.
 #[test]
 fn an_idle_daemon_uses_little_memory() {
-    let Some(host) = Host::new() else { return };
-    let mut daemon = host.daemon(&host.rotad);
+    let Some(host) = Cluster::configured() else { return };
+    let mut daemon = host.daemon_command(&host.rotad);
     // Inherited by the daemon. Huge pages would round every mapping up.
     nix::sys::prctl::set_thp_disable(true).unwrap();
-    let daemon = Running(daemon.stdout(Stdio::null()).spawn().unwrap());
-    host.comes_up(Instant::now() + Duration::from_secs(60));
+    let daemon = Daemon(daemon.stdout(Stdio::null()).spawn().unwrap());
+    host.wait_for_quorum(Instant::now() + Duration::from_secs(60));
     // Returns once the history database is open.
     let socket = host.path("etc/run/rota.sock");
     let history = Command::new(ROTA).arg("history").env("ROTA_SOCKET", socket).output().unwrap();

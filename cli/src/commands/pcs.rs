@@ -83,7 +83,7 @@ fn only<'a>(words: &[&'a str]) -> Option<Only<'a>> {
 
 fn list(wants_devices: bool, inactive: bool, only: Only<'_>) -> Result<Option<ExitCode>, Error> {
     Client::connect()?;
-    let shown = of_kind(&resource_list(inactive, only).map_err(Error::Refused)?, wants_devices);
+    let shown = of_kind(&resource_list(inactive, only)?, wants_devices);
     match (shown.is_empty(), wants_devices) {
         (true, _) if only != Only::default() => return Ok(None),
         (true, true) => out!("NO stonith devices configured"),

@@ -105,12 +105,14 @@ fn show(args: &[String], format: Format, past: Option<PlanId>) -> Result<(), Err
             return Ok(cib);
         }
         let mut client = Client::connect().map_err(|error| {
-            format!("{error}; name a CIB with --xml-file FILE to simulate without a cluster")
+            Error::Refused(format!(
+                "{error}; name a CIB with --xml-file FILE to simulate without a cluster"
+            ))
         })?;
         restraint = client.status().ok().map(|report| report.restraint);
-        client.cib().map_err(|error| error.to_string())
+        client.cib().map_err(|error| Error::Refused(error.to_string()))
     };
-    let (cib, now) = prepared_for_simulation(args, live).map_err(Error::Refused)?;
+    let (cib, now) = prepared_for_simulation(args, live)?;
     if kept.is_some() {
         return Err(Error::Usage("--plan and --xml-file are mutually exclusive".to_owned()));
     }

@@ -67,5 +67,5 @@ fn read(path: Option<&str>, text: Option<&str>, which: &str) -> Result<Element, 
         }
         (None, None) => return Err(wrong("no XML input was given; see --help".to_owned())),
     };
-    Element::parse(&text).map_err(wrong)
+    Element::from_xml(&text).map_err(|error| wrong(error.to_string()))
 }

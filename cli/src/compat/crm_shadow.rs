@@ -162,7 +162,8 @@ fn read(path: &PathBuf, name: &str) -> Result<Element, Failure> {
         let why = why.split(" (os error").next().unwrap_or_default();
         Failure::new(NO_SUCH, format!("Could not access shadow instance '{name}': {why}"))
     })?;
-    Element::parse(&text).map_err(|why| Failure::new(ERROR, format!("{}: {why}", path.display())))
+    Element::from_xml(&text)
+        .map_err(|why| Failure::new(ERROR, format!("{}: {why}", path.display())))
 }
 
 fn make(name: &str, text: &str, args: &Args) -> Outcome {

@@ -62,7 +62,7 @@ pub fn run(words: &[String]) -> Outcome {
         write_private(path, text.as_bytes())
             .map_err(|error| Failure::new(73, format!("crm_verify: {path}: {error}")))?;
     }
-    let root = rota_tree::Element::parse(&text).unwrap_or_default();
+    let root = rota_tree::Element::from_xml(&text).unwrap_or_default();
     let cib = read(&text).map_err(|failure| {
         Failure::new(if root.name == "cib" { CONFIG } else { NOT_A_CIB }, failure.words)
     })?;

@@ -134,22 +134,22 @@ pub fn names() -> impl Iterator<Item = &'static str> {
 ///
 /// # Errors
 /// When the directory cannot be written.
-pub fn install(directory: &std::path::Path) -> Result<(), String> {
-    install::links(directory, None).map(drop).map_err(|failure| failure.words)
+pub fn install(directory: &std::path::Path) -> Result<(), Error> {
+    install::links(directory, None).map(drop).map_err(|failure| Error::File(failure.words))
 }
 
 /// The resource list in `crm_mon` format, filtered by `only` and optionally with inactive resources.
 ///
 /// # Errors
 /// When the daemon cannot answer.
-pub fn resource_list(inactive: bool, only: Only<'_>) -> Result<String, String> {
+pub fn resource_list(inactive: bool, only: Only<'_>) -> Result<String, Error> {
     let view = source::Source::cluster().and_then(|mut source| source.view());
     let wanted = crm_mon::Wanted { inactive, ..crm_mon::Wanted::resources() };
     let list = |mut view: View| {
         only.narrow(&mut view, false);
         crm_mon::text::list(&view, &wanted, true)
     };
-    view.map(list).map_err(|failure| failure.words)
+    view.map(list).map_err(|failure| Error::Refused(failure.words))
 }
 
 /// The `rota compat` commands.

@@ -20,8 +20,10 @@ pub fn readable(text: String) -> Result<String, Error> {
 /// The document to store when the acting user has changed the readable part of `stored` into `edited`.
 pub fn writable(stored: &str, edited: String) -> Result<String, Error> {
     let Some((rights, before)) = rights_in(stored)? else { return Ok(edited) };
-    let (seen, mut after) =
-        (visible(&rights, &before)?, Element::parse(&edited).map_err(Error::Document)?);
+    let (seen, mut after) = (
+        visible(&rights, &before)?,
+        Element::from_xml(&edited).map_err(|error| Error::Document(error.to_string()))?,
+    );
     let differs = |name: &&str| seen.get(name).is_some_and(|old| after.get(name) != Some(old));
     if ["admin_epoch", "validate-with"].iter().any(differs) && !rights.change_all(&before) {
         return Err(denied("change <cib>"));
@@ -56,7 +58,7 @@ fn rights_in(text: &str) -> Result<Option<(Rights, Element)>, Error> {
     let Some(rights) = Rights::of(&cib.config, &user, &groups(&user).unwrap_or_default()) else {
         return Ok(None);
     };
-    Ok(Some((rights, Element::parse(text).map_err(Error::Document)?)))
+    Ok(Some((rights, Element::from_xml(text).map_err(|error| Error::Document(error.to_string()))?)))
 }
 
 fn groups(name: &str) -> Option<Vec<String>> {

@@ -15,8 +15,8 @@ use rota_tree::Element;
 pub fn edited(text: &str, before: &str, cib: &Cib) -> String {
     let after = xml::write(cib);
     let patched = || {
-        let (old, new) = (Element::parse(before).ok()?, Element::parse(&after).ok()?);
-        let mut document = Element::parse(text).ok()?;
+        let (old, new) = (Element::from_xml(before).ok()?, Element::from_xml(&after).ok()?);
+        let mut document = Element::from_xml(text).ok()?;
         if let Some(diff) = patchset::between(&old, &new, Versions::Told) {
             patchset::apply(&mut document, &diff).ok()?;
         }

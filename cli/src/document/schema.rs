@@ -66,7 +66,7 @@ pub fn added(before: &Element, after: &Element) -> Vec<String> {
 
 /// A configuration as a document.
 pub fn tree(config: &Config) -> Element {
-    Element::parse(&xml::write_config(config)).unwrap_or_default()
+    Element::from_xml(&xml::write_config(config)).unwrap_or_default()
 }
 
 /// Refuses a configuration that adds violations.

@@ -53,7 +53,7 @@ pub fn install(place: &Place) -> Result<(), Error> {
                 .map_err(|error| file("linking", &link, &error))?;
         }
     }
-    crate::compat::install(&place.tools()).map_err(Error::File)
+    crate::compat::install(&place.tools())
 }
 
 /// Puts the sandbox's resources into the cluster's configuration, beside what is there.

@@ -13,6 +13,24 @@ use crate::error::Error;
 use crate::host::clock::now;
 use crate::view::{Instance, View, meant};
 
+/// How the settled cluster differs from what the command requested.
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+enum UnmetGoal {
+    #[error(
+        "{node} still runs {instance}{}   -> rota status {id}",
+        if *is_managed { "" } else { ": it is unmanaged there" }
+    )]
+    NodeNotEmpty { node: Text, instance: Text, id: Text, is_managed: bool },
+    #[error("{instance} {state}{hint}")]
+    WrongState { instance: Text, state: String, hint: String },
+    #[error("{id} is not on {target}, but on {nodes}")]
+    NotOnTarget { id: Text, target: Text, nodes: String },
+    #[error("{id} is still on {node}")]
+    OnBannedNode { id: Text, node: Text },
+    #[error("{id} did not move, and runs on {nodes}")]
+    NotMoved { id: Text, nodes: String },
+}
+
 /// The state before a command.
 pub struct Before<'c> {
     /// The CIB that the command was evaluated on.
@@ -60,7 +78,8 @@ pub fn found(
     if empties {
         let own = report.via.to_string();
         let view = View::new(cib, Some(report));
-        let lines = emptied(&view, &words, &own, &fenced).map_err(Error::Unsettled)?;
+        let lines = emptied(&view, &words, &own, &fenced)
+            .map_err(|unmet| Error::Unsettled(unmet.to_string()))?;
         return Ok([lines, lost(&View::new(before.cib.clone(), None), &view)].concat());
     }
     let restraint = report.restraint.clone();
@@ -70,8 +89,9 @@ pub fn found(
         return Err(Error::Unsettled(left));
     }
     let failures = asked.failed_meanwhile(&view);
-    let with_failures =
-        |wrong| Error::Unsettled([vec![wrong], failures.clone()].concat().join("\n"));
+    let with_failures = |unmet: UnmetGoal| {
+        Error::Unsettled([vec![unmet.to_string()], failures.clone()].concat().join("\n"))
+    };
     let mut found = asked.judge(&view, &reasons).map_err(with_failures)?;
     found.extend(failures);
     found.extend(asked.paid(&view, &fenced));
@@ -81,7 +101,12 @@ pub fn found(
 
 /// Checks that the nodes of `node standby` run no resources, since users power them off next. Returns a line for each
 /// that was fenced.
-fn emptied(view: &View, words: &[&str], own: &str, fenced: &[Text]) -> Result<Vec<String>, String> {
+fn emptied(
+    view: &View,
+    words: &[&str],
+    own: &str,
+    fenced: &[Text],
+) -> Result<Vec<String>, UnmetGoal> {
     let named: Vec<&str> = words.iter().copied().filter(|word| !word.starts_with('-')).collect();
     let is_meant = |node: &Text| match named.as_slice() {
         [] => words.contains(&"--all") || *node == own,
@@ -91,8 +116,12 @@ fn emptied(view: &View, words: &[&str], own: &str, fenced: &[Text]) -> Result<Ve
     let mut services = view.instances().filter(|one| !one.agent.starts_with("stonith:"));
     let left = services.find_map(|one| {
         let node = one.nodes.iter().find(|node| is_meant(node))?;
-        let why = if one.managed { "" } else { ": it is unmanaged there" };
-        Some(format!("{node} still runs {}{why}   -> rota status {}", one.full_id, one.id))
+        Some(UnmetGoal::NodeNotEmpty {
+            node: node.clone(),
+            instance: one.full_id.clone(),
+            id: one.id.clone(),
+            is_managed: one.managed,
+        })
     });
     let hosts: BTreeSet<&Text> = fenced.iter().filter(|host| is_meant(host)).collect();
     let said = |host| format!("{host} was fenced meanwhile   -> rota history {host}");
@@ -151,7 +180,7 @@ struct Asked<'a> {
 
 impl Asked<'_> {
     /// A line for each resource, or what is wrong with one.
-    fn judge(&self, view: &View, reasons: &[(Text, String)]) -> Result<Vec<String>, String> {
+    fn judge(&self, view: &View, reasons: &[(Text, String)]) -> Result<Vec<String>, UnmetGoal> {
         let mut lines = Vec::new();
         for id in &self.named(view) {
             let instances = meant(view, id);
@@ -169,11 +198,15 @@ impl Asked<'_> {
                     None => String::new(),
                 };
                 if let Some(wrong) = self.wrong(one, &instances) {
-                    return Err(format!("{} {wrong}{why}", one.full_id));
+                    return Err(UnmetGoal::WrongState {
+                        instance: one.full_id.clone(),
+                        state: wrong,
+                        hint: why,
+                    });
                 }
             }
             if let Some(wrong) = self.misplaced(view, id) {
-                return Err(format!("{id} {wrong}"));
+                return Err(wrong);
             }
             // Deduplicate, since group members share a node.
             let places: BTreeSet<&str> =
@@ -314,7 +347,7 @@ impl Asked<'_> {
     }
 
     /// Why a moved or banned resource is not on the intended nodes, if so.
-    fn misplaced(&self, view: &View, id: &str) -> Option<String> {
+    fn misplaced(&self, view: &View, id: &str) -> Option<UnmetGoal> {
         let (now, before) = (self.places(view, id), self.places(self.before, id));
         let list = now.iter().map(|node| node.as_str()).collect::<Vec<_>>().join(", ");
         let list = if list.is_empty() { "no node".to_owned() } else { list };
@@ -322,11 +355,17 @@ impl Asked<'_> {
         let is_on = |name: &str| now.iter().any(|node| *node == name);
         match (self.verb, target) {
             ("move" | "move-with-constraint", Some(target)) if !is_on(target) => {
-                Some(format!("is not on {target}, but on {list}"))
+                Some(UnmetGoal::NotOnTarget {
+                    id: id.into(),
+                    target: Text::new(target),
+                    nodes: list,
+                })
             }
-            ("ban", Some(target)) if is_on(target) => Some(format!("is still on {target}")),
+            ("ban", Some(target)) if is_on(target) => {
+                Some(UnmetGoal::OnBannedNode { id: id.into(), node: Text::new(target) })
+            }
             ("move" | "move-with-constraint" | "ban", None) if now == before => {
-                Some(format!("did not move, and runs on {list}"))
+                Some(UnmetGoal::NotMoved { id: id.into(), nodes: list })
             }
             _ => None,
         }
@@ -385,7 +424,7 @@ mod tests {
         view.picture.resources = vec![Shown::Primitive(web)];
         let reasons = [("web".into(), "it is disabled".to_owned())];
         let asked = Asked { verb: "disable", words: &["web"], before: &view };
-        let told = asked.judge(&view, &reasons).unwrap_err();
+        let told = asked.judge(&view, &reasons).unwrap_err().to_string();
         assert!(told.contains("it is unmanaged there") && !told.contains("disabled"), "{told}");
     }
 
@@ -467,7 +506,7 @@ mod tests {
         assert!(left(&now, &["--wait"]) && left(&now, &["n2", "n1"]) && left(&now, &["--all"]));
         assert!(!left(&now, &["n2", "--wait=60"]));
         change(&mut now, |web| web.managed = false);
-        let told = emptied(&now, &["n1"], "n2", &[]).unwrap_err();
+        let told = emptied(&now, &["n1"], "n2", &[]).unwrap_err().to_string();
         assert!(told.starts_with("n1 still runs web: it is unmanaged there"), "{told}");
         change(&mut now, |web| web.nodes.clear());
         assert!(!left(&now, &["--all"]));
@@ -487,7 +526,11 @@ mod tests {
     #[test]
     fn unnamed_cleanup_checks_previously_failed_resources() {
         let (well, failed) = (view("Started", 0), view("Started", 1));
-        let judge = |before, words, now| Asked { verb: "cleanup", words, before }.judge(now, &[]);
+        let judge = |before, words, now| {
+            Asked { verb: "cleanup", words, before }
+                .judge(now, &[])
+                .map_err(|unmet| unmet.to_string())
+        };
         assert_eq!(judge(&failed, &["--wait"], &failed), Err("web has failed on n1".to_owned()));
         assert_eq!(judge(&failed, &["node=n1"], &well), Ok(vec!["web runs on n1.".to_owned()]));
         assert_eq!(judge(&failed, &["node=n2"], &failed), Ok(Vec::new()));
@@ -519,7 +562,9 @@ mod tests {
     fn judge(line: &str, now: &View) -> Result<Vec<String>, String> {
         let words: Vec<&str> = line.split(' ').collect();
         let before = &view("Started", 0);
-        Asked { verb: words[0], words: &words[1..], before }.judge(now, &[])
+        Asked { verb: words[0], words: &words[1..], before }
+            .judge(now, &[])
+            .map_err(|unmet| unmet.to_string())
     }
 
     #[test]

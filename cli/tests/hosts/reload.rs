@@ -8,17 +8,17 @@ use std::time::{Duration, Instant};
 use nix::sys::signal::{Signal, kill};
 use rota_test_programs::write_program;
 
-use super::{Hosts, ROTA};
+use super::{Cluster, ROTA};
 
 fn rotad() -> std::path::PathBuf {
     std::path::Path::new(ROTA).with_file_name("rotad")
 }
 
-fn reload(hosts: &Hosts, host: &str) -> Output {
+fn reload(hosts: &Cluster, host: &str) -> Output {
     Command::new(rotad()).args(["reload", "--config"]).arg(hosts.path(host)).output().unwrap()
 }
 
-fn starts(hosts: &Hosts, host: &str) -> u32 {
+fn starts(hosts: &Cluster, host: &str) -> u32 {
     fs::read_to_string(hosts.path(host).join("run/starts")).unwrap().trim().parse().unwrap()
 }
 
@@ -31,20 +31,20 @@ fn wait_until(what: &str, is_done: impl Fn() -> bool) {
 }
 
 /// Increments a counter and reads it back: a lost or repeated write, or a stale read, gives a wrong number.
-fn count(hosts: &Hosts, host: &str, name: &str, stop: &AtomicBool) {
+fn count(hosts: &Cluster, host: &str, name: &str, stop: &AtomicBool) {
     let counter = format!("compat crm_attribute -N {host} -l reboot -n {name}");
-    hosts.good(host, &format!("{counter} -v 0"));
+    hosts.run_ok_on(host, &format!("{counter} -v 0"));
     for expected in (1..).take_while(|_| !stop.load(Ordering::SeqCst)) {
-        hosts.good(host, &format!("{counter} -v value++"));
-        assert_eq!(hosts.good(host, &format!("{counter} -G -q")).trim(), expected.to_string());
+        hosts.run_ok_on(host, &format!("{counter} -v value++"));
+        assert_eq!(hosts.run_ok_on(host, &format!("{counter} -G -q")).trim(), expected.to_string());
     }
 }
 
 /// Reloads every node in turn, so the DC too, with writers on that node.
-fn reload_under_writers(reload_one: impl Fn(&Hosts, &str) + Sync) {
-    let Some(hosts) = Hosts::new() else { return };
-    hosts.found();
-    hosts.good("n1", "cluster timing 5s");
+fn reload_under_writers(reload_one: impl Fn(&Cluster, &str) + Sync) {
+    let Some(hosts) = Cluster::unconfigured_hosts() else { return };
+    hosts.set_up_three_nodes();
+    hosts.run_ok_on("n1", "cluster timing 5s");
     for host in ["n1", "n2", "n3"] {
         let (hosts, stop) = (&hosts, &AtomicBool::new(false));
         std::thread::scope(|threads| {
@@ -62,9 +62,9 @@ fn reload_under_writers(reload_one: impl Fn(&Hosts, &str) + Sync) {
 fn writes_are_applied_exactly_once_across_sighup() {
     reload_under_writers(|hosts, host| {
         let before = starts(hosts, host);
-        kill(hosts.daemons(host, "supervise")[0], Signal::SIGHUP).unwrap();
+        kill(hosts.daemon_pids(host, "supervise")[0], Signal::SIGHUP).unwrap();
         wait_until("the new daemon", || starts(hosts, host) > before);
-        hosts.until(host, "status", |status| status.contains("has quorum"));
+        hosts.wait_for_output(host, "status", |status| status.contains("has quorum"));
     });
 }
 
@@ -75,15 +75,15 @@ fn the_reload_command_returns_when_the_new_daemon_has_quorum() {
         let done = reload(hosts, host);
         assert!(done.status.success(), "{done:?}");
         assert_eq!(starts(hosts, host), before + 1);
-        let status = hosts.good(host, "status");
+        let status = hosts.run_ok_on(host, "status");
         assert!(status.contains("has quorum"), "{status}");
     });
 }
 
 /// Starts one daemon through the link `rotad`, with an agent whose start waits for the file `go`.
-fn single_node(hosts: &Hosts) {
+fn single_node(hosts: &Cluster) {
     let link = format!("127.0.0.1:{}", hosts.ports[0]);
-    hosts.good("n1", &format!("cluster init --node n1 --link {link} --no-start"));
+    hosts.run_ok_on("n1", &format!("cluster init --node n1 --link {link} --no-start"));
     fs::create_dir_all(hosts.path("resource.d/test")).unwrap();
     let root = hosts.directory.path().display();
     let agent = format!(
@@ -98,12 +98,12 @@ fn single_node(hosts: &Hosts) {
     let mut daemon = Command::new(hosts.path("rotad"));
     daemon.arg("--config").arg(hosts.path("n1")).stdout(Stdio::null());
     std::thread::spawn(move || daemon.status());
-    hosts.until("n1", "status", |status| status.contains("has quorum"));
+    hosts.wait_for_output("n1", "status", |status| status.contains("has quorum"));
 }
 
 #[test]
 fn waits_and_event_streams_continue_across_reloads() {
-    let Some(hosts) = Hosts::new() else { return };
+    let Some(hosts) = Cluster::unconfigured_hosts() else { return };
     single_node(&hosts);
     let spawn = |words: &str, log: &str| {
         let mut command = Command::new(hosts.path("rsh"));
@@ -112,7 +112,7 @@ fn waits_and_event_streams_continue_across_reloads() {
     };
     let events = || fs::read_to_string(hosts.path("events")).unwrap();
     let mut follower = spawn("events --follow", "events");
-    hosts.good("n1", "property set stonith-enabled=false");
+    hosts.run_ok_on("n1", "property set stonith-enabled=false");
     wait_until("the first event", || events().contains("stonith-enabled"));
     let mut waiter =
         spawn("resource create s ocf:test:slow op start timeout=300 --force --wait", "out");
@@ -123,7 +123,7 @@ fn waits_and_event_streams_continue_across_reloads() {
     assert!(waiter.try_wait().unwrap().is_none(), "--wait returned during the start");
     fs::write(hosts.path("go"), "").unwrap();
     assert!(waiter.wait().unwrap().success());
-    hosts.good("n1", "property set batch-limit=7");
+    hosts.run_ok_on("n1", "property set batch-limit=7");
     wait_until("the last event", || events().contains("batch-limit"));
     for change in ["stonith-enabled=false", "resource s added"] {
         assert_eq!(events().matches(change).count(), 1, "{}", events());
@@ -134,7 +134,7 @@ fn waits_and_event_streams_continue_across_reloads() {
 
 #[test]
 fn the_reload_command_fails_with_the_reason() {
-    let Some(hosts) = Hosts::new() else { return };
+    let Some(hosts) = Cluster::unconfigured_hosts() else { return };
     single_node(&hosts);
     let fails = |successor: &str, reason: &str| {
         fs::remove_file(hosts.path("rotad")).unwrap();
@@ -146,7 +146,7 @@ fn the_reload_command_fails_with_the_reason() {
         );
     };
     fails("echo too old; exit 1", "too old");
-    hosts.good("n1", "property set batch-limit=7");
+    hosts.run_ok_on("n1", "property set batch-limit=7");
     fails("exit 0", "the reloaded daemon: rotad exited");
     fails("exit 0", "not running");
 }

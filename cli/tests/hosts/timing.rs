@@ -6,13 +6,13 @@ use std::os::unix::net::UnixDatagram;
 use std::process::Command;
 use std::time::Duration;
 
-use super::{Hosts, ROTA};
+use super::{Cluster, ROTA};
 
 #[test]
 fn the_systemd_watchdog_follows_the_detection_time() {
-    let Some(hosts) = Hosts::new() else { return };
+    let Some(hosts) = Cluster::unconfigured_hosts() else { return };
     let link = format!("127.0.0.1:{}", hosts.ports[0]);
-    hosts.good("n1", &format!("cluster init --node n1 --link {link} --no-start"));
+    hosts.run_ok_on("n1", &format!("cluster init --node n1 --link {link} --no-start"));
     let systemd = UnixDatagram::bind(hosts.path("notify")).unwrap();
     systemd.set_read_timeout(Some(Duration::from_secs(60))).unwrap();
     let mut daemon = Command::new("sh")
@@ -31,9 +31,9 @@ fn the_systemd_watchdog_follows_the_detection_time() {
         }
     };
     assert_eq!(next_timeout(), "10000000");
-    hosts.until("n1", "status", |said| said.contains("has quorum"));
+    hosts.wait_for_output("n1", "status", |said| said.contains("has quorum"));
     for (time, expected) in [("20400ms", "30000000"), ("default", "10000000")] {
-        hosts.good("n1", &format!("cluster timing {time}"));
+        hosts.run_ok_on("n1", &format!("cluster timing {time}"));
         assert_eq!(next_timeout(), expected);
     }
     daemon.kill().unwrap();
@@ -42,9 +42,9 @@ fn the_systemd_watchdog_follows_the_detection_time() {
 
 #[test]
 fn slow_a_longer_detection_time_tolerates_a_slow_handshake() {
-    let Some(hosts) = Hosts::new() else { return };
-    hosts.found_pair();
-    hosts.good("n1", "cluster timing 30s");
+    let Some(hosts) = Cluster::unconfigured_hosts() else { return };
+    hosts.set_up_two_nodes();
+    hosts.run_ok_on("n1", "cluster timing 30s");
     hosts.power_cut("n2");
     // The killed daemon holds the port until its last thread has exited.
     let bind = |_| {

@@ -20,38 +20,38 @@ fn acls_apply_to_non_root_users() {
         let done = command.env("ROTA_SOCKET", cluster.path("etc/run/rota.sock")).output().unwrap();
         done.status.success().then_some(()).ok_or_else(|| String::from_utf8(done.stderr).unwrap())
     };
-    cluster.good("resource create web ocf:test:None --force --disabled");
+    cluster.run_ok("resource create web ocf:test:None --force --disabled");
     assert_eq!(may("property set batch-limit=7"), Ok(()));
-    cluster.good("acl role create reader read xpath /cib");
-    cluster.good("acl role create operator write id web");
-    cluster.good("acl user create nobody reader");
-    cluster.good("acl enable");
+    cluster.run_ok("acl role create reader read xpath /cib");
+    cluster.run_ok("acl role create operator write id web");
+    cluster.run_ok("acl user create nobody reader");
+    cluster.run_ok("acl enable");
     for words in ["property set batch-limit=8", "stonith fence n1", "resource unmanage web"] {
         assert!(may(words).is_err_and(|why| why.contains("roles")), "{words}: {:?}", may(words));
     }
-    cluster.good("acl role assign operator to nobody");
+    cluster.run_ok("acl role assign operator to nobody");
     assert_eq!(may("resource unmanage web"), Ok(()));
     // Hidden elements neither block a user's edit nor get lost in it.
     for made in ["a --group g", "b --group g", "c --group g", "d clone"] {
         let (id, place) = made.split_once(' ').unwrap();
-        cluster.good(&format!("resource create {id} ocf:test:None {place} --force --disabled"));
+        cluster.run_ok(&format!("resource create {id} ocf:test:None {place} --force --disabled"));
     }
-    cluster.good("acl permission add operator write id g deny id b deny id d");
-    cluster.good("acl permission add operator read xpath //nvpair[@name='target-role']");
+    cluster.run_ok("acl permission add operator write id g deny id b deny id d");
+    cluster.run_ok("acl permission add operator read xpath //nvpair[@name='target-role']");
     assert_eq!(may("status"), Ok(()));
     assert_eq!(may("resource meta c priority=1"), Ok(()));
-    assert_eq!(cluster.good("resource group list"), "g: a b c\n");
+    assert_eq!(cluster.run_ok("resource group list"), "g: a b c\n");
 }
 
 #[test]
 fn fence_device_cannot_reference_a_password_that_others_can_read() {
     let Some(cluster) = Cluster::start() else { return };
-    cluster.good("resource create db ocf:test:None password=s3cret --force --disabled");
+    cluster.run_ok("resource create db ocf:test:None password=s3cret --force --disabled");
     let device = "<primitive id='f' class='stonith' type='fence_x'><instance_attributes \
                   id-ref='db-instance_attributes'/></primitive></resources>";
-    let document = cluster.good("cluster cib").replace("</resources>", device);
+    let document = cluster.run_ok("cluster cib").replace("</resources>", device);
     std::fs::write(cluster.path("lent.xml"), document).unwrap();
-    cluster.bad(
+    cluster.assert_fails(
         "cluster cib-push lent.xml --force",
         "f takes its password from a place that users other",
     );
@@ -63,7 +63,7 @@ fn the_acls_of_the_named_user_apply_to_root() {
     for line in
         ["acl role create reading read xpath /cib", "acl user create reader reading", "acl enable"]
     {
-        cluster.good(line);
+        cluster.run_ok(line);
     }
     for (user, command, code) in [
         ("reader", "-Q", 0),

@@ -12,12 +12,12 @@ fn alert_agent_receives_resource_events() {
     std::fs::set_permissions(cluster.path(""), Permissions::from_mode(0o755)).unwrap();
     let script = "#!/bin/sh\necho $CRM_alert_task $CRM_alert_rsc >>\"$CRM_alert_recipient\"\n";
     rota_test_programs::write_program(&agent, script);
-    cluster.good(&format!("alert create id=ear path={}", agent.display()));
-    cluster.good(&format!("alert recipient add ear value={}", heard.display()));
-    cluster.good("resource create web ocf:test:None --force");
+    cluster.run_ok(&format!("alert create id=ear path={}", agent.display()));
+    cluster.run_ok(&format!("alert recipient add ear value={}", heard.display()));
+    cluster.run_ok("resource create web ocf:test:None --force");
     let deadline = Instant::now() + Duration::from_secs(30);
     while !std::fs::read_to_string(&heard).unwrap().contains(" web") {
-        assert!(Instant::now() < deadline, "no alert: {}", cluster.good("status"));
+        assert!(Instant::now() < deadline, "no alert: {}", cluster.run_ok("status"));
         std::thread::sleep(Duration::from_millis(20));
     }
 }
@@ -25,21 +25,22 @@ fn alert_agent_receives_resource_events() {
 #[test]
 fn status_and_verify_warn_when_nothing_can_fence() {
     let Some(cluster) = Cluster::start() else { return };
-    cluster.good("resource create web ocf:test:None --force --disabled");
-    assert!(cluster.good("status").lines().next().unwrap().contains("NO RECOVERY"));
+    cluster.run_ok("resource create web ocf:test:None --force --disabled");
+    assert!(cluster.run_ok("status").lines().next().unwrap().contains("NO RECOVERY"));
     let asked = ["status", "cluster verify", "compat crm_verify -L"];
-    for said in asked.map(|words| cluster.good(words)) {
+    for said in asked.map(|words| cluster.run_ok(words)) {
         assert!(
             said.contains("rota stonith create") && said.contains("stonith-watchdog-timeout"),
             "{said}"
         );
     }
-    cluster
-        .good("stonith create f fence_rota_ipmi ip=127.0.0.1 pcmk_host_list=n1 --disabled --force");
+    cluster.run_ok(
+        "stonith create f fence_rota_ipmi ip=127.0.0.1 pcmk_host_list=n1 --disabled --force",
+    );
     until_status(&cluster, "no fence device is configured for n1", true);
-    cluster.good("stonith delete f --force");
-    cluster.good("property set stonith-enabled=false --force");
-    assert!(asked.iter().all(|words| !cluster.good(words).contains("no fence device")));
+    cluster.run_ok("stonith delete f --force");
+    cluster.run_ok("property set stonith-enabled=false --force");
+    assert!(asked.iter().all(|words| !cluster.run_ok(words).contains("no fence device")));
 }
 
 #[test]
@@ -48,9 +49,9 @@ fn detection_time_change_appears_in_the_history() {
     let deadline = Instant::now() + Duration::from_secs(30);
     // A node announces its feature level shortly after it starts.
     while cluster.run("cluster timing 2s").0 != 0
-        || !cluster.good("history --changes").contains("set to 2000 ms")
+        || !cluster.run_ok("history --changes").contains("set to 2000 ms")
     {
-        assert!(Instant::now() < deadline, "{}", cluster.good("history"));
+        assert!(Instant::now() < deadline, "{}", cluster.run_ok("history"));
         std::thread::sleep(Duration::from_millis(100));
     }
 }
@@ -59,8 +60,8 @@ fn detection_time_change_appears_in_the_history() {
 #[track_caller]
 fn until_status(cluster: &Cluster, words: &str, is_said: bool) {
     let deadline = Instant::now() + Duration::from_secs(30);
-    while cluster.good("status").contains(words) != is_said {
-        assert!(Instant::now() < deadline, "'{words}': {}", cluster.good("status"));
+    while cluster.run_ok("status").contains(words) != is_said {
+        assert!(Instant::now() < deadline, "'{words}': {}", cluster.run_ok("status"));
         std::thread::sleep(Duration::from_millis(20));
     }
 }
@@ -70,12 +71,12 @@ fn failing_alert_is_reported_until_it_succeeds() {
     let Some(cluster) = Cluster::start() else { return };
     std::fs::set_permissions(cluster.path(""), Permissions::from_mode(0o755)).unwrap();
     let agent = cluster.path("alert");
-    let said = cluster.good(&format!("alert create id=ear path={}", agent.display()));
+    let said = cluster.run_ok(&format!("alert create id=ear path={}", agent.display()));
     assert!(said.contains("is not an executable on this host"), "{said}");
-    cluster.good("resource create web ocf:test:None --force");
+    cluster.run_ok("resource create web ocf:test:None --force");
     until_status(&cluster, "the last call of alert ear failed on n1", true);
     rota_test_programs::write_program(&agent, "#!/bin/sh\n");
-    cluster.good("resource create db ocf:test:None --force");
+    cluster.run_ok("resource create db ocf:test:None --force");
     until_status(&cluster, "alert ear", false);
 }
 
@@ -90,7 +91,7 @@ fn degraded_resource_is_reported_while_degraded() {
     );
     rota_test_programs::write_program(&folder.join("Disk"), &script);
     let Some(cluster) = Cluster::with_settings(&format!("ocf_root = '{root}'\n")) else { return };
-    cluster.good("resource create disk ocf:test:Disk op monitor interval=1s --force --wait=30");
+    cluster.run_ok("resource create disk ocf:test:Disk op monitor interval=1s --force --wait=30");
     let (ill, told) = (agents.path().join("ill"), "disk is degraded on n1: one disk of two");
     std::fs::write(&ill, "").unwrap();
     until_status(&cluster, told, true);
@@ -98,6 +99,6 @@ fn degraded_resource_is_reported_while_degraded() {
     until_status(&cluster, told, false);
     std::fs::write(&ill, "").unwrap();
     until_status(&cluster, told, true);
-    cluster.good("resource disable disk --wait=30");
+    cluster.run_ok("resource disable disk --wait=30");
     until_status(&cluster, told, false);
 }

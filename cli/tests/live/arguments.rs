@@ -8,19 +8,19 @@ use super::{Cluster, ROTA};
 #[test]
 fn a_command_behind_the_separator_is_run() {
     let Some(cluster) = Cluster::start() else { return };
-    cluster.good("cluster cib c.xml");
+    cluster.run_ok("cluster cib c.xml");
     for (words, value) in
         [("-- property set", 71), ("--force -- property set", 72), ("property -- set", 73)]
     {
         for file in ["", "-f c.xml"] {
-            cluster.good(&format!("{file} {words} batch-limit={value}"));
-            let shown = cluster.good(&format!("{file} property config"));
+            cluster.run_ok(&format!("{file} {words} batch-limit={value}"));
+            let shown = cluster.run_ok(&format!("{file} property config"));
             assert!(shown.contains(&value.to_string()), "{file} {words}: {shown}");
         }
     }
-    assert!(cluster.good("-- cluster token").contains("rota1-"));
-    cluster.bad("-- nonsense", "nonsense");
-    cluster.bad("-- node standby --all", "--all");
+    assert!(cluster.run_ok("-- cluster token").contains("rota1-"));
+    cluster.assert_fails("-- nonsense", "nonsense");
+    cluster.assert_fails("-- node standby --all", "--all");
     assert_ne!(cluster.run("-- --help").0, 0);
 }
 
@@ -28,13 +28,13 @@ fn a_command_behind_the_separator_is_run() {
 fn every_cluster_command_takes_the_configuration_directory() {
     let Some(cluster) = Cluster::start() else { return };
     for words in ["status", "token", "timing", "verify", "cib c.xml", "cib-push c.xml"] {
-        cluster.good(&format!("cluster {words} --config etc"));
-        cluster.good(&format!("cluster {words} --config=etc"));
+        cluster.run_ok(&format!("cluster {words} --config etc"));
+        cluster.run_ok(&format!("cluster {words} --config=etc"));
     }
-    assert!(cluster.good("cluster cib --config etc").contains("<status"));
-    cluster.bad("cluster node --config etc remove n9", "n9");
+    assert!(cluster.run_ok("cluster cib --config etc").contains("<status"));
+    cluster.assert_fails("cluster node --config etc remove n9", "n9");
     // As in pcs: only the configuration section, into this file.
-    cluster.good("cluster cib --config part.xml");
+    cluster.run_ok("cluster cib --config part.xml");
     assert!(!std::fs::read_to_string(cluster.path("part.xml")).unwrap().contains("<status"));
 
     let mut stop = Command::new(ROTA);
@@ -46,16 +46,18 @@ fn every_cluster_command_takes_the_configuration_directory() {
 #[test]
 fn init_and_join_can_be_repeated_with_if_needed() {
     let Some(cluster) = Cluster::start() else { return };
-    let join = cluster.good("cluster token").replace("rota cluster", "cluster");
+    let join = cluster.run_ok("cluster token").replace("rota cluster", "cluster");
     for command in ["cluster init", &join] {
-        cluster.bad(&format!("{command} --node n1 --config etc"), "already");
+        cluster.assert_fails(&format!("{command} --node n1 --config etc"), "already");
         assert!(
             cluster
-                .good(&format!("{command} --node n1 --config etc --if-needed"))
+                .run_ok(&format!("{command} --node n1 --config etc --if-needed"))
                 .contains("Unchanged")
         );
-        cluster
-            .bad(&format!("{command} --node n2 --config etc --if-needed"), "the node name given");
+        cluster.assert_fails(
+            &format!("{command} --node n2 --config etc --if-needed"),
+            "the node name given",
+        );
     }
-    cluster.bad("cluster init shop --node n1 --config etc --if-needed", "and the cluster");
+    cluster.assert_fails("cluster init shop --node n1 --config etc --if-needed", "and the cluster");
 }

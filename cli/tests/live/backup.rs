@@ -9,16 +9,18 @@ const SECRET: &str = "S3cr3tXYZ42";
 #[test]
 fn detection_time_is_set_in_rota_and_pcs_syntax() {
     let Some(cluster) = Cluster::start() else { return };
-    assert!(cluster.good("cluster timing").contains("400ms of silence, according to this host's"));
-    assert!(cluster.good("cluster timing 5s").contains("5s of silence, on all nodes"));
-    cluster.bad("cluster timing 31s", "and 30 s");
-    cluster.bad("cluster config update totem token=100", "between 200 ms");
-    cluster.bad("cluster config update totem token=3000 join=50", "Nothing was changed");
-    assert!(cluster.good("cluster config --config etc").contains("token: 5000"));
-    assert!(cluster.good("cluster config update totem token=1500").contains("1.5s"));
-    assert!(cluster.good("cluster timing default").contains("400ms"));
+    assert!(
+        cluster.run_ok("cluster timing").contains("400ms of silence, according to this host's")
+    );
+    assert!(cluster.run_ok("cluster timing 5s").contains("5s of silence, on all nodes"));
+    cluster.assert_fails("cluster timing 31s", "and 30 s");
+    cluster.assert_fails("cluster config update totem token=100", "between 200 ms");
+    cluster.assert_fails("cluster config update totem token=3000 join=50", "Nothing was changed");
+    assert!(cluster.run_ok("cluster config --config etc").contains("token: 5000"));
+    assert!(cluster.run_ok("cluster config update totem token=1500").contains("1.5s"));
+    assert!(cluster.run_ok("cluster timing default").contains("400ms"));
     let level = format!("is at feature level {}.", rota_protocol::level::LEVEL);
-    assert!(cluster.good("upgrade status").contains(&level));
+    assert!(cluster.run_ok("upgrade status").contains(&level));
 }
 
 #[test]
@@ -36,7 +38,7 @@ fn unsupported_features_are_refused_with_advice() {
         ("cluster link add n1=127.0.0.2 options ping_interval=5", "link remove"),
         ("cluster config update transport ip_version=ipv4", "link remove"),
     ] {
-        cluster.bad(line, way);
+        cluster.assert_fails(line, way);
     }
 }
 
@@ -44,39 +46,39 @@ fn unsupported_features_are_refused_with_advice() {
 fn slow_backup_is_encrypted_and_restores_into_another_cluster() {
     let (Some(old), Some(new)) = (Cluster::start(), Cluster::start()) else { return };
     let port = format!("127.0.0.1:{}", rota_test_programs::own_port());
-    old.good(&format!("cluster link add n1={port} options link_priority=7"));
-    old.good("cluster timing 3s");
-    old.good("cluster config update transport link_mode=active");
-    let again = old.good("cluster config --output-format cmd --config etc");
+    old.run_ok(&format!("cluster link add n1={port} options link_priority=7"));
+    old.run_ok("cluster timing 3s");
+    old.run_ok("cluster config update transport link_mode=active");
+    let again = old.run_ok("cluster config --output-format cmd --config etc");
     assert!(again.contains("link_priority=7") && again.contains("token=3000"), "{again}");
-    let told = old.good("cluster config --output-format json --config etc");
+    let told = old.run_ok("cluster config --output-format json --config etc");
     assert!(told.contains(r#""link_priority": "7""#) && told.contains(r#""token": "3000""#));
-    old.good(&format!(
+    old.run_ok(&format!(
         "stonith create f fence_rota_ipmi ip=127.0.0.1 username=u password={SECRET} pcmk_host_list=n1 --disabled"
     ));
     let words = "--passphrase-file words --config etc";
     std::fs::write(old.path("words"), "right horse\n").unwrap();
-    old.bad("config backup all --config etc", "no backup passphrase");
-    old.good(&format!("config backup all {words}"));
-    old.bad(&format!("config backup all {words}"), "--force");
+    old.assert_fails("config backup all --config etc", "no backup passphrase");
+    old.run_ok(&format!("config backup all {words}"));
+    old.assert_fails(&format!("config backup all {words}"), "--force");
     let file = std::fs::read(old.path("all")).unwrap();
     assert!(!String::from_utf8_lossy(&file).contains(SECRET));
     assert_eq!(old.path("all").metadata().unwrap().permissions().mode() & 0o077, 0);
-    let config = old.good("config --show-secrets --output-format cmd");
+    let config = old.run_ok("config --show-secrets --output-format cmd");
     assert!(config.contains(SECRET), "{config}");
-    old.good("property set batch-limit=7");
-    old.bad(&format!("config restore all {words}"), "differs from the cluster");
+    old.run_ok("property set batch-limit=7");
+    old.assert_fails(&format!("config restore all {words}"), "differs from the cluster");
     drop(old);
 
     std::fs::write(new.path("all"), file).unwrap();
     std::fs::write(new.path("words"), "wrong horse\n").unwrap();
-    new.bad(&format!("config restore all {words}"), "passphrase is wrong");
+    new.assert_fails(&format!("config restore all {words}"), "passphrase is wrong");
     std::fs::write(new.path("words"), "right horse\n").unwrap();
-    assert!(new.good(&format!("config restore all --dry-run {words}")).contains("cluster setup"));
-    assert!(!new.good("config").contains("fence_rota_ipmi"));
-    new.good(&format!("config restore all {words}"));
-    assert_eq!(new.good("config --show-secrets --output-format cmd"), config);
-    let links = new.good("cluster config --config etc");
+    assert!(new.run_ok(&format!("config restore all --dry-run {words}")).contains("cluster setup"));
+    assert!(!new.run_ok("config").contains("fence_rota_ipmi"));
+    new.run_ok(&format!("config restore all {words}"));
+    assert_eq!(new.run_ok("config --show-secrets --output-format cmd"), config);
+    let links = new.run_ok("cluster config --config etc");
     assert!(links.contains(&port.to_string()) && links.contains("token: 3000"), "{links}");
     assert!(links.contains("link_mode: active") && again.contains("link_mode=active"), "{links}");
 }
@@ -85,5 +87,5 @@ fn slow_backup_is_encrypted_and_restores_into_another_cluster() {
 fn a_comment_is_not_taken_for_the_passphrase() {
     let Some(cluster) = Cluster::start() else { return };
     std::fs::write(cluster.path("pass"), "# backup\nsecret\n").unwrap();
-    cluster.bad("config backup b --config etc --passphrase-file pass", "comment");
+    cluster.assert_fails("config backup b --config etc --passphrase-file pass", "comment");
 }

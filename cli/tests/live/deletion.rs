@@ -16,25 +16,25 @@ fn a_live_deletion_equals_one_in_a_file_and_stops_nothing_else() {
     );
     rota_test_programs::write_program(&ocf.path().join("resource.d/test/file"), &agent);
     let Some(cluster) = Cluster::with_settings(&format!("ocf_root = \"{root}\"\n")) else { return };
-    cluster.good("property set stonith-enabled=false");
+    cluster.run_ok("property set stonith-enabled=false");
     for id in ["a", "b", "c", "d", "e"] {
-        cluster.good(&format!("resource create {id} ocf:test:file --force"));
+        cluster.run_ok(&format!("resource create {id} ocf:test:file --force"));
     }
-    cluster.good("constraint order set a b c d");
-    cluster.good("constraint colocation set a b set c d");
-    cluster.good("constraint order a then e id=plain");
-    cluster.good("tag create mixed a c");
+    cluster.run_ok("constraint order set a b c d");
+    cluster.run_ok("constraint colocation set a b set c d");
+    cluster.run_ok("constraint order a then e id=plain");
+    cluster.run_ok("tag create mixed a c");
     let by_tag = "<rsc_order id='by-tag' first='mixed' then='e'/>";
     fs::write(cluster.path("tag.xml"), by_tag).unwrap();
-    cluster.good("compat cibadmin -C -o constraints -x tag.xml");
-    cluster.good("wait");
+    cluster.run_ok("compat cibadmin -C -o constraints -x tag.xml");
+    cluster.run_ok("wait");
     fs::write(ocf.path().join("stops"), "").unwrap();
 
-    cluster.good("cluster cib c.xml");
-    cluster.good("-f c.xml resource delete a b");
-    let said = cluster.good("resource delete a b --wait");
+    cluster.run_ok("cluster cib c.xml");
+    cluster.run_ok("-f c.xml resource delete a b");
+    let said = cluster.run_ok("resource delete a b --wait");
     for query in ["constraint --full", "tag"] {
-        assert_eq!(cluster.good(query), cluster.good(&format!("-f c.xml {query}")));
+        assert_eq!(cluster.run_ok(query), cluster.run_ok(&format!("-f c.xml {query}")));
     }
     assert!(said.contains("removed the constraint 'plain'"), "{said}");
     assert_eq!(fs::read_to_string(ocf.path().join("stops")).unwrap(), "b\na\n");
@@ -52,11 +52,12 @@ fn assert_kept_until_probed(was_probed: bool) {
     rota_test_programs::write_program(&ocf.path().join("resource.d/test/file"), &agent);
     let settings = format!("ocf_root = \"{root}\"\n");
     let Some(dc) = Cluster::with_settings(&settings) else { return };
-    dc.good("property set stonith-enabled=false");
-    dc.good("cluster timing 10s");
-    let token = dc.good("cluster token");
+    dc.run_ok("property set stonith-enabled=false");
+    dc.run_ok("cluster timing 10s");
+    let token = dc.run_ok("cluster token");
     let token = token.split_whitespace().find(|word| word.starts_with("rota1-")).unwrap();
-    let cluster = Cluster::node(&["join", token, "--node", "n2", "--witness"], &settings).unwrap();
+    let cluster =
+        Cluster::start_node(&["join", token, "--node", "n2", "--witness"], &settings).unwrap();
     let mut xml = String::from("<resources>");
     for id in (0..250).map(|number| format!("r{number}")).chain(["target".to_owned()]) {
         fs::write(ocf.path().join(&id), "").unwrap();
@@ -65,15 +66,15 @@ fn assert_kept_until_probed(was_probed: bool) {
     fs::write(cluster.path("all.xml"), xml + "</resources>").unwrap();
     let create = "compat cibadmin -R -o resources -x all.xml";
     if was_probed {
-        cluster.good(create);
-        cluster.good("wait");
+        cluster.run_ok(create);
+        cluster.run_ok("wait");
     }
     fs::write(&hold, "").unwrap();
-    cluster.good(if was_probed { "resource refresh --force" } else { create });
+    cluster.run_ok(if was_probed { "resource refresh --force" } else { create });
 
-    cluster.bad("resource delete target --wait=3", "The deletion is incomplete");
+    cluster.assert_fails("resource delete target --wait=3", "The deletion is incomplete");
     fs::remove_file(hold).unwrap();
-    cluster.good("resource delete target");
+    cluster.run_ok("resource delete target");
     assert!(!ocf.path().join("target").exists());
 }
 

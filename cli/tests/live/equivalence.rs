@@ -24,9 +24,9 @@ fn start() -> Option<(Cluster, tempfile::TempDir)> {
     );
     rota_test_programs::write_program(&ocf.path().join("resource.d/test/file"), &agent);
     let cluster = Cluster::with_settings(&format!("ocf_root = \"{root}\"\n"))?;
-    cluster.good("property set stonith-enabled=false");
+    cluster.run_ok("property set stonith-enabled=false");
     for id in ["a", "b", "c", "d"] {
-        cluster.good(&format!("resource create {id} {AGENT} --force"));
+        cluster.run_ok(&format!("resource create {id} {AGENT} --force"));
     }
     Some((cluster, ocf))
 }
@@ -37,8 +37,8 @@ fn in_file(cluster: &Cluster) -> Config {
 
 /// Waits for the cluster, and exports its CIB to `c.xml`.
 fn export(cluster: &Cluster) -> Config {
-    cluster.good("wait 60");
-    cluster.good("cluster cib c.xml");
+    cluster.run_ok("wait 60");
+    cluster.run_ok("cluster cib c.xml");
     in_file(cluster)
 }
 
@@ -46,7 +46,7 @@ fn export(cluster: &Cluster) -> Config {
 fn newest_entries(cluster: &Cluster, count: usize) -> Vec<String> {
     let epoch = xml::read(&fs::read(cluster.path("c.xml")).unwrap()).unwrap().header.version.epoch;
     let query = format!("history --changes --output-format json --limit {}", count.max(1));
-    let mut answers = (0..200).map(|_| cluster.good(&query));
+    let mut answers = (0..200).map(|_| cluster.run_ok(&query));
     let lines = answers
         .find(|lines| lines.contains(&format!("\"to\":[0,{epoch}]")))
         .expect("the history lags");
@@ -88,7 +88,7 @@ fn check(cluster: &Cluster, ocf: &tempfile::TempDir, lines: &[String]) {
     configs.pop();
     for (number, before) in newest_entries(cluster, configs.len()).iter().zip(configs.iter().rev())
     {
-        cluster.good(&format!("history undo {number} --yes"));
+        cluster.run_ok(&format!("history undo {number} --yes"));
         assert!(export(cluster) == *before, "undo of {number} in {lines:?}");
     }
 }

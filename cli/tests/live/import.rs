@@ -6,14 +6,14 @@ use super::*;
 #[test]
 fn push_warns_about_attributes_of_unknown_nodes() {
     let Some(cluster) = Cluster::start() else { return };
-    cluster.good("cluster cib all.xml");
+    cluster.run_ok("cluster cib all.xml");
     let all = std::fs::read_to_string(cluster.path("all.xml")).unwrap();
     let n2 = "<node id=\"2\" uname=\"n2\"><instance_attributes id=\"a\"><nvpair id=\"b\" name=\"host-role\" \
               value=\"control\"/></instance_attributes></node></nodes>";
     // The document is from another cluster, and this one is still empty.
     let all = all.replace("</nodes>", n2).replace(" epoch=\"", " epoch=\"9");
     std::fs::write(cluster.path("all.xml"), all).unwrap();
-    let told = cluster.good("cluster cib-push all.xml");
+    let told = cluster.run_ok("cluster cib-push all.xml");
     assert!(told.contains("are not in this cluster: n2"), "{told}");
 }
 
@@ -42,14 +42,14 @@ fn import_reports_differences_and_prevents_double_starts() {
     let import = "cluster import --cib old.xml";
     let write = |text: String| std::fs::write(cluster.path("old.xml"), text).unwrap();
     write(pacemakers("n2", true));
-    cluster.bad(import, "web runs on n2, which is not a cluster node");
+    cluster.assert_fails(import, "web runs on n2, which is not a cluster node");
     write(pacemakers("n1", false));
-    cluster.bad(import, "maintenance-mode=true");
-    cluster.good(&format!("{import} --dry-run"));
-    assert!(!cluster.good("cluster cib").contains("web"));
+    cluster.assert_fails(import, "maintenance-mode=true");
+    cluster.run_ok(&format!("{import} --dry-run"));
+    assert!(!cluster.run_ok("cluster cib").contains("web"));
 
     write(pacemakers("n1", true));
-    let said = cluster.good(import);
+    let said = cluster.run_ok(import);
     for line in [
         "needs rota-remoted: far",
         "left out: 'far-web'",
@@ -59,7 +59,7 @@ fn import_reports_differences_and_prevents_double_starts() {
     ] {
         assert!(said.contains(line), "{line}: {said}");
     }
-    let kept = cluster.good("cluster cib");
+    let kept = cluster.run_ok("cluster cib");
     assert!(
         kept.contains("web-n2")
             && kept.contains("id=\"far\"")
@@ -68,9 +68,9 @@ fn import_reports_differences_and_prevents_double_starts() {
         "{kept}"
     );
 
-    cluster.good(import);
-    cluster.good("property set batch-limit=7");
-    cluster.bad(import, "has a configuration already");
+    cluster.run_ok(import);
+    cluster.run_ok("property set batch-limit=7");
+    cluster.assert_fails(import, "has a configuration already");
 }
 
 #[test]
@@ -79,12 +79,12 @@ fn cluster_glue_plugins_that_cannot_fence_are_named() {
     let cib = r#"<cib><configuration><resources><primitive id="a" class="stonith" type="external/ipmi"/>
         <primitive id="b" class="stonith" type="external/sbd"/></resources></configuration></cib>"#;
     std::fs::write(cluster.path("glue.xml"), cib).unwrap();
-    let said = cluster.good("cluster import --cib glue.xml --dry-run");
+    let said = cluster.run_ok("cluster import --cib glue.xml --dry-run");
     assert!(
         said.contains("cannot fence: stonith:external/sbd") && !said.contains("external/ipmi"),
         "{said}"
     );
-    cluster.good("stonith create c external/ipmi hostname=n1 ipaddr=127.0.0.1 --disabled");
+    cluster.run_ok("stonith create c external/ipmi hostname=n1 ipaddr=127.0.0.1 --disabled");
 }
 
 #[test]
@@ -95,13 +95,13 @@ fn tickets_and_transient_attributes_are_imported_once() {
         <tickets><ticket_state id='main' granted='true'/></tickets>";
     std::fs::write(cluster.path("old.xml"), pacemakers("n1", true).replace("</node_state>", state))
         .unwrap();
-    assert!(cluster.good("cluster import --cib old.xml").contains("no automatic failover"));
-    assert_eq!(cluster.good("compat crm_attribute -t reboot -n site -G -q"), "east\n");
-    cluster.bad("compat crm_attribute -t reboot -n shutdown -G", "No such");
-    assert!(cluster.good("compat crm_ticket -l").contains("main\tgranted"));
-    cluster.good("compat crm_ticket -r -f -t main");
-    cluster.good("cluster import --cib old.xml");
-    assert!(cluster.good("compat crm_ticket -l").contains("main\trevoked"));
+    assert!(cluster.run_ok("cluster import --cib old.xml").contains("no automatic failover"));
+    assert_eq!(cluster.run_ok("compat crm_attribute -t reboot -n site -G -q"), "east\n");
+    cluster.assert_fails("compat crm_attribute -t reboot -n shutdown -G", "No such");
+    assert!(cluster.run_ok("compat crm_ticket -l").contains("main\tgranted"));
+    cluster.run_ok("compat crm_ticket -r -f -t main");
+    cluster.run_ok("cluster import --cib old.xml");
+    assert!(cluster.run_ok("compat crm_ticket -l").contains("main\trevoked"));
 }
 
 #[test]
@@ -110,8 +110,8 @@ fn a_pushed_document_is_checked_against_the_schema() {
     let location = "<constraints><rsc_location id='l' rsc-pattern='x' node='n1' score='1' role='Boss'/></constraints>";
     std::fs::write(
         cluster.path("c.xml"),
-        cluster.good("cluster cib").replace("<constraints/>", location),
+        cluster.run_ok("cluster cib").replace("<constraints/>", location),
     )
     .unwrap();
-    cluster.bad("cluster cib-push c.xml", "Boss");
+    cluster.assert_fails("cluster cib-push c.xml", "Boss");
 }

@@ -59,9 +59,9 @@ cluster token --valid soon | usage | 30min";
 fn mistakes_get_an_error_code_and_advice() {
     let Some(cluster) = shop() else { return };
     std::fs::write(cluster.path("broken.xml"), "<cib><configuration>").unwrap();
-    cluster.good("cluster cib old.xml");
-    cluster.good("property set batch-limit=9");
-    let before = cluster.good("config");
+    cluster.run_ok("cluster cib old.xml");
+    cluster.run_ok("property set batch-limit=9");
+    let before = cluster.run_ok("config");
     let unanswered = MISTAKES.lines().filter_map(|line| {
         let [words, code, way_out] = line.split(" | ").collect::<Vec<_>>()[..] else {
             panic!("{line}")
@@ -72,5 +72,5 @@ fn mistakes_get_an_error_code_and_advice() {
     });
     let unanswered: String = unanswered.collect();
     assert!(unanswered.is_empty(), "{unanswered}");
-    assert_eq!(cluster.good("config"), before);
+    assert_eq!(cluster.run_ok("config"), before);
 }

@@ -7,17 +7,17 @@ const DEVICE: &str = "stonith create bmc fence_rota_ipmi ip=127.0.0.1 username=u
 fn with_device(hosts: &str) -> Option<Cluster> {
     let cluster = Cluster::start()?;
     // The device is not started.
-    cluster.good("node standby n1 --force");
+    cluster.run_ok("node standby n1 --force");
     let port = rota_test_programs::own_port();
-    cluster.good(&format!("{DEVICE} ipport={port} pcmk_host_list={hosts}"));
+    cluster.run_ok(&format!("{DEVICE} ipport={port} pcmk_host_list={hosts}"));
     Some(cluster)
 }
 
 #[test]
 fn case_is_ignored() {
     let Some(cluster) = with_device("N1") else { return };
-    cluster.good("stonith level add 1 N1 bmc");
-    assert_eq!(cluster.good("stonith level verify"), "");
+    cluster.run_ok("stonith level add 1 N1 bmc");
+    assert_eq!(cluster.run_ok("stonith level verify"), "");
     let status = cluster.run("status").1;
     assert!(
         !status.contains("no fence device is configured for")
@@ -25,19 +25,21 @@ fn case_is_ignored() {
         "{status}"
     );
     for name in ["n1", "N1"] {
-        assert!(cluster.good(&format!("compat stonith_admin -l {name}")).contains("bmc"));
-        assert!(cluster.good(&format!("compat crm_mon -1 --node {name}")).contains("n1: standby"));
+        assert!(cluster.run_ok(&format!("compat stonith_admin -l {name}")).contains("bmc"));
+        assert!(
+            cluster.run_ok(&format!("compat crm_mon -1 --node {name}")).contains("n1: standby")
+        );
     }
-    cluster.bad("stonith fence N1 --cancel", "n1");
-    cluster.good("stonith level remove 1 target n1");
+    cluster.assert_fails("stonith fence N1 --cancel", "n1");
+    cluster.run_ok("stonith level remove 1 target n1");
 }
 
 #[test]
 fn a_level_or_host_list_that_matches_no_node_is_a_standing_warning() {
     let Some(cluster) = with_device("n2") else { return };
-    cluster.good("stonith level add 1 n1.example bmc --force");
-    cluster.good("stonith level add 1 regexp%^web bmc");
-    cluster.good("cluster cib c.xml");
+    cluster.run_ok("stonith level add 1 n1.example bmc --force");
+    cluster.run_ok("stonith level add 1 regexp%^web bmc");
+    cluster.run_ok("cluster cib c.xml");
     for words in ["status", "cluster verify --full", "cluster import --cib c.xml --dry-run"] {
         let said = cluster.run(words).1;
         for name in ["n2", "n1.example", "^web"] {
@@ -49,17 +51,17 @@ fn a_level_or_host_list_that_matches_no_node_is_a_standing_warning() {
 #[test]
 fn commands_match_node_names_without_case() {
     let Some(cluster) = super::shop() else { return };
-    cluster.good("node attribute N1 rack=N1");
-    assert!(cluster.good("node attribute N1").contains("n1: rack=N1"));
-    cluster.good("constraint location a prefers N1=5");
-    cluster.good("resource ban g N1");
-    let constraints = cluster.good("constraint location config nodes N1 --full");
+    cluster.run_ok("node attribute N1 rack=N1");
+    assert!(cluster.run_ok("node attribute N1").contains("n1: rack=N1"));
+    cluster.run_ok("constraint location a prefers N1=5");
+    cluster.run_ok("resource ban g N1");
+    let constraints = cluster.run_ok("constraint location config nodes N1 --full");
     assert!(
         constraints.contains("location-a-n1-5") && constraints.contains("cli-ban-g-on-n1"),
         "{constraints}"
     );
-    cluster.good("resource clear g N1");
-    assert!(!cluster.good("constraint --full").contains("cli-ban"));
+    cluster.run_ok("resource clear g N1");
+    assert!(!cluster.run_ok("constraint --full").contains("cli-ban"));
     for words in [
         "resource cleanup a node=N1",
         "resource failcount show a node=N1",
@@ -68,10 +70,13 @@ fn commands_match_node_names_without_case() {
         "compat crmadmin -S N1",
         "node standby N1 --force",
     ] {
-        cluster.good(words);
+        cluster.run_ok(words);
     }
-    assert!(cluster.good("status nodes").contains("Standby"));
-    cluster.bad("cluster link add n1=127.0.0.1:1 N1=127.0.0.1:2", "n1 is given two addresses");
-    cluster.bad("node standby N2", "N2");
-    cluster.good("cluster stop N1 --force");
+    assert!(cluster.run_ok("status nodes").contains("Standby"));
+    cluster.assert_fails(
+        "cluster link add n1=127.0.0.1:1 N1=127.0.0.1:2",
+        "n1 is given two addresses",
+    );
+    cluster.assert_fails("node standby N2", "N2");
+    cluster.run_ok("cluster stop N1 --force");
 }

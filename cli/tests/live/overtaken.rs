@@ -18,13 +18,13 @@ fn node_commands_succeed_during_permanent_attribute_writes() {
     let Some(cluster) = Cluster::start() else { return };
     // A large CIB makes the command lose every race.
     let ballast: Vec<String> = (0..600).map(|number| format!("ballast{number}=1")).collect();
-    cluster.good(&format!("resource defaults update {} --force", ballast.join(" ")));
+    cluster.run_ok(&format!("resource defaults update {} --force", ballast.join(" ")));
     let is_done = AtomicBool::new(false);
     let write = |name: &str| {
         let mut count = 0;
         while !is_done.load(Ordering::Relaxed) {
             count += 1;
-            cluster.good(&format!("compat crm_attribute -N n1 -l forever -n {name} -v {count}"));
+            cluster.run_ok(&format!("compat crm_attribute -N n1 -l forever -n {name} -v {count}"));
         }
         format!("{name}={count}")
     };
@@ -37,13 +37,13 @@ fn node_commands_succeed_during_permanent_attribute_writes() {
             ("node attribute n1 rack=7 row=2", "node attribute", "row=2", true),
             ("node utilization n1 cpu=4", "node utilization", "cpu=4", true),
         ] {
-            cluster.good(line);
-            assert_eq!(cluster.good(shown_by).contains(text), is_there, "{line}");
+            cluster.run_ok(line);
+            assert_eq!(cluster.run_ok(shown_by).contains(text), is_there, "{line}");
         }
         drop(done);
         writers.map(|writer| writer.join().unwrap())
     });
-    let shown = cluster.good("node attribute");
+    let shown = cluster.run_ok("node attribute");
     for last in written {
         assert!(shown.split_whitespace().any(|word| word == last), "{last} is lost: {shown}");
     }

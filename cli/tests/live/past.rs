@@ -5,12 +5,12 @@ use super::*;
 #[test]
 fn past_transition_can_be_replayed() {
     let Some(cluster) = Cluster::start() else { return };
-    cluster.good("resource create gone ocf:test:None --force --disabled --wait=60");
-    cluster.good("resource delete gone --force");
+    cluster.run_ok("resource create gone ocf:test:None --force --disabled --wait=60");
+    cluster.run_ok("resource delete gone --force");
     let deadline = Instant::now() + Duration::from_secs(30);
     // The history and the scheduler inputs are written asynchronously.
     let (plan, again) = loop {
-        let told = cluster.good("history transition gone_monitor_0");
+        let told = cluster.run_ok("history transition gone_monitor_0");
         let plan = told.split([' ', ',']).find(|word| word.contains('/')).unwrap_or_default();
         if let (0, again) = cluster.run(&format!("simulate --plan {plan} -I then.xml")) {
             break (plan.to_owned(), again);
@@ -19,10 +19,10 @@ fn past_transition_can_be_replayed() {
         std::thread::sleep(Duration::from_millis(50));
     };
     assert!(again.contains("probe gone on n1"), "{again}");
-    assert!(cluster.good("simulate --explain -x then.xml").contains("probe gone on n1"));
-    cluster.bad(&format!("simulate --plan {plan} -x then.xml"), "mutually exclusive");
-    cluster.bad("simulate --plan 99/1", "the input of transition 99/1");
-    cluster.bad("simulate --plan 7", "[usage] '7' is not a valid transition");
+    assert!(cluster.run_ok("simulate --explain -x then.xml").contains("probe gone on n1"));
+    cluster.assert_fails(&format!("simulate --plan {plan} -x then.xml"), "mutually exclusive");
+    cluster.assert_fails("simulate --plan 99/1", "the input of transition 99/1");
+    cluster.assert_fails("simulate --plan 7", "[usage] '7' is not a valid transition");
 }
 
 /// A change of each kind.
@@ -60,15 +60,15 @@ acl role create reader read xpath /cib";
 #[test]
 fn slow_every_kind_of_change_can_be_undone() {
     let Some(cluster) = shop() else { return };
-    let state = || cluster.good("config --show-secrets") + &cluster.good("resource status");
-    let newest = || cluster.good("history --changes --limit 1 --output-format json");
+    let state = || cluster.run_ok("config --show-secrets") + &cluster.run_ok("resource status");
+    let newest = || cluster.run_ok("history --changes --limit 1 --output-format json");
     let before = state();
     for change in CHANGES.lines() {
-        cluster.good(change);
-        cluster.good("wait 60");
+        cluster.run_ok(change);
+        cluster.run_ok("wait 60");
         assert_ne!(state(), before, "{change}");
         // The history is written asynchronously.
-        let epoch = cluster.good("cluster cib").split(" epoch=\"").nth(1).unwrap().to_owned();
+        let epoch = cluster.run_ok("cluster cib").split(" epoch=\"").nth(1).unwrap().to_owned();
         let epoch: u64 = epoch.split('"').next().unwrap().parse().unwrap();
         let deadline = Instant::now() + Duration::from_secs(30);
         let record = loop {
@@ -80,7 +80,7 @@ fn slow_every_kind_of_change_can_be_undone() {
             std::thread::sleep(Duration::from_millis(20));
         };
         let number = record["number"].as_str().unwrap();
-        let said = cluster.good(&format!("history undo {number} --yes --wait=60"));
+        let said = cluster.run_ok(&format!("history undo {number} --yes --wait=60"));
         assert!(said.contains("This would be changed:") && !said.contains("s3cret"), "{said}");
         assert_eq!(state(), before, "{change}: {said}");
     }
@@ -89,14 +89,13 @@ fn slow_every_kind_of_change_can_be_undone() {
 #[test]
 fn the_status_reports_a_history_that_cannot_be_opened() {
     let Some(mut cluster) = Cluster::start() else { return };
-    cluster.daemon.kill().unwrap();
-    cluster.daemon.wait().unwrap();
+    cluster.kill_daemon();
     let history = cluster.path("etc/state/history");
     let _ = std::fs::remove_dir_all(&history);
     std::fs::write(history, "not a directory").unwrap();
     let mut rotad = Command::new(rota_test_programs::rotad_beside(ROTA).unwrap());
     rotad.arg("--config").arg(cluster.path("etc")).stdout(Stdio::null()).stderr(Stdio::null());
-    cluster.daemon = rotad.spawn().unwrap();
+    cluster.daemon = Some(crate::fixture::Daemon(rotad.spawn().unwrap()));
     let deadline = Instant::now() + Duration::from_secs(30);
     while !cluster.run("status").1.contains("the history is unavailable on n1") {
         assert!(Instant::now() < deadline, "{}", cluster.run("status").1);

@@ -27,11 +27,11 @@ fn only_the_threads_that_commit_have_priority() {
     write_program(&agents.join("Nice"), &agent);
     let settings = format!("ocf_root = {:?}\n", ocf.path());
     let Some(cluster) = Cluster::with_settings(&settings) else { return };
-    cluster.good("property set stonith-enabled=false");
-    cluster.good("resource create r ocf:test:Nice --disabled --force --wait=60");
+    cluster.run_ok("property set stonith-enabled=false");
+    cluster.run_ok("resource create r ocf:test:Nice --disabled --force --wait=60");
     assert_eq!(fs::read_to_string(seen).unwrap(), "0\n");
 
-    let tasks = fs::read_dir(format!("/proc/{}/task", cluster.daemon.id())).unwrap();
+    let tasks = fs::read_dir(format!("/proc/{}/task", cluster.daemon_pid())).unwrap();
     let mut threads: Vec<_> = tasks.filter_map(|task| thread(&task.unwrap().path())).collect();
     assert!(threads.contains(&("planner".to_owned(), 0)), "{threads:?}");
     threads.retain(|(_, nice)| *nice != 0);

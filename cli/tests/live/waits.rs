@@ -10,24 +10,24 @@ fn timed_out_restart_leaves_no_bans() {
         return;
     }
     let Some(cluster) = Cluster::start() else { return };
-    cluster.good("property set stonith-enabled=false --force");
+    cluster.run_ok("property set stonith-enabled=false --force");
     let state = cluster.path("d.state");
-    cluster.good(&format!(
+    cluster.run_ok(&format!(
         "resource create d ocf:pacemaker:Dummy op_sleep=3 state={} --wait=60",
         state.display()
     ));
-    cluster.bad("resource restart d --wait=1", "The restart is cancelled");
-    assert!(!cluster.good("constraint --full").contains("cli-restart"));
-    cluster.good("wait --timeout=60");
-    assert!(cluster.good("resource status d").contains("Started n1"));
+    cluster.assert_fails("resource restart d --wait=1", "The restart is cancelled");
+    assert!(!cluster.run_ok("constraint --full").contains("cli-restart"));
+    cluster.run_ok("wait --timeout=60");
+    assert!(cluster.run_ok("resource status d").contains("Started n1"));
 
-    cluster.good("property set maintenance-mode=true");
-    cluster.bad("resource restart d", "'d' is unmanaged");
-    cluster.good("property set maintenance-mode=false");
-    cluster.good("history d");
+    cluster.run_ok("property set maintenance-mode=true");
+    cluster.assert_fails("resource restart d", "'d' is unmanaged");
+    cluster.run_ok("property set maintenance-mode=false");
+    cluster.run_ok("history d");
 
     assert!(state.exists(), "d runs");
-    cluster.good("resource delete d");
+    cluster.run_ok("resource delete d");
     assert!(!state.exists(), "what was deleted runs no more when the command has ended");
 }
 
@@ -39,7 +39,7 @@ fn resources_deleted_together_stop_in_order() {
         return;
     }
     let Some(cluster) = Cluster::start() else { return };
-    cluster.good("property set stonith-enabled=false --force");
+    cluster.run_ok("property set stonith-enabled=false --force");
     let state = |id: &str| cluster.path(id);
     let create = |id: &str, more: &str| {
         let state = state(id);
@@ -48,12 +48,12 @@ fn resources_deleted_together_stop_in_order() {
             state.display()
         )
     };
-    cluster.good(&create("volume", "--group storage"));
-    cluster.good(&create("mount", "op_sleep=1 --group storage"));
-    cluster.good(&create("web", ""));
-    cluster.good("constraint order storage then web");
+    cluster.run_ok(&create("volume", "--group storage"));
+    cluster.run_ok(&create("mount", "op_sleep=1 --group storage"));
+    cluster.run_ok(&create("web", ""));
+    cluster.run_ok("constraint order storage then web");
     std::thread::scope(|scope| {
-        let deleted = scope.spawn(|| cluster.good("resource delete storage"));
+        let deleted = scope.spawn(|| cluster.run_ok("resource delete storage"));
         while !deleted.is_finished() {
             let is_mounted = state("mount").exists();
             assert!(state("volume").exists() || !is_mounted, "the volume went first");
@@ -61,9 +61,9 @@ fn resources_deleted_together_stop_in_order() {
         }
     });
     assert!(!state("mount").exists() && !state("volume").exists());
-    cluster.good("resource unmanage web");
-    cluster.bad("resource delete web", "nothing has changed");
-    let left = cluster.good("resource config");
+    cluster.run_ok("resource unmanage web");
+    cluster.assert_fails("resource delete web", "nothing has changed");
+    let left = cluster.run_ok("resource config");
     assert!(!left.contains("storage") && !left.contains("volume"), "{left}");
 }
 
@@ -74,14 +74,13 @@ fn destroy_is_refused_while_resources_of_a_crashed_daemon_may_run() {
         return;
     }
     let Some(mut cluster) = Cluster::start() else { return };
-    cluster.good("property set stonith-enabled=false --force");
+    cluster.run_ok("property set stonith-enabled=false --force");
     let state = cluster.path("db.state").display().to_string();
-    cluster.good(&format!("resource create db ocf:pacemaker:Dummy state={state} --wait=60"));
-    cluster.daemon.kill().unwrap();
-    cluster.daemon.wait().unwrap();
-    cluster.bad("cluster destroy --yes --config etc", "may still be running: db. ");
+    cluster.run_ok(&format!("resource create db ocf:pacemaker:Dummy state={state} --wait=60"));
+    cluster.kill_daemon();
+    cluster.assert_fails("cluster destroy --yes --config etc", "may still be running: db. ");
     assert!(cluster.path("etc/rotad.toml").exists(), "its daemon can be started again");
-    cluster.good("cluster destroy --force --config etc");
+    cluster.run_ok("cluster destroy --force --config etc");
 }
 
 /// Waiting for an unrelated start or fencing would prolong the outage.
@@ -92,15 +91,15 @@ fn a_restart_waits_for_its_own_service_alone() {
         return;
     }
     let Some(cluster) = Cluster::start() else { return };
-    cluster.good("property set stonith-enabled=false --force");
+    cluster.run_ok("property set stonith-enabled=false --force");
     let make = |id: &str, more: &str| {
         let state = cluster.path(id);
         format!("resource create {id} ocf:pacemaker:Dummy state={} {more}", state.display())
     };
-    cluster.good(&make("d", "--wait=60"));
-    cluster.good(&make("slow", "op_sleep=15 op start timeout=120 op monitor timeout=60"));
-    assert!(cluster.good("resource restart d").contains("d runs on n1."));
-    cluster.bad("wait --timeout=1", "actions are still pending");
+    cluster.run_ok(&make("d", "--wait=60"));
+    cluster.run_ok(&make("slow", "op_sleep=15 op start timeout=120 op monitor timeout=60"));
+    assert!(cluster.run_ok("resource restart d").contains("d runs on n1."));
+    cluster.assert_fails("wait --timeout=1", "actions are still pending");
     // But `--wait` is for the whole cluster, as everywhere.
-    cluster.bad("resource restart d --wait=3", "actions are still pending");
+    cluster.assert_fails("resource restart d --wait=3", "actions are still pending");
 }

@@ -8,18 +8,23 @@ const TEST: &str = "--config-dir etc stonith watchdog test";
 fn the_watchdog_test_needs_a_device_and_a_confirmation() {
     let Some(cluster) = Cluster::start() else { return };
     std::fs::write(cluster.path("file"), "content").unwrap();
-    cluster.bad(&format!("{TEST} --force"), "name the watchdog device");
-    cluster.bad(&format!("{TEST} file"), "with --force");
-    cluster.bad("--config-dir etc stonith sbd watchdog test file --force", "not a watchdog device");
+    cluster.assert_fails(&format!("{TEST} --force"), "name the watchdog device");
+    cluster.assert_fails(&format!("{TEST} file"), "with --force");
+    cluster.assert_fails(
+        "--config-dir etc stonith sbd watchdog test file --force",
+        "not a watchdog device",
+    );
     assert_eq!(std::fs::read_to_string(cluster.path("file")).unwrap(), "content");
-    assert_eq!(cluster.good("stonith sbd watchdog list"), cluster.good("stonith watchdog list"));
+    assert_eq!(
+        cluster.run_ok("stonith sbd watchdog list"),
+        cluster.run_ok("stonith watchdog list")
+    );
 }
 
 #[test]
 fn the_watchdog_test_is_refused_while_resources_may_run() {
     let Some(mut cluster) = shop() else { return };
-    cluster.bad(&format!("{TEST} file --force"), "n1 runs a, b");
-    cluster.daemon.kill().unwrap();
-    cluster.daemon.wait().unwrap();
-    cluster.bad(&format!("{TEST} file --force"), "could not verify that no resources run");
+    cluster.assert_fails(&format!("{TEST} file --force"), "n1 runs a, b");
+    cluster.kill_daemon();
+    cluster.assert_fails(&format!("{TEST} file --force"), "could not verify that no resources run");
 }

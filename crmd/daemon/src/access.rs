@@ -174,5 +174,5 @@ async fn has_effects_outside_cib(inputs: &Inputs, change: &Change) -> bool {
 }
 
 fn tree(cib: &Cib) -> Result<Element, Status> {
-    Element::parse(&xml::write(cib)).map_err(Status::internal)
+    Element::from_xml(&xml::write(cib)).map_err(|error| Status::internal(error.to_string()))
 }

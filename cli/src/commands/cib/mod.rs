@@ -140,7 +140,7 @@ pub fn read(path: &str) -> Result<Vec<u8>, Error> {
 /// When it is invalid or has no configuration section.
 pub fn parse(path: &str, text: &[u8]) -> Result<Cib, Error> {
     let cib = xml::read(text).map_err(|error| Error::document(path, &error))?;
-    let root = Element::parse(&String::from_utf8_lossy(text));
+    let root = Element::from_xml(&String::from_utf8_lossy(text));
     let has_any = |root: Element| root.children.iter().any(|part| part.name == "configuration");
     if !root.is_ok_and(has_any) {
         return Err(Error::Document(format!(

@@ -58,8 +58,8 @@ impl Scope {
     /// # Errors
     /// When the configuration cannot be converted.
     pub fn write(self, cib: &Cib) -> Result<String, Error> {
-        let odd = |error: String| Error::Refused(format!("the configuration is invalid: {error}"));
-        let whole = Element::parse(&xml::write_config(&cib.config)).map_err(odd)?;
+        let odd = |error| Error::Refused(format!("the configuration is invalid: {error}"));
+        let whole = Element::from_xml(&xml::write_config(&cib.config)).map_err(odd)?;
         let part = match self.0 {
             "configuration" => Some(&whole),
             name => whole.children.iter().find(|child| child.name == name),
@@ -76,7 +76,7 @@ impl Scope {
         let refused = |error: String| Error::Refused(format!("{path}: {error}"));
         let text = String::from_utf8_lossy(text);
         let marked = text.split_once(MARK.0).and_then(|(_, rest)| rest.split_once(MARK.1));
-        let root = Element::parse(&text).map_err(refused)?;
+        let root = Element::from_xml(&text).map_err(|error| refused(error.to_string()))?;
         let is_whole = root.name == "cib";
         let wrapped = match self.0 {
             _ if is_whole => root,

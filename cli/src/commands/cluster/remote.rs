@@ -73,7 +73,7 @@ pub fn everywhere_within(connect: Duration, hosts: &[String], words: &[&str]) ->
 pub fn at_once(connect: Duration, hosts: &[Host<'_>], words: &[&str]) -> Vec<Answer> {
     let ask = |host: &Host<'_>| Answer {
         host: host.name.to_owned(),
-        said: ask(connect, host, words, ""),
+        said: ask(connect, host, words, "").map_err(|error| error.to_string()),
     };
     std::thread::scope(|scope| {
         let asked: Vec<_> = hosts.iter().map(|host| scope.spawn(move || ask(host))).collect();
@@ -86,12 +86,26 @@ pub fn at_once(connect: Duration, hosts: &[Host<'_>], words: &[&str]) -> Vec<Ans
 /// # Errors
 /// The error output, if the command fails or the host is unreachable.
 pub fn on(host: &Host<'_>, words: &[&str], input: &str) -> Result<String, String> {
-    ask(patience(), host, words, input)
+    ask(patience(), host, words, input).map_err(|error| error.to_string())
 }
 
-fn ask(connect: Duration, host: &Host<'_>, words: &[&str], input: &str) -> Result<String, String> {
+/// Why a command on another host failed.
+#[derive(Debug, thiserror::Error)]
+enum SshError {
+    #[error("could not run ssh: {0}")]
+    Spawn(#[from] std::io::Error),
+    #[error("{stderr}")]
+    Failed { stderr: String },
+}
+
+fn ask(
+    connect: Duration,
+    host: &Host<'_>,
+    words: &[&str],
+    input: &str,
+) -> Result<String, SshError> {
     match (ask_at(None, connect, host.name, words, input), host.address) {
-        (Err(why), Some(_)) if why.contains(UNKNOWN_NAME) => {
+        (Err(SshError::Failed { stderr }), Some(_)) if stderr.contains(UNKNOWN_NAME) => {
             ask_at(host.address, connect, host.name, words, input)
         }
         (said, _) => said,
@@ -104,13 +118,12 @@ fn ask_at(
     host: &str,
     words: &[&str],
     input: &str,
-) -> Result<String, String> {
+) -> Result<String, SshError> {
     // Batch mode never prompts for a password.
     let ssh = || format!("ssh -o BatchMode=yes -o ConnectTimeout={}", connect.as_secs().max(1));
     let shell = std::env::var(VARIABLE).unwrap_or_else(|_| ssh());
     let mut shell = shell.split_whitespace();
     let address = address.map(|address| format!("HostName={address}"));
-    let explain = |error: std::io::Error| format!("could not run ssh: {error}");
     let mut asked = Command::new(shell.next().unwrap_or("ssh"))
         .args(shell)
         .args(address.iter().flat_map(|address| ["-o", address.as_str()]))
@@ -119,13 +132,12 @@ fn ask_at(
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
-        .spawn()
-        .map_err(explain)?;
+        .spawn()?;
     if let Some(mut stdin) = asked.stdin.take() {
         // The command may exit without reading its input.
         let _ = stdin.write_all(input.as_bytes());
     }
-    let done = asked.wait_with_output().map_err(explain)?;
+    let done = asked.wait_with_output()?;
     let text = |said: &[u8]| String::from_utf8_lossy(said).trim().to_owned();
     if done.status.success() {
         return Ok(text(&done.stdout));
@@ -133,7 +145,7 @@ fn ask_at(
     // Strip the remote prefix and error code, since the caller adds its own.
     let said = text(&done.stderr);
     let coded = said.strip_prefix("rota: [").and_then(|rest| rest.split_once("] "));
-    Err(coded.map_or(said.as_str(), |(_, words)| words).to_owned())
+    Err(SshError::Failed { stderr: coded.map_or(said.as_str(), |(_, words)| words).to_owned() })
 }
 
 /// Prints each host's output.

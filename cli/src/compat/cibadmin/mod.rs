@@ -160,8 +160,8 @@ fn rewrite(command: &str) -> Outcome {
         }
         cib.header.validate_with = SCHEMA_NAME.into();
         cib.header.version.admin_epoch += 1;
-        root =
-            Element::parse(&rota_cib::xml::write(&cib)).map_err(|why| Failure::new(DATA, why))?;
+        root = Element::from_xml(&rota_cib::xml::write(&cib))
+            .map_err(|why| Failure::new(DATA, why.to_string()))?;
     }
     root.set("epoch", &(cib.header.version.epoch + 1).to_string());
     root.set("num_updates", "0");
@@ -183,7 +183,8 @@ fn no_such(source: &mut Source, call: &str) -> Failure {
 /// # Errors
 /// When it cannot be read.
 pub fn document(source: &mut Source) -> Result<Element, Failure> {
-    let mut root = Element::parse(&source.text()?).map_err(|why| Failure::new(DATA, why))?;
+    let mut root =
+        Element::from_xml(&source.text()?).map_err(|why| Failure::new(DATA, why.to_string()))?;
     // Monitoring tools expect a digit here.
     let digit = match root.get("have-quorum") {
         Some("true") => "1",
@@ -272,7 +273,7 @@ fn input(args: &Args) -> Result<Option<Element>, Failure> {
     } else {
         return Ok(None);
     };
-    let element = Element::parse(&text)
+    let element = Element::from_xml(&text)
         .map_err(|why| Failure::new(CONFIG, format!("Couldn't parse input: {why}")))?;
     Ok(Some(element))
 }
@@ -337,7 +338,7 @@ fn change(command: &str, args: &Args) -> Outcome {
 fn erase() -> Outcome {
     let mut source = Source::open()?;
     let old = document(&mut source)?;
-    let empty = Element::parse(EMPTY).map_err(|why| Failure::new(DATA, why))?;
+    let empty = Element::from_xml(EMPTY).map_err(|why| Failure::new(DATA, why.to_string()))?;
     let mut new = Element { attributes: old.attributes.clone(), ..empty };
     if source.client().is_some() {
         // A live cluster keeps its nodes and status.

@@ -83,7 +83,8 @@ pub fn xml(view: &View, document: &str, id: &str, expands: bool) -> Outcome {
         out!("{}", instance(one, text::SHOW));
     }
     out!("Resource XML:");
-    let root = rota_tree::Element::parse(document).map_err(|e| Failure::new(ERROR, e))?;
+    let root =
+        rota_tree::Element::from_xml(document).map_err(|e| Failure::new(ERROR, e.to_string()))?;
     let path =
         root.find(&|element| element.name != "lrm_resource" && element.get("id") == Some(leaf(id)));
     if let Some(found) = path.and_then(|path| root.at(&path)) {

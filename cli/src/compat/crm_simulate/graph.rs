@@ -166,7 +166,7 @@ mod tests {
             crmd="online" join="member" expected="member"/></status></cib>"#;
         let cib = rota_cib::xml::read(text.as_bytes()).unwrap();
         let plan = plan(&cib, rota_ids::WallTime(1_800_000_000), &Options::default());
-        let graph = Element::parse(&xml(&cib, &plan.graph)).unwrap();
+        let graph = Element::from_xml(&xml(&cib, &plan.graph)).unwrap();
         let path = "//synapse[inputs/trigger/rsc_op/@operation_key='a_monitor_0']/action_set\
                     /rsc_op[@operation='start'][@on_node='n1'][@on_node_uuid='7']\
                     /primitive[@id='a' and @class='ocf' and @provider='heartbeat']";

@@ -11,6 +11,7 @@ use rota_policy::{Options, Plan, simulate};
 
 use super::fail::{Failure, Outcome, USAGE};
 use super::source::{Source, read_known};
+use crate::error::Error;
 use crate::host::clock::now as clock;
 use crate::host::files::write_private;
 use modify::modify;
@@ -164,14 +165,14 @@ fn modified(cib: &mut Cib, request: &Request, now: WallTime) -> Result<Vec<Strin
 /// When an option or the CIB is invalid.
 pub fn prepared(
     args: &[String],
-    live: impl FnOnce() -> Result<Cib, String>,
-) -> Result<(Cib, WallTime), String> {
-    let words = |failure: Failure| failure.words;
+    live: impl FnOnce() -> Result<Cib, Error>,
+) -> Result<(Cib, WallTime), Error> {
+    let words = |failure: Failure| Error::Refused(failure.words);
     let request = Request::parse(args).map_err(words)?;
     if ["output", "graph", "dot"].iter().any(|option| request.args.has(option)) {
-        return Err(
-            "-O, -G and -D cannot be combined with --explain, --plan or --output-format".to_owned()
-        );
+        return Err(Error::Refused(
+            "-O, -G and -D cannot be combined with --explain, --plan or --output-format".to_owned(),
+        ));
     }
     let mut cib = match input(&request.args).map_err(words)? {
         Some(text) => read(&text).map_err(words)?,

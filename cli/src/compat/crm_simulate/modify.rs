@@ -7,6 +7,17 @@ use rota_policy::{Options, picture, simulate};
 
 use super::request::{Change, spec_of};
 
+/// Why a modification cannot be applied.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum ModifyError {
+    #[error("there is no node '{name}'")]
+    UnknownNode { name: String },
+    #[error("cannot read '{spec}' as RESOURCE_OPERATION_INTERVAL@NODE=RC")]
+    MalformedInjection { spec: String },
+    #[error("{spec}: {error}")]
+    Injection { spec: String, error: simulate::InjectError },
+}
+
 /// Whether there is such a node: also a remote one, or one inside of a container.
 fn is_node(cib: &Cib, name: &str, now: WallTime) -> bool {
     cib.config.nodes.iter().any(|node| node.uname == name) || {
@@ -16,8 +27,10 @@ fn is_node(cib: &Cib, name: &str, now: WallTime) -> bool {
 }
 
 /// Refuses an unknown node, so that a typo does not look like a harmless node failure.
-fn need(cib: &Cib, name: &str, now: WallTime) -> Result<(), String> {
-    is_node(cib, name, now).then_some(()).ok_or_else(|| format!("there is no node '{name}'"))
+fn need(cib: &Cib, name: &str, now: WallTime) -> Result<(), ModifyError> {
+    is_node(cib, name, now)
+        .then_some(())
+        .ok_or_else(|| ModifyError::UnknownNode { name: name.into() })
 }
 
 /// Adds the node if it is new.
@@ -31,7 +44,7 @@ fn add(cib: &mut Cib, name: &str, now: WallTime) {
 ///
 /// # Errors
 /// When it is invalid or names an unknown node.
-pub fn modify(cib: &mut Cib, change: &Change, now: WallTime) -> Result<String, String> {
+pub(super) fn modify(cib: &mut Cib, change: &Change, now: WallTime) -> Result<String, ModifyError> {
     let node = |cib: &mut Cib, name: &str, values: [&str; 4]| {
         simulate::set_node(cib, name, values);
     };
@@ -80,13 +93,14 @@ pub fn modify(cib: &mut Cib, change: &Change, now: WallTime) -> Result<String, S
             format!("Activating ticket {ticket}")
         }
         Change::Inject(spec) => {
-            let (key, node, rc) = spec_of(spec).ok_or_else(|| {
-                format!("cannot read '{spec}' as RESOURCE_OPERATION_INTERVAL@NODE=RC")
-            })?;
+            let (key, node, rc) = spec_of(spec)
+                .ok_or_else(|| ModifyError::MalformedInjection { spec: spec.clone() })?;
             need(cib, &node, now)?;
             let more = simulate::inject(cib, &key, &node, rc, now);
             let mut text = format!("Injecting {spec} into the configuration");
-            for line in more.map_err(|e| format!("{spec}: {e}"))? {
+            for line in
+                more.map_err(|error| ModifyError::Injection { spec: spec.clone(), error })?
+            {
                 text.push_str("\n  * ");
                 text.push_str(&line);
             }

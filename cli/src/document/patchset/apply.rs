@@ -111,13 +111,13 @@ mod tests {
     fn patch_applies_only_to_its_base_version() {
         let patch = "<diff format=\"2\"><version><source admin_epoch=\"0\" epoch=\"5\" \
                      num_updates=\"2\"/></version><change operation=\"delete\" path=\"/cib/a\"/></diff>";
-        let patch = Element::parse(patch).unwrap();
+        let patch = Element::from_xml(patch).unwrap();
         for (version, expected) in [
             ("epoch=\"5\" num_updates=\"2\"", Ok(())),
             ("epoch=\"5\" num_updates=\"3\"", Err(Refused::Newer)),
             ("epoch=\"4\" num_updates=\"9\"", Err(Refused::Older)),
         ] {
-            let mut document = Element::parse(&format!("<cib {version}><a/></cib>")).unwrap();
+            let mut document = Element::from_xml(&format!("<cib {version}><a/></cib>")).unwrap();
             assert_eq!(apply(&mut document, &patch), expected, "{version}");
             assert_eq!(document.children.is_empty(), expected.is_ok());
         }
@@ -125,7 +125,7 @@ mod tests {
 
     #[test]
     fn inapplicable_patches_are_refused() {
-        let mut document = Element::parse("<cib><a id=\"1\"/></cib>").unwrap();
+        let mut document = Element::from_xml("<cib><a id=\"1\"/></cib>").unwrap();
         for change in [
             "<change operation=\"create\" path=\"/cib\"><a id=\"1\"/></change>",
             "<change operation=\"create\" path=\"/cib/b\"><c/></change>",
@@ -135,10 +135,10 @@ mod tests {
             "<change operation=\"turn\" path=\"/cib/a\"/>",
             "<change operation=\"delete\"/>",
         ] {
-            let diff = Element::parse(&format!("<diff format=\"2\">{change}</diff>")).unwrap();
+            let diff = Element::from_xml(&format!("<diff format=\"2\">{change}</diff>")).unwrap();
             assert!(apply(&mut document, &diff).is_err(), "{change}");
         }
-        let old = Element::parse("<diff format=\"1\"/>").unwrap();
+        let old = Element::from_xml("<diff format=\"1\"/>").unwrap();
         assert_eq!(apply(&mut document, &old), Err(Refused::Format));
     }
 }

@@ -20,10 +20,25 @@ use crate::inputs::{Input, Inputs};
 use crate::peer::connections::Peers;
 use rota_host::clock::now;
 
+/// Why the ARP reachability check is unavailable.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+enum ArpCheckError {
+    #[error("there is no fence device, or a fence device has no 'ip' parameter")]
+    NoDeviceAddress,
+    #[error("a fence device does not resolve to exactly one IPv4 address")]
+    UnresolvedDevice,
+    #[error("the other node did not reply")]
+    PeerUnreachable,
+    #[error("the fence devices and both nodes are not on one Ethernet segment")]
+    DifferentSegments,
+    #[error("a fence device or the other node does not answer ARP")]
+    NoArpReply,
+    #[error("rotad is shutting down")]
+    ShuttingDown,
+}
+
 /// Addresses can change without notice.
 const DRY_RUN_INTERVAL: Duration = Duration::from_secs(5);
-
-const SILENT: &str = "a fence device or the other node does not answer ARP";
 
 /// The addresses to check.
 #[derive(Clone)]
@@ -99,10 +114,9 @@ impl ArpCheck {
             let Ok(found) = timeout(DRY_RUN_INTERVAL, dry_run(&peers, peer, sight)).await else {
                 continue;
             };
-            let result = found
-                .as_ref()
-                .map_err(|why| *why)
-                .and_then(|targets| targets.all_replied_at.map(drop).ok_or(SILENT));
+            let result = found.as_ref().map_err(|why| *why).and_then(|targets| {
+                targets.all_replied_at.map(drop).ok_or(ArpCheckError::NoArpReply)
+            });
             match result {
                 _ if logged.replace(result) == Some(result) => {}
                 Ok(()) => {
@@ -124,32 +138,28 @@ impl ArpCheck {
     }
 }
 
-async fn dry_run(peers: &Peers, peer: NodeId, sight: Sight) -> Result<Targets, &'static str> {
+async fn dry_run(peers: &Peers, peer: NodeId, sight: Sight) -> Result<Targets, ArpCheckError> {
     let named = move || addresses(&fences::devices(&sight.state, now().wall, &sight.zone));
     let named = spawn_blocking(named).await.ok().flatten().filter(|named| !named.is_empty());
-    let named = named.ok_or("there is no fence device, or a fence device has no 'ip' parameter")?;
+    let named = named.ok_or(ArpCheckError::NoDeviceAddress)?;
     let mut devices = BTreeSet::new();
     for name in &named {
-        devices.insert(
-            resolve(name)
-                .await
-                .ok_or("a fence device does not resolve to exactly one IPv4 address")?,
-        );
+        devices.insert(resolve(name).await.ok_or(ArpCheckError::UnresolvedDevice)?);
     }
     let request = NeighbourRequest { of: devices.iter().copied().map(Into::into).collect() };
     let reply = async { peers.connect(peer).await?.neighbour(request).await };
-    let reply = reply.await.map_err(|_| "the other node did not reply")?.into_inner();
-    let not_adjacent = "the fence devices and both nodes are not on one Ethernet segment";
+    let reply = reply.await.map_err(|_| ArpCheckError::PeerUnreachable)?.into_inner();
+    let not_adjacent = ArpCheckError::DifferentSegments;
     let other = reply.address.map(Ipv4Addr::from).filter(|other| !devices.contains(other));
     let all: Vec<Ipv4Addr> = devices.iter().copied().chain([other.ok_or(not_adjacent)?]).collect();
     let called = spawn_blocking(move || {
         let mut segment = Segment::of(&all).ok_or(not_adjacent)?;
         let counts = (0..ROUNDS).filter_map(|_| Some(segment.call(&all).ok()?.len()));
-        let most = counts.max().filter(|most| *most > 0).ok_or(SILENT)?;
+        let most = counts.max().filter(|most| *most > 0).ok_or(ArpCheckError::NoArpReply)?;
         let all_replied_at = (most == all.len()).then(Instant::now);
         Ok(Targets { peer, named, devices, all, all_replied_at })
     });
-    called.await.map_err(|_| "rotad is shutting down")?
+    called.await.map_err(|_| ArpCheckError::ShuttingDown)?
 }
 
 /// A device with several addresses might be reachable by one that is not checked.

@@ -12,6 +12,46 @@ use rota_settings::Settings;
 
 use rota_host::clock::now;
 
+/// Why the watchdog could not be armed.
+#[derive(Debug, thiserror::Error)]
+enum ArmError {
+    #[error(
+        "rotad runs with a non-default run_dir, so the watchdog device must be set in rotad.toml (watchdog \
+         = \"…\")"
+    )]
+    NotConfigured,
+    #[error("{0}: {1}")]
+    Device(PathBuf, DeviceError),
+}
+
+/// What is wrong with a watchdog device or its driver.
+#[derive(Debug, thiserror::Error)]
+enum DeviceError {
+    #[error(
+        "the watchdog driver has nowayout set, so it cannot be disarmed and would reset the host after 'rota \
+         cluster stop'"
+    )]
+    NoWayOut,
+    #[error("no such device; load its driver (ipmi_watchdog, iTCO_wdt, softdog …)")]
+    NotFound,
+    #[error("the device is in use by another program, such as sbd or systemd (RuntimeWatchdogSec)")]
+    Busy,
+    #[error("not a watchdog device ({0})")]
+    NotAWatchdog(nix::Error),
+    #[error("could not read the action of ipmi_watchdog: {0}")]
+    UnreadableIpmiAction(io::Error),
+    #[error("ipmi_watchdog has action={0}; load it with action=reset")]
+    WrongIpmiAction(String),
+    #[error(
+        "the watchdog driver would not reset the host if rotad crashed, because it lacks magic close support"
+    )]
+    NoMagicClose,
+    #[error(transparent)]
+    SetTimeout(nix::Error),
+    #[error(transparent)]
+    Io(#[from] io::Error),
+}
+
 /// A watchdog without it is stopped by a daemon that dies.
 const HAS_MAGIC_CLOSE: u32 = 0x0100;
 
@@ -54,7 +94,7 @@ impl Watchdog {
         if now().moment > until {
             return None;
         }
-        let fed = self.arm(timeout_s).map_err(Text::from);
+        let fed = self.arm(timeout_s).map_err(|error| Text::from(error.to_string()));
         if self.reported.as_ref() == Some(&fed) {
             return None;
         }
@@ -81,44 +121,36 @@ impl Watchdog {
         }
     }
 
-    fn arm(&mut self, wanted: u32) -> Result<u32, String> {
-        let path = self.path.as_deref().ok_or(
-            "rotad runs with a non-default run_dir, so the watchdog device must be set in rotad.toml (watchdog \
-             = \"…\")",
-        )?;
-        let explain = |why: String| format!("{}: {why}", path.display());
+    fn arm(&mut self, wanted: u32) -> Result<u32, ArmError> {
+        let path = self.path.as_deref().ok_or(ArmError::NotConfigured)?;
+        let explain = |error: DeviceError| ArmError::Device(path.to_owned(), error);
         let open = match &mut self.open {
             Some(open) => open,
             None => self.open.insert(open(path).map_err(explain)?),
         };
         // Feed it first: it is armed even if its timeout cannot be set.
-        open.file.write_all(b"\0").map_err(|error| explain(error.to_string()))?;
+        open.file.write_all(b"\0").map_err(|error| explain(error.into()))?;
         if let Some((_, actual)) = open.timeout.filter(|(requested, _)| *requested == wanted) {
             return Ok(actual);
         }
-        let actual = set_timeout(&open.file, wanted).map_err(|error| explain(error.to_string()))?;
+        let actual =
+            set_timeout(&open.file, wanted).map_err(DeviceError::SetTimeout).map_err(explain)?;
         open.timeout = Some((wanted, actual));
         Ok(actual)
     }
 }
 
-fn open(path: &Path) -> Result<Open, String> {
+fn open(path: &Path) -> Result<Open, DeviceError> {
     if cannot_be_stopped(path) {
-        return Err("the watchdog driver has nowayout set, so it cannot be disarmed and would reset the host after 'rota \
-         cluster stop'"
-            .into());
+        return Err(DeviceError::NoWayOut);
     }
     let mut file =
         OpenOptions::new().write(true).open(path).map_err(|error| match error.kind() {
-            io::ErrorKind::NotFound => {
-                "no such device; load its driver (ipmi_watchdog, iTCO_wdt, softdog …)".into()
-            }
-            io::ErrorKind::ResourceBusy => {
-                "the device is in use by another program, such as sbd or systemd (RuntimeWatchdogSec)".into()
-            }
-            _ => error.to_string(),
+            io::ErrorKind::NotFound => DeviceError::NotFound,
+            io::ErrorKind::ResourceBusy => DeviceError::Busy,
+            _ => error.into(),
         })?;
-    let info = info(&file).map_err(|error| format!("not a watchdog device ({error})"))?;
+    let info = info(&file).map_err(DeviceError::NotAWatchdog)?;
     if let Err(why) = check_driver(&info, Path::new(IPMI_PARAMETERS)) {
         // Opening it has armed it.
         let _ = file.write_all(b"V");
@@ -134,24 +166,22 @@ fn open(path: &Path) -> Result<Open, String> {
 }
 
 /// Checks that the driver resets the host, also after the daemon has died.
-fn check_driver(info: &Info, ipmi_parameters: &Path) -> Result<(), String> {
+fn check_driver(info: &Info, ipmi_parameters: &Path) -> Result<(), DeviceError> {
     // ipmi_watchdog implements magic close without reporting it, and can be configured to do nothing.
     if info.identity.starts_with(b"IPMI\0") {
         let action = std::fs::read_to_string(ipmi_parameters.join("action"))
-            .map_err(|error| format!("could not read the action of ipmi_watchdog: {error}"))?;
+            .map_err(DeviceError::UnreadableIpmiAction)?;
         // `cannot_be_stopped` misses it beside a second watchdog driver.
         if is_set(&ipmi_parameters.join("nowayout")) {
             tracing::warn!("ipmi_watchdog has nowayout set: stopping rotad will reset the host");
         }
         return match action.trim() {
             "reset" | "power_cycle" | "power_off" => Ok(()),
-            other => Err(format!("ipmi_watchdog has action={other}; load it with action=reset")),
+            other => Err(DeviceError::WrongIpmiAction(other.into())),
         };
     }
     if info.options & HAS_MAGIC_CLOSE == 0 {
-        return Err(
-            "the watchdog driver would not reset the host if rotad crashed, because it lacks magic close support".into()
-        );
+        return Err(DeviceError::NoMagicClose);
     }
     Ok(())
 }
@@ -249,7 +279,7 @@ int ioctl(int fd, unsigned long request, int *value) {
     fn the_pretimeout_is_disabled() {
         if let Some(path) = std::env::var_os("ROTA_TEST_WATCHDOG") {
             let mut watchdog = Watchdog { path: Some(path.into()), open: None, reported: None };
-            return assert_eq!(watchdog.arm(12), Ok(12));
+            return assert_eq!(watchdog.arm(12).unwrap(), 12);
         }
         let dir = tempfile::tempdir().unwrap();
         let [source, driver, device] =

@@ -208,8 +208,19 @@ async fn re_execute(daemon: &Daemon, is_stopping: &AtomicBool, reload: &Reload) 
     why
 }
 
+/// Why the installed binary cannot take over.
+#[derive(Debug, thiserror::Error)]
+enum SuccessorError {
+    #[error("{output}")]
+    CheckFailed { output: String },
+    #[error(transparent)]
+    Spawn(#[from] std::io::Error),
+    #[error("'rotad check' timed out after {} s", CHECK_TIMEOUT.as_secs())]
+    TimedOut,
+}
+
 /// Runs `rotad check` with the binary on disk. Releases without `--understands` fail it.
-async fn check_successor(level: u32) -> Result<(), String> {
+async fn check_successor(level: u32) -> Result<(), SuccessorError> {
     let mut check = {
         let mut args = std::env::args_os();
         let mut check = tokio::process::Command::new(args.next().unwrap_or_default());
@@ -221,10 +232,12 @@ async fn check_successor(level: u32) -> Result<(), String> {
         Ok(Ok(done)) if done.status.success() => Ok(()),
         Ok(Ok(done)) => {
             let output = [done.stdout, done.stderr].concat();
-            Err(String::from_utf8_lossy(&output).trim().to_owned())
+            Err(SuccessorError::CheckFailed {
+                output: String::from_utf8_lossy(&output).trim().to_owned(),
+            })
         }
-        Ok(Err(error)) => Err(error.to_string()),
-        Err(_) => Err(format!("'rotad check' timed out after {} s", CHECK_TIMEOUT.as_secs())),
+        Ok(Err(error)) => Err(error.into()),
+        Err(_) => Err(SuccessorError::TimedOut),
     }
 }
 

@@ -9,7 +9,7 @@ use rota_ids::WallTime;
 
 pub use crate::date::date_text;
 pub use execute::{Failures, execute};
-pub use modify::{forget_node, inject, set_node, set_ticket};
+pub use modify::{InjectError, forget_node, inject, set_node, set_ticket};
 
 use crate::asked::Options;
 use crate::facts::state;
