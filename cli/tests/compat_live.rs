@@ -1,7 +1,7 @@
 //! The compat tools against a real daemon: a cluster of one node, and the shell library that all
 //! OCF agents use.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 

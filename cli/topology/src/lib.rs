@@ -9,6 +9,7 @@
 mod catalog;
 pub mod check;
 mod command;
+mod compat;
 mod example;
 mod files;
 mod mistake;

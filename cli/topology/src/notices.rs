@@ -4,7 +4,8 @@ use std::fmt;
 
 use rota_oslo_config::Config;
 
-use crate::files::{File, is_from_earlier_release};
+use crate::compat::is_from_earlier_release;
+use crate::files::File;
 use crate::places::{Job, Places, role_name};
 use crate::spec::{Kind, QueueType, Sst};
 
