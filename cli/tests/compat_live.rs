@@ -2,8 +2,7 @@
 //! OCF agents use.
 
 use std::path::Path;
-use std::process::{Child, Command, Stdio};
-use std::time::{Duration, Instant};
+use std::process::Command;
 
 use rota_test_programs::skip;
 

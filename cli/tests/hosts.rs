@@ -6,13 +6,11 @@ mod timing;
 mod two_nodes;
 mod views;
 
-use std::os::unix::process::CommandExt as _;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
 use nix::sys::signal::{Signal, kill};
-use nix::unistd::Pid;
 use rota_test_programs::skip;
 use rota_test_programs::write_program;
 
