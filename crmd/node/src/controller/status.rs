@@ -16,36 +16,35 @@ use crate::protocol::doings::{Doings, Going};
 use crate::protocol::message::Message;
 use crate::state::ClusterState;
 
+/// What the DC is waiting for. The released peer message and status report carry it as text.
+#[derive(Debug, thiserror::Error)]
+enum PendingWork {
+    #[error("waiting for {node} to report its in-flight actions")]
+    Handshake { node: NodeName },
+    #[error("the scheduler is still computing a transition")]
+    Scheduling,
+    #[error("fencing of {target}")]
+    Fencing { target: NodeName },
+    #[error(
+        "{key} (waiting: this action is ordered after a resource that ran on {node}, which is unreachable)"
+    )]
+    AwaitsLostNode { key: Text, node: NodeName },
+    #[error("{key} ({delay})")]
+    Throttled { key: Text, delay: String },
+    #[error("{key} (waiting for other actions)")]
+    AwaitsActions { key: Text },
+    #[error("{0}")]
+    NotAdmitted(Text),
+}
+
 impl Controller {
     /// The pending work, except for fencing, which the fencer reports.
     pub fn doings(&self, state: &ClusterState) -> Doings {
-        let mut others: Vec<Text> = Vec::new();
-        for node in self.handshake.unanswered_nodes() {
-            let name = state.name_of(*node).map_or_else(String::new, ToString::to_string);
-            others.push(format!("waiting for {name} to report its in-flight actions").into());
-        }
-        if self.scheduling.is_slow() {
-            others.push("the scheduler is still computing a transition".into());
-        }
-        for (target, action) in self.transitions.fencing_in_flight() {
-            others.push(because(
-                format!("fencing of {target}"),
-                self.transitions.reasons().of(action),
-            ));
-        }
-        let missed = LostDependencies::new(&self.health.lost, self.transitions.relations(), state);
-        for action in self.transitions.current_executor().into_iter().flat_map(Executor::waiting) {
-            others.extend(self.waiting(
-                action,
-                missed.blocking_node(action),
-                self.transitions.reasons().of(action),
-            ));
-        }
-        // Reasons belong to the current transition, so an older action would get the wrong one.
-        for action in self.transitions.remainders().flat_map(|(_, executor)| executor.waiting()) {
-            others.extend(self.waiting(action, missed.blocking_node(action), None));
-        }
-        others.extend(self.dispatcher.refusals().filter(|_| !self.is_idle()).cloned());
+        let others = self
+            .pending_work(state)
+            .into_iter()
+            .map(|(work, reason)| because(work.to_string(), reason))
+            .collect();
         let orders = self.requests.iter().map(|request| going(request, state)).collect();
         Doings {
             orders,
@@ -53,6 +52,38 @@ impl Controller {
             fencing: Vec::new(),
             refused: self.transitions.rejection_warning().cloned(),
         }
+    }
+
+    /// The work that is not an action request in flight, each with the scheduler's reason.
+    fn pending_work(&self, state: &ClusterState) -> Vec<(PendingWork, Option<&Text>)> {
+        let (mut pending, reasons) = (Vec::new(), self.transitions.reasons());
+        for node in self.handshake.unanswered_nodes() {
+            let node = state.name_of(*node).cloned().unwrap_or_else(|| "".into());
+            pending.push((PendingWork::Handshake { node }, None));
+        }
+        if self.scheduling.is_slow() {
+            pending.push((PendingWork::Scheduling, None));
+        }
+        for (target, action) in self.transitions.fencing_in_flight() {
+            pending.push((PendingWork::Fencing { target: target.clone() }, reasons.of(action)));
+        }
+        let current = self.transitions.current_executor().into_iter().flat_map(Executor::waiting);
+        let current = current.map(|action| (action, reasons.of(action)));
+        // Reasons belong to the current transition, so an older action would get the wrong one.
+        let older = self.transitions.remainders().flat_map(|(_, executor)| executor.waiting());
+        let lost = LostDependencies::new(&self.health.lost, self.transitions.relations(), state);
+        for (action, reason) in current.chain(older.map(|action| (action, None))) {
+            let Some(key) = cib::action_key(action) else { continue };
+            let work = match (lost.blocking_node(action), self.throttle.describe_delay(action)) {
+                (Some(node), _) => PendingWork::AwaitsLostNode { key, node: node.clone() },
+                (None, Some(delay)) => PendingWork::Throttled { key, delay },
+                (None, None) => PendingWork::AwaitsActions { key },
+            };
+            pending.push((work, reason));
+        }
+        let refusals = self.dispatcher.refusals().filter(|_| !self.is_idle());
+        pending.extend(refusals.map(|refusal| (PendingWork::NotAdmitted(refusal.clone()), None)));
+        pending
     }
 
     /// Sends a non-empty transition to the members, for their histories.
@@ -83,25 +114,6 @@ impl Controller {
             Effect::Peer { to: *to, message }
         }));
         desk.todo.push(Effect::Log(Logged::Planned { dc: dc.clone(), plan: Box::new(plan) }));
-    }
-
-    fn waiting(
-        &self,
-        action: &Action,
-        missed: Option<&NodeName>,
-        why: Option<&Text>,
-    ) -> Option<Text> {
-        let key = cib::action_key(action)?;
-        let missed = missed.map(|node| {
-            format!(
-                "waiting: this action is ordered after a resource that ran on {node}, which is unreachable"
-            )
-        });
-        let what = match missed.or_else(|| self.throttle.describe_delay(action)) {
-            Some(brake) => format!("{key} ({brake})"),
-            None => format!("{key} (waiting for other actions)"),
-        };
-        Some(because(what, why))
     }
 
     /// Whether the current transition replaces one that the checker rejected.

@@ -25,8 +25,8 @@ pub(super) fn stands_still(sight: &Sight) -> Option<Warning> {
         member.is_some_and(|member| !sight.hearing.rows.contains_key(&member.id))
     };
     let away: Vec<NodeName> = sight.state.keys_wait_for().into_iter().filter(is_away).collect();
-    let first = away.first()?.clone();
-    Some(Warning::KeyRotationWaiting { first, nodes: away })
+    let first_node = away.first()?.clone();
+    Some(Warning::KeyRotationWaiting { first_node, nodes: away })
 }
 
 /// A warning if no rotation followed a node's removal, because the daemon that held the new keys in memory exited too

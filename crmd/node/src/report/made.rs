@@ -305,6 +305,7 @@ fn fencing_history(state: &ClusterState) -> Vec<FencingReport> {
                 Outcome::Proven(proof) => format!("fenced: {}", state.proof_in_words(proof)).into(),
                 Outcome::TurnedOn => "powered on again".into(),
                 Outcome::OnFailed { why } => format!("power-on failed: {why}").into(),
+                // The `crm_mon` of release f44fe766 matches this prefix.
                 Outcome::Exhausted { why } => format!("all fence devices failed: {why}").into(),
                 Outcome::Withdrawn => "cancelled".into(),
             };

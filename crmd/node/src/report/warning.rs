@@ -150,10 +150,10 @@ pub(super) enum Warning {
     DifferentHardware { node: NodeName },
     #[error(
         "the key rotation is waiting for {}: until then the old keys stay valid, also on removed hosts. It \
-         resumes when the node rejoins; if the node is permanently lost, run 'rota cluster node remove {first}'",
+         resumes when the node rejoins; if the node is permanently lost, run 'rota cluster node remove {first_node}'",
         Names(.nodes)
     )]
-    KeyRotationWaiting { first: NodeName, nodes: Vec<NodeName> },
+    KeyRotationWaiting { first_node: NodeName, nodes: Vec<NodeName> },
     #[error("{node} was removed but still has valid cluster keys: run 'rota cluster keys rotate'")]
     RemovedNodeHasKeys { node: NodeName },
     #[error(
