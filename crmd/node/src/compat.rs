@@ -8,7 +8,8 @@ use rota_ids::{NodeId, NodeName, Text};
 use rota_replica::{LogStore, Members};
 
 use crate::controller::Controller;
-use crate::node::Node;
+use crate::event::{Effect, Now, Told};
+use crate::node::{Error, Node};
 use crate::state::ClusterState;
 
 /// The default of `cluster-recheck-interval`. [`rota_policy::recheck_interval`] gives the
@@ -16,6 +17,24 @@ use crate::state::ClusterState;
 pub const RECHECK: Duration = Duration::from_secs(15 * 60);
 
 impl<S: LogStore> Node<S> {
+    /// [`Self::flush_effects`], with the refusals as effects without their kinds.
+    ///
+    /// # Errors
+    /// Every error is fatal for the node.
+    pub fn flush(&mut self, now: Now) -> Result<Vec<Effect>, Error> {
+        let effects = self.flush_effects(now)?;
+        let refusals = self.take_refusals().into_iter();
+        Ok(refusals
+            .map(|(request, it)| Effect::Tell { request, told: Told::Refused(it.message) })
+            .chain(effects)
+            .collect())
+    }
+
+    /// The executor of a cluster below feature level 31; idle from then on.
+    pub fn local(&self) -> &crate::legacy::local::Local {
+        self.execution().legacy_executor()
+    }
+
     /// Why a resource is stopped or blocked: its entry in [`Self::stuck`].
     pub fn why_stuck(&self, resource: &Text) -> Option<Text> {
         self.stuck().remove(resource)

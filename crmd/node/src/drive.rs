@@ -48,7 +48,10 @@ pub fn round(edges: &mut impl Edges) -> Result<(), Error> {
     let early = edges.node().map(|node| node.early(now));
     carry_out(edges, early.unwrap_or_default());
     while let Some(node) = edges.node() {
-        let (effects, has_more) = (node.flush(now)?, node.has_more());
+        let (effects, has_more) = (node.flush_effects(now)?, node.has_more());
+        for (request, refusal) in node.take_refusals() {
+            edges.refuse(request, refusal);
+        }
         carry_out(edges, effects);
         if !has_more {
             break;

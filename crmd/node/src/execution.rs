@@ -1,219 +1,435 @@
 //! This node's executor, its fencing token, and their state across restarts of the daemon.
 
-mod memory;
-pub(crate) mod minority;
+mod connections;
+mod runtime_state;
 mod stopping;
+mod table_backend;
 
 use std::collections::BTreeSet;
 
-use rota_executor::order::{Order, Token};
-use rota_executor::{Executor, OperationResult};
-use rota_ids::{Incarnation, Moment, NodeId, NodeName, Text};
+use rota_executor::OperationResult;
+use rota_executor::order::{Order, OrderId, OrderTask, Token};
+use rota_ids::{Moment, NodeId, Text};
 use rota_instance::{Op, ProbeCause};
-use rota_transition::ResourceOp;
+use rota_replica::LogStore;
+use rota_transition::{Graph, ResourceOp};
 
-use crate::event::{AgentOutcome, Effect, Now, RunId};
-use crate::legacy;
-use crate::protocol::entry::{Entry, ExecutorEvent};
+use crate::context::Context;
+use crate::event::{AgentOutcome, Effect, RunId};
+use crate::fencing::Kept;
+use crate::limits::REMEMBERED_ORDERS;
+use crate::protocol::entry::{Entry, Proposal};
+use crate::protocol::message::Message;
 use crate::state::ClusterState;
-use crate::table::{Key, Table};
-pub(crate) use stopping::schedule_alone;
+use crate::story::Story;
+use crate::table::Key;
+use crate::{cib, controller, legacy};
+use runtime_state::RuntimeState;
+use table_backend::TableBackend;
 
-/// Runs agents: through the executor once the instance table is active, and through the legacy
-/// executor before that. The one that is not in charge is empty.
+pub(crate) use stopping::schedule_alone;
+pub(crate) use table_backend::Conditions;
+
+/// Runs agents on this node.
 pub(crate) struct Execution {
-    name: NodeName,
-    incarnation: Incarnation,
-    executor: Option<Executor>,
-    pub legacy: legacy::Execution,
-    /// Requests of a DC with an older token are refused.
-    token: Token,
-    /// Why the next registration has to ask for probes.
-    reprobe: Option<ProbeCause>,
-    is_unsaved: bool,
+    backend: Backend,
+    /// The latest requests with a committed result. A lagging node may still report them as in flight.
+    completed_requests: BTreeSet<OrderId>,
+}
+
+enum Backend {
+    /// The instance table is active. The retired executor runs nothing; the released API exposes it.
+    Table(Box<TableBackend>, Box<legacy::local::Local>),
+    Legacy(Box<legacy::Execution>),
+}
+
+/// What to do with a request that the DC has sent directly.
+pub(crate) enum Disposition {
+    Ignore,
+    HoldForLease,
+    ShutDown,
+    Execute,
+}
+
+/// Calls a method that both backends have.
+macro_rules! on_backend {
+    ($backend:expr, $($call:tt)*) => {
+        match $backend {
+            Backend::Table(backend, _) => backend.$($call)*,
+            Backend::Legacy(backend) => backend.$($call)*,
+        }
+    };
+}
+
+impl Backend {
+    fn from_table(backend: TableBackend, cx: &Context<impl LogStore>) -> Self {
+        let retired = legacy::Execution::retired(backend.newest_token(), cx);
+        Self::Table(Box::new(backend), Box::new(retired))
+    }
 }
 
 impl Execution {
-    pub const fn executor(&self) -> Option<&Executor> {
-        self.executor.as_ref()
+    /// Continues from the saved runtime state, if it belongs to this cluster. Returns the saved power-ons too.
+    pub fn load(cx: &mut Context<impl LogStore>) -> (Self, Kept) {
+        let (backend, power_ons) = match cx.config.memory.as_deref().and_then(RuntimeState::decode)
+        {
+            Some(saved) if saved.cluster == cx.config.cluster => {
+                let power_ons = saved.power_ons.clone().into_owned();
+                (Backend::from_table(TableBackend::from_saved(saved, cx), cx), power_ons)
+            }
+            Some(foreign) => {
+                let running = foreign.running.into_keys().collect();
+                cx.log(Story::OtherMemory { node: cx.config.name.clone(), running });
+                (Backend::Legacy(Box::new(legacy::Execution::new(None, cx))), Kept::default())
+            }
+            None => {
+                let (backend, power_ons) = legacy::Execution::load(cx);
+                (Backend::Legacy(Box::new(backend)), power_ons)
+            }
+        };
+        (Self { backend, completed_requests: BTreeSet::new() }, power_ons)
     }
 
-    pub const fn executor_mut(&mut self) -> Option<&mut Executor> {
-        self.executor.as_mut()
-    }
-
-    /// Puts the executor in charge that the cluster's feature level calls for.
-    pub fn select(&mut self, now: Now, state: &ClusterState, me: NodeId, todo: &mut Vec<Effect>) {
-        match (state.table(), &self.executor) {
-            (Some(_), None) => {
-                let Some((memory, last_run, reprobe)) = self.legacy.retire(todo) else { return };
-                self.executor =
-                    Some(Executor::new(self.name.clone(), self.incarnation, memory, last_run));
-                (self.reprobe, self.token) = (reprobe, self.newest());
-                self.follow_all(state, me);
+    /// Switches to the backend that the cluster's feature level calls for.
+    pub fn select_backend(&mut self, cx: &mut Context<impl LogStore>) {
+        let token = self.newest_token();
+        match (&mut self.backend, cx.state.table()) {
+            (Backend::Legacy(old), Some(_)) => {
+                let Some((memory, last_run, reprobe)) = old.retire(&mut cx.effects) else { return };
+                let mut backend = TableBackend::new(memory, last_run, reprobe, cx);
+                backend.raise_token(token);
+                backend.load_rows(cx);
+                self.backend = Backend::from_table(backend, cx);
             }
             // The Raft log was restored from before the activation.
-            (None, Some(_)) if state.is_member(me, self.incarnation) => {
-                self.executor = None;
-                self.legacy = legacy::Execution::new(&self.name, self.incarnation, now, None);
-                self.legacy.local.see(self.token);
+            (Backend::Table(..), None) if cx.is_member() => {
+                self.backend = Backend::Legacy(Box::new(legacy::Execution::new(None, cx)));
+                self.raise_token(token);
             }
             _ => {}
         }
+        debug_assert_eq!(self.newest_token(), token, "a switch keeps the fencing token");
     }
 
-    pub fn follow_all(&mut self, state: &ClusterState, me: NodeId) {
-        if let Some((executor, table)) = self.executor.as_mut().zip(state.table()) {
-            executor.follow_all(table.rows_on(me).map(|(key, row)| (&key.name, row)));
-            table
-                .rows_on(me)
-                .for_each(|(key, _)| executor.continue_after(table.records(key).sequence));
+    /// Registers this daemon, and asks for the probes that it needs.
+    pub fn advance(&mut self, quorate: bool, is_departing: bool, cx: &mut Context<impl LogStore>) {
+        match &mut self.backend {
+            Backend::Table(..) if is_departing => {}
+            Backend::Table(backend, _) => backend.register(cx),
+            Backend::Legacy(backend) => backend.advance(quorate, cx),
         }
     }
 
-    /// This daemon's registration, once the reports of its predecessor are committed.
-    pub fn registration(&mut self, table: &Table, node: NodeId) -> Option<Entry> {
-        let executor = self.executor.as_mut().filter(|it| it.uncommitted().next().is_none())?;
-        let mut running = executor.memory().running.clone();
-        running.retain(|name, _| {
-            let row = table.get(&Key { node, name: name.clone() });
-            row.is_none_or(|row| row.possible_definitions().next().is_none())
-        });
-        let (incarnation, reprobe) = (self.incarnation, self.reprobe);
-        Some(Entry::Executor {
-            node,
-            event: ExecutorEvent::Registered { incarnation, reprobe, running },
-        })
+    pub fn run_agents(&mut self, conditions: Conditions, cx: &mut Context<impl LogStore>) {
+        if let Backend::Table(backend, _) = &mut self.backend {
+            backend.run_agents(conditions, cx);
+        }
     }
 
-    /// The registration is committed.
-    pub fn registered(&mut self) {
-        self.is_unsaved |= self.reprobe.take().is_some();
+    /// Saves the runtime state, if it has changed, before the agents and devices that it mentions are run.
+    pub fn finish_flush(
+        &mut self,
+        (power_ons, have_changed): (&Kept, bool),
+        cx: &mut Context<impl LogStore>,
+    ) {
+        if let Some(backend) = self.legacy_mut() {
+            backend.wake(cx);
+        }
+        if let Some(bytes) =
+            on_backend!(&mut self.backend, save(&cx.config.cluster, power_ons, have_changed))
+        {
+            cx.effects.insert(0, Effect::Remember(bytes));
+        }
     }
 
-    /// Whether the log has yet to learn that this node's instances need probes.
-    pub fn needs_reprobe(&self) -> bool {
-        if self.executor.is_some() { self.reprobe.is_some() } else { self.legacy.needs_reprobe() }
+    pub fn resume(&mut self, journaled: &BTreeSet<RunId>, cx: &mut Context<impl LogStore>) {
+        on_backend!(&mut self.backend, resume(journaled, cx));
     }
 
-    /// Administrators start and promote services by hand while the daemon is down.
-    pub fn note_shutdown(&mut self) {
-        (self.reprobe, self.is_unsaved) = (Some(ProbeCause::Refresh), true);
-        self.legacy.note_shutdown();
+    pub fn agent_ended(
+        &mut self,
+        run: RunId,
+        mut outcome: AgentOutcome,
+        cx: &mut Context<impl LogStore>,
+    ) {
+        // A fence device's host list is reported only if the log does not have it.
+        let logged = on_backend!(&self.backend, resource_of(run))
+            .and_then(|device| cx.state.listed.get(device));
+        outcome.listed.take_if(|hosts| Some(&*hosts) == logged);
+        on_backend!(&mut self.backend, agent_ended(run, outcome, cx));
+    }
+
+    pub fn monitor_now(&mut self, instance: &Text, cx: &mut Context<impl LogStore>) {
+        on_backend!(&mut self.backend, monitor_now(instance, cx));
+    }
+
+    /// The state before an edit, if [`Self::keep_old_definitions`] needs it afterwards.
+    pub fn state_to_keep(
+        &self,
+        entry: &Entry,
+        cx: &Context<impl LogStore>,
+    ) -> Option<ClusterState> {
+        self.legacy()?.state_before(entry, cx)
+    }
+
+    pub fn keep_old_definitions(
+        &mut self,
+        before: Option<ClusterState>,
+        cx: &Context<impl LogStore>,
+    ) {
+        if let Some((backend, before)) = self.legacy_mut().zip(before) {
+            backend.keep_old_definitions(&before, cx);
+        }
+    }
+
+    pub fn snapshot_restored(&mut self, before: ClusterState, cx: &Context<impl LogStore>) {
+        match &mut self.backend {
+            Backend::Table(backend, _) => backend.load_rows(cx),
+            Backend::Legacy(backend) => backend.keep_old_definitions(&before, cx),
+        }
+    }
+
+    /// Follows an entry, which has changed these `rows` of the instance table.
+    pub fn entry_applied(
+        &mut self,
+        proposal: &Proposal,
+        is_accepted: bool,
+        rows: &[Key],
+        cx: &mut Context<impl LogStore>,
+    ) {
+        if let Entry::Dispatch(request) = &proposal.entry
+            && is_accepted
+        {
+            let (me, op) = (cx.config.me, request.intent.op);
+            // A daemon that restarts without quorum must know what it may have to stop.
+            if request.key.node == me && op.activates() || op == Op::MigrateTo(me) {
+                cx.replica.keep_commit();
+            }
+        }
+        match &mut self.backend {
+            Backend::Table(backend, _) => backend.entry_applied(proposal, rows, cx),
+            Backend::Legacy(backend) => backend.entry_applied(proposal, cx),
+        }
+    }
+
+    /// The result of a request is committed, or was rejected.
+    pub fn result_committed(&mut self, id: OrderId, is_own: bool) {
+        self.completed_requests.insert(id);
+        if self.completed_requests.len() > REMEMBERED_ORDERS {
+            self.completed_requests.pop_first();
+        }
+        if let Some(backend) = self.legacy_mut().filter(|_| is_own) {
+            backend.close(id);
+        }
+    }
+
+    pub fn has_committed_result(&self, id: OrderId) -> bool {
+        self.completed_requests.contains(&id)
+    }
+
+    /// This incarnation has become a member. Requests from earlier memberships were for its predecessor.
+    pub fn joined(&mut self, cx: &Context<impl LogStore>) {
+        self.raise_token(cx.lowest_token());
+        if let Some(backend) = self.legacy_mut() {
+            backend.continue_calls(cx);
+        }
+    }
+
+    pub fn membership_changed(&mut self, cx: &mut Context<impl LogStore>) {
+        if let Some(backend) = self.legacy_mut() {
+            backend.reprobe_after_memory_loss(cx);
+        }
+    }
+
+    pub fn quorum_confirmed(&mut self) {
+        if let Some(backend) = self.legacy_mut() {
+            backend.forget_own_steps();
+        }
+    }
+
+    pub fn classify_request(
+        &self,
+        from: NodeId,
+        request: &Order,
+        waits_for_lease: bool,
+        cx: &Context<impl LogStore>,
+    ) -> Disposition {
+        let (is_shutdown, is_own) = (request.task == OrderTask::Leave, from == cx.config.me);
+        let uses_table = self.legacy().is_none() || cx.state.table().is_some();
+        if !cx.is_member() || uses_table && !is_shutdown {
+            // The request is for this incarnation's predecessor, or from before the activation of the table.
+            Disposition::Ignore
+        } else if request.brings_up() && waits_for_lease {
+            // Peers may be waiting for the watchdog timeout, and the request may be old. A peer resends it.
+            if is_own { Disposition::HoldForLease } else { Disposition::Ignore }
+        } else if request.brings_up() && !is_own && cx.peers.reads_its_backlog(cx.now.moment) {
+            // After a stall its prerequisites may be gone, and this node may no longer be a member.
+            Disposition::Ignore
+        } else if is_shutdown && request.token >= self.newest_token() {
+            Disposition::ShutDown
+        } else {
+            Disposition::Execute
+        }
+    }
+
+    /// Begins or refuses a request, and tells the DC which.
+    pub fn execute_request(
+        &mut self,
+        from: NodeId,
+        request: Order,
+        is_departing: bool,
+        cx: &mut Context<impl LogStore>,
+    ) {
+        let (id, key, term, newest) =
+            (request.id, cib::order_key(&request), request.token.term, self.newest_token());
+        // A departing node starts nothing, because it would leave it running. Neither does a witness, because recovery
+        // does not wait for a lost witness to be fenced.
+        let reply = if is_departing || cx.state.is_witness(cx.config.me) && request.brings_up() {
+            Message::OrderRefused { order: id, newest }
+        } else if self.legacy_mut().is_some_and(|backend| backend.take(request, cx)) {
+            Message::OrderTaken(id)
+        } else {
+            cx.log(Story::Refused { key, term, newest: newest.term });
+            Message::OrderRefused { order: id, newest }
+        };
+        if from != cx.config.me {
+            cx.send(from, reply);
+        }
+    }
+
+    /// Reports the in-flight actions to a new DC, which repeats its query until it is answered.
+    pub fn answer_sync(&mut self, dc: NodeId, token: Token, cx: &mut Context<impl LogStore>) {
+        if !self.needs_reprobe(cx) {
+            self.raise_token(token);
+            cx.send(dc, Message::Synced { term: token.term, in_flight: self.open_requests() });
+        }
+    }
+
+    /// Reports the actions begun without quorum that are still in flight: a DC that has already queried this node
+    /// would not learn of them otherwise. Returns the report unless another node leads.
+    pub fn report_unrequested_actions(
+        &self,
+        cx: &mut Context<impl LogStore>,
+    ) -> Option<controller::Input<'static>> {
+        self.open_requests().iter().find(|request| request.id.is_own())?;
+        let (from, term, in_flight) =
+            (cx.config.me, self.newest_token().term, self.unlogged_actions());
+        let Some(leader) = cx.replica.leader().filter(|leader| *leader != from) else {
+            return Some(controller::Input::Synced { from, term, in_flight });
+        };
+        cx.send(leader, Message::Synced { term, in_flight });
+        None
+    }
+
+    /// The actions in flight that have neither an intent nor a result in the log.
+    pub fn unlogged_actions(&self) -> Vec<Order> {
+        self.open_requests().into_iter().filter(|it| !self.has_committed_result(it.id)).collect()
+    }
+
+    /// Requests of a DC with an older token are refused.
+    pub fn newest_token(&self) -> Token {
+        on_backend!(&self.backend, newest_token())
+    }
+
+    pub fn raise_token(&mut self, token: Token) {
+        on_backend!(&mut self.backend, raise_token(token));
+        if let Backend::Table(_, retired) = &mut self.backend {
+            retired.see(token);
+        }
+    }
+
+    /// Whether the log has yet to learn that this node's instances need probes. The DC waits for that.
+    pub fn needs_reprobe(&self, cx: &Context<impl LogStore>) -> bool {
+        match &self.backend {
+            Backend::Table(backend, _) => backend.reprobe_cause().is_some(),
+            Backend::Legacy(backend) => backend.is_in_doubt(cx),
+        }
+    }
+
+    pub fn has_lost_runtime_state(&self) -> bool {
+        match &self.backend {
+            Backend::Table(backend, _) => backend.reprobe_cause() == Some(ProbeCause::Unknown),
+            Backend::Legacy(backend) => backend.local().has_lost_its_memory(),
+        }
+    }
+
+    /// Makes the next daemon probe everything: administrators start and promote services by hand meanwhile.
+    pub fn record_shutdown(&mut self) {
+        on_backend!(&mut self.backend, record_shutdown());
     }
 
     pub fn started_after_shutdown(&mut self) {
-        self.note_shutdown();
-        self.legacy.started_after_shutdown();
-    }
-
-    pub fn has_lost_memory(&self) -> bool {
-        self.legacy.local.has_lost_its_memory() || self.reprobe == Some(ProbeCause::Unknown)
-    }
-
-    pub fn is_fenced(&self, state: &ClusterState) -> bool {
-        state.node_named(&self.name).is_some_and(|me| state.is_fenced(me.id, self.incarnation.boot))
-    }
-
-    pub fn see(&mut self, token: Token) {
-        self.is_unsaved |= token > self.token;
-        self.token = self.token.max(token);
-        self.legacy.local.see(token);
-    }
-
-    pub fn newest(&self) -> Token {
-        self.token.max(self.legacy.local.newest())
-    }
-
-    pub fn resume(
-        &mut self,
-        now: Now,
-        journaled: &BTreeSet<RunId>,
-        todo: &mut Vec<Effect>,
-    ) -> Vec<Entry> {
-        let mut entries = Vec::new();
-        match &mut self.executor {
-            Some(executor) => executor.resume(now, journaled),
-            None => self.legacy.local.resume(journaled, &mut entries, todo),
-        }
-        entries
-    }
-
-    pub fn call_ended(
-        &mut self,
-        now: Now,
-        run: RunId,
-        outcome: AgentOutcome,
-        todo: &mut Vec<Effect>,
-    ) -> Vec<Entry> {
-        let mut entries = Vec::new();
-        match &mut self.executor {
-            Some(executor) => executor.call_ended(now, run, outcome),
-            None => self.legacy.local.ended(now, run, outcome, &mut entries, todo),
-        }
-        entries
-    }
-
-    pub fn monitor_now(&mut self, now: Now, instance: &Text, todo: &mut Vec<Effect>) {
-        match &mut self.executor {
-            Some(executor) => executor.monitor_now(now, instance),
-            None => self.legacy.local.look_now(now, instance, todo),
+        self.record_shutdown();
+        if let Some(backend) = self.legacy_mut() {
+            backend.started_after_shutdown();
         }
     }
 
-    /// Runs a stop or demotion without quorum. Returns its call, if it needs an agent.
-    fn take_alone(
+    /// Whether an instance that the DC does not know of has to be stopped first.
+    pub fn delays_shutdown(&self, was_deferred: bool, state: &ClusterState) -> bool {
+        let local = self.legacy().map(legacy::Execution::local);
+        local.is_some_and(|it| {
+            it.has_strays(&state.cib) || was_deferred && it.has_orphans(&state.cib)
+        })
+    }
+
+    /// The transition that `no-quorum-policy` calls for. A node that `is_leaving` or is fenced stops everything.
+    pub fn plan_without_quorum(&mut self, is_leaving: bool, cx: &Context<impl LogStore>) -> Graph {
+        on_backend!(&mut self.backend, plan_without_quorum(is_leaving, cx))
+    }
+
+    /// Begins a stop or demotion. Returns its run, if it needs an agent.
+    pub fn run_without_quorum(
         &mut self,
-        now: Now,
-        call: ResourceOp,
-        entries: &mut Vec<Entry>,
-        todo: &mut Vec<Effect>,
+        op: ResourceOp,
+        cx: &mut Context<impl LogStore>,
     ) -> Option<RunId> {
-        let op = if call.operation == "stop" { Op::Stop } else { Op::Demote };
-        match &mut self.executor {
-            Some(executor) => executor.run_alone(now, op, call, self.token),
-            None => self.legacy.local.take_alone(now, call, entries, todo),
-        }
+        on_backend!(&mut self.backend, run_without_quorum(op, cx))
     }
 
-    /// Whether this node has stopped the instance, and the log does not say so yet.
-    fn has_stopped(&self, call: &ResourceOp) -> bool {
-        let Some(executor) = &self.executor else {
-            return self.legacy.local.has_put_down(&call.key.resource);
-        };
-        !executor.memory().running.contains_key(&call.resource)
-            && self.uncommitted().any(|it| {
-                it.resource == call.resource && it.record.operation == "stop" && !it.is_unexpected()
-            })
+    /// Whether this node has stopped the operation's instance, and the log does not say so yet.
+    pub fn has_stopped(&self, op: &ResourceOp) -> bool {
+        on_backend!(&self.backend, has_stopped(op))
     }
 
-    /// The operations in flight that the log does not show.
-    pub fn open_orders(&self) -> impl Iterator<Item = &Order> {
-        self.executor.iter().flat_map(Executor::own_orders).chain(self.legacy.local.open_orders())
+    /// Whether a result shows that a resource, which was only suspected here, cannot be on this node.
+    pub fn proves_absence(&self, run: RunId, outcome: &AgentOutcome) -> bool {
+        self.legacy().is_some_and(|it| it.local().finds_a_guess_wrong(run, outcome))
     }
 
-    /// The results that are not committed yet.
-    pub fn uncommitted(&self) -> impl Iterator<Item = &OperationResult> {
-        let reports = self.executor.iter().flat_map(Executor::uncommitted);
-        reports.filter_map(|report| report.result.as_ref()).chain(self.legacy.local.untold())
-    }
-
-    pub fn resource_of(&self, run: RunId) -> Option<&Text> {
-        self.executor().map_or_else(|| self.legacy.local.resource_of(run), |it| it.instance_of(run))
+    pub fn uncommitted_results(&self) -> Vec<OperationResult> {
+        on_backend!(&self.backend, uncommitted_results().cloned().collect())
     }
 
     pub fn next_wake(&self) -> Option<Moment> {
-        self.executor().map_or_else(|| self.legacy.local.next_wake(), Executor::next_wake)
+        on_backend!(&self.backend, next_wake())
     }
 
-    fn has_begun_something(&self) -> bool {
-        self.executor().is_some_and(|it| !it.memory().running.is_empty())
-            || self.legacy.local.has_begun_something()
+    pub fn has_started_anything(&self) -> bool {
+        on_backend!(&self.backend, has_started_anything())
     }
 
     pub fn may_run_a_service(&self) -> bool {
-        let mut running = self.executor.iter().flat_map(|it| it.memory().running.values());
-        running.any(|definitions| definitions.iter().all(|it| !it.is_fence_device()))
-            || self.legacy.local.may_run_a_service()
+        on_backend!(&self.backend, may_run_a_service())
+    }
+
+    /// The executor of a cluster below feature level 31; idle from then on.
+    pub fn legacy_executor(&self) -> &legacy::local::Local {
+        match &self.backend {
+            Backend::Table(_, retired) => retired,
+            Backend::Legacy(backend) => backend.local(),
+        }
+    }
+
+    fn open_requests(&self) -> Vec<Order> {
+        on_backend!(&self.backend, open_requests().cloned().collect())
+    }
+
+    fn legacy(&self) -> Option<&legacy::Execution> {
+        if let Backend::Legacy(backend) = &self.backend { Some(backend) } else { None }
+    }
+
+    fn legacy_mut(&mut self) -> Option<&mut legacy::Execution> {
+        if let Backend::Legacy(backend) = &mut self.backend { Some(backend) } else { None }
     }
 }

@@ -15,8 +15,6 @@ mod state;
 
 pub(crate) use book::{has_settled, is_awaited};
 pub(crate) use execution::Execution;
-pub(crate) use minority::plan_alone;
 pub(crate) use planning::{assume_success, migration_targets};
-pub(crate) use recall::recall;
 pub(crate) use state::Unversioned;
 pub use state::{Migration, SideTables};

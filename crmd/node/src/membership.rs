@@ -1,4 +1,287 @@
-//! Which nodes belong in the next membership: those with heartbeats and acknowledgements.
+//! Elections and memberships. A node belongs in the next membership if it has heartbeats and acknowledgements.
 
 pub mod following;
-pub(crate) mod views;
+mod voters;
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use rota_fencing::Phase as JobPhase;
+use rota_ids::{Moment, NodeId};
+use rota_membership::{Birth, Report};
+use rota_replica::{self as replica, LogStore, Role, StoreId};
+
+use crate::consensus::proposals::Purpose;
+use crate::context::Context;
+use crate::controller::{Controller, MemberHealth};
+use crate::event::Effect;
+use crate::fencing::Fencing;
+use crate::peers::Next;
+use crate::protocol::entry::Entry;
+use crate::protocol::message::Message;
+use crate::replica_health::ReplicaHealth;
+use crate::story::Story;
+use following::{Following, Log};
+
+/// An event for [`Membership::step`].
+pub(crate) enum Input<'a> {
+    RoleChanged(Role),
+    /// Nodes have entered or left the roster.
+    RosterChanged,
+    /// The Raft configuration may no longer match the roster.
+    ReconcileVoters,
+    /// A peer's message has arrived, which may acknowledge a request.
+    Received(NodeId, &'a Message),
+    /// The queued effects are about to be executed.
+    Sending,
+    ScaleTimeouts,
+    CheckFollowers,
+    ProposeMembership,
+    /// Asks to be added to Raft, if this node's store is empty.
+    RequestRaftMembership,
+    /// A peer with this empty store asks to be added to Raft.
+    StoreIsNew(NodeId, StoreId),
+    /// A peer requires at least this ID of this node's empty store.
+    StoreIsStale(NodeId, StoreId),
+}
+
+/// The other components that membership consults.
+pub(crate) struct Dependencies<'a> {
+    pub controller: Option<&'a Controller>,
+    pub fencing: &'a Fencing,
+    pub health: &'a ReplicaHealth,
+}
+
+#[derive(Default)]
+enum Phase {
+    #[default]
+    Follower,
+    /// This node leads, and tracks which nodes respond to it.
+    Leader(Following),
+}
+
+/// This node's part in deciding the membership.
+#[derive(Default)]
+pub(crate) struct Membership {
+    phase: Phase,
+    /// Since when the removal of a member has been delayed, because it may soon reach its peers again.
+    removal_delayed_since: Option<Moment>,
+}
+
+impl Membership {
+    /// The entry point for all events.
+    pub fn step(
+        &mut self,
+        input: Input<'_>,
+        cx: &mut Context<impl LogStore>,
+        deps: &Dependencies<'_>,
+    ) {
+        let is_dc = deps.controller.is_some();
+        match input {
+            Input::RoleChanged(Role::Leader) | Input::ReconcileVoters if is_dc => {
+                voters::reconcile(cx)
+            }
+            Input::ReconcileVoters => {}
+            Input::RoleChanged(role) => {
+                debug_assert!(role != Role::Leader && !is_dc, "only the leader has a controller");
+                self.phase = Phase::Follower;
+            }
+            Input::RosterChanged => {
+                // Publish only the latest: an old list from a log replay would disconnect nodes that joined later.
+                cx.effects.retain(|effect| !matches!(effect, Effect::Roster(_)));
+                cx.effects.push(Effect::Roster(cx.state.roster.values().cloned().collect()));
+            }
+            Input::Received(from, message) => {
+                if let Phase::Leader(followers) = &mut self.phase {
+                    followers.answered(from, message, cx.replica.term());
+                }
+            }
+            Input::Sending if is_dc => self.start_reply_deadlines(cx),
+            Input::Sending => {}
+            Input::ScaleTimeouts => scale_raft_timeouts(cx),
+            Input::CheckFollowers | Input::ProposeMembership
+                if deps.health.is_cluster_stalled() => {}
+            Input::CheckFollowers => self.check_followers(cx),
+            Input::ProposeMembership => self.propose_membership(cx, deps),
+            Input::RequestRaftMembership => voters::request_raft_membership(cx),
+            Input::StoreIsNew(from, store) => voters::add_empty_store(from, store, is_dc, cx),
+            Input::StoreIsStale(from, minimum) => voters::renumber_store(from, minimum, cx),
+        }
+    }
+
+    /// What the DC knows about the members beyond the committed membership.
+    pub fn member_health(
+        &self,
+        cx: &Context<impl LogStore>,
+        fencing: &Fencing,
+        health: &ReplicaHealth,
+    ) -> MemberHealth {
+        let mut unreachable = cx.peers.silent(&cx.state);
+        unreachable
+            .extend(cx.state.watchdogs.armed.iter().filter(|(_, it)| it.is_doomed).map(|it| it.0));
+        let catching_up =
+            cx.replica.followers().into_iter().filter(|it| it.has.0 == 0 || it.takes_snapshot);
+        let slow = self.followers().into_iter().flat_map(Following::faltering);
+        // A watchdog still fences a node that all devices have failed for.
+        let failed = fencing.jobs().filter(|job| {
+            matches!(job.phase, JobPhase::Exhausted { .. })
+                && cx.state.watchdog_of(job.target).is_none()
+        });
+        MemberHealth {
+            lost: cx.peers.lost(&cx.state),
+            unreachable,
+            lagging: catching_up
+                .map(|it| it.node)
+                .chain(slow)
+                .chain(health.stalled_statuses(cx).into_keys())
+                .collect(),
+            fencing_failed: failed.map(|job| job.target.clone()).collect(),
+            raft_members: cx.replica.members(),
+        }
+    }
+
+    const fn followers(&self) -> Option<&Following> {
+        if let Phase::Leader(followers) = &self.phase { Some(followers) } else { None }
+    }
+
+    /// Checks which nodes respond to this leader. If too few do, the fault is the leader's, whatever the heartbeats
+    /// show.
+    fn check_followers(&mut self, cx: &mut Context<impl LogStore>) {
+        if !cx.is_elected() {
+            return;
+        }
+        if self.followers().is_none() {
+            self.phase = Phase::Leader(Following::default());
+        }
+        let (Phase::Leader(tracker), replica) = (&mut self.phase, &cx.replica) else { return };
+        let committed = replica.commit_index();
+        // Followers cannot receive what this node does not send.
+        let last = if replica.is_sole_voter() || replica.withholds_entries() {
+            committed
+        } else {
+            replica.last_index()
+        };
+        // A node whose disk is stalled acknowledges nothing, but still applies what it receives.
+        let mut followers = replica.followers();
+        for follower in &mut followers {
+            follower.has = follower.has.max(replica.received_by(follower.node).unwrap_or_default());
+        }
+        let log = Log { last, committed, more_patience: cx.state.more_patience() };
+        let newly_behind =
+            tracker.observe(cx.now, cx.peers.lives(), &cx.state.view.members, &followers, log);
+        if newly_behind.is_empty() {
+            return;
+        }
+        for (node, why) in newly_behind {
+            if let Some(node) = cx.state.name_of(node).cloned() {
+                cx.log(Story::NotFollowing { node, why });
+            }
+        }
+        let behind = tracker.fallen();
+        if !cx.replica.members().is_quorum(|node| !behind.contains(&node)) {
+            cx.log(Story::NobodyFollows);
+            cx.replica.step_aside();
+        }
+    }
+
+    /// A daemon that is not a member yet accepts no request, and so gets no deadline.
+    fn start_reply_deadlines(&mut self, cx: &Context<impl LogStore>) {
+        let Phase::Leader(followers) = &mut self.phase else { return };
+        for effect in &cx.effects {
+            if let Effect::Peer { to, message } = effect
+                && cx.state.view.members.get(to) == cx.peers.life_of(*to).as_ref()
+            {
+                followers.sent(*to, message);
+            }
+        }
+    }
+
+    fn propose_membership(&mut self, cx: &mut Context<impl LogStore>, deps: &Dependencies<'_>) {
+        let Some(controller) = deps.controller.filter(|_| !cx.proposals.waits_for(Purpose::View))
+        else {
+            return;
+        };
+        let (state, peers, now) = (&cx.state, &cx.peers, cx.now.moment);
+        if controller.may_end_together() {
+            let view = state.view.next(BTreeMap::new(), &state.view.members);
+            return cx.propose_for(Purpose::View, Entry::View(view));
+        }
+        // A node whose fencing has failed may rejoin. Otherwise, without a working device, a short outage would exclude
+        // it permanently.
+        let running =
+            deps.fencing.jobs().filter(|job| !matches!(job.phase, JobPhase::Exhausted { .. }));
+        let being_fenced = running.map(|job| job.target.clone()).collect();
+        let keeps_up = |node, is_member| matches!(&self.phase, Phase::Leader(it) if it.may_belong(node, is_member));
+        let delay = &mut self.removal_delayed_since;
+        match peers.next(delay, state, &cx.replica.members(), &being_fenced, &keeps_up) {
+            Some(Next::Propose(view))
+                if peers.may_return(delay, now, state, &view)
+                    || peers.may_trust_soon(delay, now, state, &view) => {}
+            Some(Next::Propose(view)) => cx.propose_for(Purpose::View, Entry::View(view)),
+            Some(Next::HandOver(to)) if !peers.may_be_trusted_soon(delay, now) => {
+                let _already_deposed = cx.replica.transfer_leadership(to);
+            }
+            Some(Next::HandOver(_)) | None => {}
+        }
+    }
+}
+
+/// Takes a Raft message, unless a majority has lost the sender's heartbeats. Such a leader could never install a
+/// membership, and its messages would prevent an election.
+pub(crate) fn receive_raft_message(
+    from: NodeId,
+    message: Vec<u8>,
+    cx: &mut Context<impl LogStore>,
+    fencing: &Fencing,
+) -> Result<(), replica::Error> {
+    let is_ignored = matches!(cx.replica.role(), Role::Follower | Role::Candidate)
+        && cx.peers.is_lost_to_most(from, &cx.replica.members());
+    if is_ignored || cx.state.was_removed(from) {
+        return Ok(());
+    }
+    let was_in_charge = cx.replica.is_sole_voter() && fencing.has_passed_restart_check();
+    match cx.replica.step(replica::Input::Received { from, message }) {
+        // This node has committed entries by itself, so its store is not merely old: it is a fork.
+        Err(replica::Error::Inconsistent(_)) if was_in_charge => {
+            Err(replica::Error::Diverged(cx.replica.commit_index().0))
+        }
+        result => result,
+    }
+}
+
+/// Takes a report of the failure detector, and starts an election at once if the leader is gone.
+pub(crate) fn receive_heartbeat_report(
+    report: &Report,
+    cx: &mut Context<impl LogStore>,
+) -> Result<(), replica::Error> {
+    cx.peers.hear(cx.now.moment, report);
+    let leader = cx.replica.leader();
+    let (lost, excluded) = match *report {
+        Report::PeerLost { peer, .. }
+        | Report::PeerLeft { peer, .. }
+        | Report::PeerAbsent { peer }
+            if leader == Some(peer) || cx.replica.role() != Role::Leader =>
+        {
+            (peer, peer)
+        }
+        // A restarted leader no longer leads, which Raft would be slow to notice.
+        Report::PeerHeard {
+            peer, birth: Birth::DaemonRestarted | Birth::HostRestarted, ..
+        } if leader == Some(peer) => (peer, peer),
+        // After a cold start, start the election without waiting for a timeout.
+        Report::HearingChanged(_) if leader.is_none() => (NodeId(0), cx.config.me),
+        _ => return Ok(()),
+    };
+    let rank = cx.peers.rank_without(excluded, &cx.replica.members());
+    cx.replica.step(replica::Input::LeaderLost { leader: lost, rank })
+}
+
+/// Extends Raft's timeouts along with the detection time, so that a slow node causes no election.
+fn scale_raft_timeouts(cx: &mut Context<impl LogStore>) {
+    let extra = cx.state.more_patience();
+    // An isolated node must notice that at once, and so must any node that nothing will fence.
+    let keeps_quorum = !extra.is_zero()
+        && cx.replica.members().is_quorum(|node| node == cx.config.me || cx.peers.talks(node))
+        && cx.is_fencing_enabled();
+    cx.replica.extend_timeouts(extra, if keeps_quorum { extra } else { Duration::ZERO });
+}

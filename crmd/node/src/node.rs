@@ -1,374 +1,283 @@
-//! The node's state machine, with one entry point for all events.
+//! The node's state machine. It routes events to the components, which own all state and make all decisions.
 
-mod clients;
-mod committed;
-mod consistency;
-mod dampening;
-mod disk;
-mod doings;
+mod accessors;
+mod advance;
 mod error;
-mod execution;
-mod fencing;
-mod peers;
-mod proposing;
-mod quorum_loss;
-mod read_index;
-mod reads;
-mod remotes;
-pub(crate) mod restore;
-mod shutdown;
-mod snapshot;
-mod together;
-mod upgrade;
-mod voters;
-mod watchdog;
+mod messages;
+mod raft_events;
+mod requests;
 
 use std::collections::BTreeSet;
 
-use rota_cib::zone::Zone;
-use rota_ids::{Incarnation, NodeId, NodeName, Text};
+use rota_protocol::refusal::Refusal;
 use rota_replica::{self as replica, LogStore, Replica};
 
-use crate::consensus::consistency::Consistency;
-use crate::consensus::proposals::{Proposals, Purpose};
-use crate::consensus::stall::CommitStall;
-use crate::consensus::validation::Validation;
-use crate::controller::{Controller, Desk, Want};
-use crate::event::logged::Logged;
-use crate::event::{Effect, Event, Now, RequestId, RunId};
+use crate::activity::{ActivityReports, IdleWaiters};
+use crate::context::Context;
+use crate::controller::{self, Controller, Desk, Want};
+use crate::dampening::DampeningTimers;
+use crate::event::{Effect, Event, Followed, Now, RequestId, RunId};
 use crate::execution::Execution;
-use crate::execution::minority::Minority;
-use crate::membership::following::Following;
-use crate::membership::views::Neighbours;
-use crate::protocol::doings::{Heard, Teller};
-use crate::protocol::entry::{Entry, Proposal};
-use crate::retries::Retries;
-use crate::state::ClusterState;
-use rota_executor::order::OrderId;
+use crate::fencing::{self, Fencing};
+use crate::host_settings::HostSettings;
+use crate::limits::GIVEN_UP;
+use crate::membership::{self, Membership};
+use crate::proposer::Proposer;
+use crate::protocol::entry::Entry;
+use crate::quorum_loss::QuorumLoss;
+use crate::remote::{self, Remotes};
+use crate::replica_health::ReplicaHealth;
+use crate::shutdown::Shutdown;
+use crate::upgrade;
+use crate::watchdogs::{Watchdog, WatchdogExpiry};
 
+pub use crate::context::Config;
 pub use error::Error;
 
-/// A node's startup configuration.
-#[derive(Clone, Debug)]
-pub struct Config {
-    /// Its ID.
-    pub me: NodeId,
-    /// Its name.
-    pub name: NodeName,
-    /// Its incarnation.
-    pub life: Incarnation,
-    /// The last [`Effect::Remember`] of an earlier incarnation of this boot.
-    pub memory: Option<Vec<u8>>,
-    /// Identifies the cluster, so that runtime state from another cluster is ignored.
-    pub cluster: Text,
-}
-
-/// One cluster node.
-///
-/// The caller passes all pending events to [`Node::step`], and then calls [`Node::flush`] until it has no more. That
-/// queues log writes, applies committed entries, and returns the effects in execution order.
+/// One cluster node. [`crate::drive::round`] passes it events, and executes its effects.
 pub struct Node<S: LogStore> {
-    pub(crate) config: Config,
-    replica: Replica<S>,
-    pub(crate) state: ClusterState,
-    pub(crate) execution: Execution,
-    pub(crate) proposals: Proposals,
-    neighbours: Neighbours,
-    following: Following,
+    cx: Context<S>,
+    health: ReplicaHealth,
+    proposer: Proposer,
+    membership: Membership,
+    /// Exists while this node is the DC.
     controller: Option<Controller>,
-    fencing: fencing::Fencing,
-    remotes: remotes::Remotes,
-    minority: Minority,
-    watchdog: watchdog::Guard,
-    unchanged: read_index::Unchanged,
-    waiting_for_idle: Vec<RequestId>,
-    shutdown: shutdown::Shutdown,
-    snapshot_wanted: bool,
-    pub(crate) retries: Retries,
-    /// The latest requests with a committed result. A lagging node may still report them as in flight.
-    ended_orders: BTreeSet<OrderId>,
-    /// The time zone for rules.
-    pub(crate) zone: Zone,
-    waits: dampening::Waits,
-    host_asked: together::Asked,
-    validation: Validation,
-    consistency: Consistency,
-    stall: Option<CommitStall>,
-    /// The members last reported as missing, while this node has no quorum.
-    missing: Option<BTreeSet<NodeId>>,
-    /// The activity reports sent as the DC.
-    teller: Teller,
-    /// The activity report received from the DC.
-    heard: Heard,
-    pub(crate) todo: Vec<Effect>,
-    has_more: bool,
+    execution: Execution,
+    fencing: Fencing,
+    remotes: Remotes,
+    quorum_loss: QuorumLoss,
+    watchdog: Watchdog,
+    watchdog_expiry: WatchdogExpiry,
+    shutdown: Shutdown,
+    dampening: DampeningTimers,
+    host_settings: HostSettings,
+    activity: ActivityReports,
+    idle_waiters: IdleWaiters,
+    is_snapshot_requested: bool,
+    has_more_effects: bool,
 }
 
 impl<S: LogStore> Node<S> {
     /// A node over a replica that has just been opened.
-    pub fn new(config: Config, mut replica: Replica<S>, now: Now) -> Self {
-        // Until `check_restart` has seen the log.
-        replica.allow_self_election(false);
-        let left = config.memory.as_deref();
-        let (execution, owed, tales) = Execution::recall(
-            left,
-            (&config.name, config.life),
-            &config.cluster,
-            replica.term(),
-            now,
-        );
-        // Even unreadable runtime state shows that something was started in this boot.
-        let has_past = left.is_some() || config.life.start.0 > 1;
-
+    pub fn new(config: Config, replica: Replica<S>, now: Now) -> Self {
+        let mut cx = Context::new(config, replica, now);
+        let (execution, power_ons) = Execution::load(&mut cx);
         Self {
-            execution,
-            proposals: Proposals::new(config.me, config.life),
-            neighbours: Neighbours::new(config.me, config.life),
-            following: Following::default(),
+            health: ReplicaHealth::new(&cx.config),
+            proposer: Proposer::default(),
+            membership: Membership::default(),
             controller: None,
-            fencing: fencing::Fencing::new(&config, owed, now),
-            remotes: remotes::Remotes::default(),
-            minority: Minority::new(now, has_past),
-            watchdog: watchdog::Guard::new(now.moment),
-            unchanged: read_index::Unchanged::default(),
-            waiting_for_idle: Vec::new(),
-            shutdown: shutdown::Shutdown::default(),
-            snapshot_wanted: false,
-            retries: Retries::default(),
-            ended_orders: BTreeSet::new(),
-            zone: Zone::default(),
-            waits: dampening::Waits::default(),
-            host_asked: together::Asked::default(),
-            validation: Validation::default(),
-            consistency: Consistency::new(config.me, config.life),
-            stall: None,
-            missing: None,
-            teller: Teller::default(),
-            heard: Heard::default(),
-            todo: tales.into_iter().map(Effect::Tale).collect(),
-            has_more: false,
-            state: ClusterState::default(),
-            replica,
-            config,
+            execution,
+            fencing: Fencing::new(power_ons, &mut cx),
+            remotes: Remotes::default(),
+            quorum_loss: QuorumLoss::new(&cx.config, now.moment),
+            watchdog: Watchdog::new(now.moment),
+            watchdog_expiry: WatchdogExpiry::default(),
+            shutdown: Shutdown::default(),
+            dampening: DampeningTimers::default(),
+            host_settings: HostSettings::default(),
+            activity: ActivityReports::default(),
+            idle_waiters: IdleWaiters::default(),
+            is_snapshot_requested: false,
+            has_more_effects: false,
+            cx,
         }
     }
 
-    /// Sets the time zone for rules while this node leads. The default is UTC.
-    pub fn set_zone(&mut self, zone: Zone) {
-        self.zone = zone;
+    /// Resumes the work of an earlier incarnation of this boot. `journaled` are the runs whose results the agent
+    /// journal has or will have.
+    pub fn resume(&mut self, now: Now, journaled: &BTreeSet<RunId>) {
+        self.cx.now = now;
+        self.execution.resume(journaled, &mut self.cx);
     }
 
-    /// The time zone for rules.
-    pub(crate) fn zone(&self) -> &Zone {
-        &self.zone
-    }
-
-    /// Resumes the work of an earlier incarnation of this boot. `known` are the runs whose results the agent journal
-    /// has or will have.
-    pub fn resume(&mut self, now: Now, known: &BTreeSet<RunId>) {
-        let entries = self.execution.resume(now, known, &mut self.todo);
-        self.propose_all(now, entries);
-    }
-
-    /// Takes one event. Its effects come with the next [`Self::flush`].
+    /// Takes one event. Its effects come with the next flush.
     ///
     /// # Errors
     /// Every error is fatal for the node.
     pub fn step(&mut self, now: Now, event: Event) -> Result<(), Error> {
-        self.wake(now);
+        self.cx.now = now;
+        self.detect_loop_stall();
+        let cx = &mut self.cx;
         match event {
-            Event::Tick => self.replica.step(replica::Input::Tick)?,
-            Event::Raft { from, message } => self.raft_letter(from, message)?,
-            Event::Peer { from, message } => self.peer(now, from, message),
-            Event::Unreachable(peer) => self.replica.step(replica::Input::PeerUnreachable(peer))?,
-            Event::StandBack if self.state.is_member(self.config.me, self.config.life) => {}
-            Event::StandBack => self.replica.stand_back(),
-            Event::Membership(report) => self.membership(now, report)?,
+            Event::Tick => cx.replica.step(replica::Input::Tick)?,
+            Event::Raft { from, message } => {
+                membership::receive_raft_message(from, message, cx, &self.fencing)?
+            }
+            Event::Peer { from, message } => self.route_message(from, message),
+            Event::Unreachable(peer) => cx.replica.step(replica::Input::PeerUnreachable(peer))?,
+            Event::StandBack if cx.is_member() => {}
+            Event::StandBack => cx.replica.stand_back(),
+            Event::Membership(report) => membership::receive_heartbeat_report(&report, cx)?,
             Event::AgentEnded { run, outcome } => {
-                self.minority.ended(now, run, &outcome, &self.execution);
-                let entries =
-                    self.execution.call_ended(now, run, self.fresh(run, outcome), &mut self.todo);
-                self.propose_all(now, entries);
+                self.quorum_loss.agent_ended(now, run, &outcome, &self.execution);
+                self.execution.agent_ended(run, outcome, cx);
             }
-            Event::MayHaveEnded(resource) => {
-                self.execution.monitor_now(now, &resource, &mut self.todo)
+            Event::MayHaveEnded(resource) => self.execution.monitor_now(&resource, cx),
+            Event::DeviceEnded { attempt, reply } => {
+                self.step_fencing(fencing::Input::LocalReply(attempt, reply))
             }
-            Event::DeviceEnded { attempt, reply } => self.device_ended(now, attempt, reply),
-            Event::DevicesLooked(shown) => self.devices_looked(now, shown),
-            Event::CutOff { race, who } => self.fencing.two_node.arp_checked(now.moment, race, who),
-            Event::Remote { stream, event } => self.stream_event(now, stream, event),
-            Event::NetworksChecked(answered) => self.networks_checked(&answered),
-            Event::Asked { request, ask } => self.asked(now, request, ask),
-            Event::Followed(followed) => self.followed(now, followed),
-            Event::SnapshotWanted => self.snapshot_wanted |= self.replica.applied().0 > 0,
-            Event::Digested(digest) => self.consistency.update(|own| own.digest = Some(digest)),
-            Event::ForkedStores(paths) => self.consistency.update(|own| own.forked_stores = paths),
-            Event::Planned(made) => {
-                let quorate = self.is_quorate();
-                self.with_controller(now, |controller, desk| {
-                    controller.planned(*made, quorate, desk);
-                });
+            Event::DevicesLooked(reports) => {
+                self.step_fencing(fencing::Input::PowerStatus(reports))
             }
+            Event::CutOff { race, who } => self.step_fencing(fencing::Input::ArpChecked(race, who)),
+            Event::Remote { stream, event } => {
+                self.step_remotes(remote::Input::Stream(stream, event))
+            }
+            Event::NetworksChecked(answered) => {
+                self.step_remotes(remote::Input::NetworksChecked(&answered))
+            }
+            Event::Asked { request, ask } => {
+                if let Err(error) = self.route_request(request, ask) {
+                    self.cx.refuse(request, error);
+                }
+            }
+            Event::Followed(Followed::Keys { number, step }) => {
+                self.host_settings.key_step_completed(number, step, cx)
+            }
+            Event::Followed(Followed::Links { number, refused }) => {
+                HostSettings::link_trial_completed(number, refused, cx)
+            }
+            Event::Followed(Followed::Watchdog(result)) => self.watchdog.device_replied(result, cx),
+            Event::SnapshotWanted => self.is_snapshot_requested |= cx.replica.applied().0 > 0,
+            Event::Digested(digest) => self.health.update_status(|own| own.digest = Some(digest)),
+            Event::ForkedStores(paths) => {
+                self.health.update_status(|own| own.forked_stores = paths)
+            }
+            Event::Planned(result) => self.step_controller([controller::Input::Planned {
+                result,
+                may_act: self.is_quorate(),
+            }]),
         }
         Ok(())
     }
 
     /// The leader's new entries, which may be sent before they are durable locally, so that all disks write in
-    /// parallel. Execute these effects and then call [`Self::flush`] directly.
+    /// parallel. Execute these effects and then flush directly.
     pub fn early(&mut self, now: Now) -> Vec<Effect> {
-        self.run_executor(now);
-        self.send_proposals(now);
+        self.cx.now = now;
+        self.run_executor();
+        self.send_proposals();
         let mut effects = Vec::new();
-        self.replica.send_early(&mut effects);
-        effects
-            .into_iter()
-            .filter_map(|effect| match effect {
-                replica::Effect::Send { to, message } => Some(Effect::Raft { to, message }),
-                _ => None,
-            })
-            .collect()
+        self.cx.replica.send_early(&mut effects);
+        let to_message = |effect| match effect {
+            replica::Effect::Send { to, message } => Some(Effect::Raft { to, message }),
+            _ => None,
+        };
+        effects.into_iter().filter_map(to_message).collect()
     }
 
-    /// Whether the last [`Self::flush`] returned only part of the effects. Execute them and flush again.
+    /// Whether the last flush returned only part of the effects. Execute them and flush again.
     pub fn has_more(&self) -> bool {
-        self.has_more
+        self.has_more_effects
     }
 
-    /// Queues log writes, applies committed entries, and returns all effects. If [`Self::has_more`], it returns only
-    /// the answers to clients, so that they do not wait for the transition that their change causes.
+    /// Queues log writes, applies committed entries, and returns all effects in execution order. If
+    /// [`Self::has_more`], it returns only the answers to clients, so that they do not wait for the transition that
+    /// their change causes. Deliver [`Self::take_refusals`] before the effects.
     ///
     /// # Errors
     /// Every error is fatal for the node.
-    pub fn flush(&mut self, now: Now) -> Result<Vec<Effect>, Error> {
+    pub fn flush_effects(&mut self, now: Now) -> Result<Vec<Effect>, Error> {
         // Applying entries can cause proposals, which a single node may commit at once.
         const ROUNDS_MAX: usize = 64;
-        self.has_more = false;
+        (self.cx.now, self.has_more_effects) = (now, false);
         for _ in 0..ROUNDS_MAX {
-            let mut effects = Vec::new();
-            self.replica.flush(&mut effects)?;
-            let nothing_new = effects.is_empty();
-            for effect in effects {
-                self.replica_effect(now, effect)?;
-            }
-            self.answer_unchanged();
+            let mut events = Vec::new();
+            self.cx.replica.flush(&mut events)?;
+            let is_raft_idle = events.is_empty();
+            events.into_iter().try_for_each(|event| self.route_raft_event(event))?;
+            self.proposer.answer_no_ops(&mut self.cx);
             let is_answer = |effect: &mut Effect| matches!(effect, Effect::Tell { .. });
-            let answers: Vec<Effect> = self.todo.extract_if(.., is_answer).collect();
-            if !answers.is_empty() {
-                self.has_more = true;
+            let answers: Vec<Effect> = self.cx.effects.extract_if(.., is_answer).collect();
+            if !answers.is_empty() || !self.cx.refusals.is_empty() {
+                self.has_more_effects = true;
                 return Ok(answers);
             }
-            self.advance(now);
-            if !self.send_proposals(now) && nothing_new {
+            self.advance();
+            if !self.send_proposals() && is_raft_idle {
                 break;
             }
         }
-        self.execution.legacy.local.wake(now, &mut self.todo);
-        self.remember(now);
+        self.execution.finish_flush(self.fencing.power_ons_to_save(&self.cx), &mut self.cx);
         self.write_snapshot()?;
-        self.note_questions();
-        let mut effects = std::mem::take(&mut self.todo);
-        self.fit_messages_to_level(&mut effects);
+        self.step_membership(membership::Input::Sending);
+        let mut effects = std::mem::take(&mut self.cx.effects);
+        upgrade::fit_messages_to_level(&mut effects, &self.cx, &self.health);
         Ok(effects)
     }
 
-    /// Saves the runtime state before the agents and devices that it mentions are run.
-    fn remember(&mut self, now: Now) {
-        let owes_otherwise = self.fencing.power_on.keep_with(
-            self.fencing.executing.shots(),
-            self.replica.applied(),
-            now.wall,
-        );
-        if let Some(bytes) =
-            self.execution.save(&self.config.cluster, self.fencing.power_on.kept(), owes_otherwise)
-        {
-            self.todo.insert(0, Effect::Remember(bytes));
+    /// The client requests that were refused since the last call.
+    pub fn take_refusals(&mut self) -> Vec<(RequestId, Refusal)> {
+        self.cx.refusals.drain(..).map(|(request, error)| (request, error.to_refusal())).collect()
+    }
+
+    /// Raft counts ticks, so after a long stall it would rely on a majority that has since removed this node.
+    fn detect_loop_stall(&mut self) {
+        if self.cx.peers.is_awake(self.cx.now.moment) >= GIVEN_UP {
+            self.cx.replica.forget_contacts();
+            self.step_controller([controller::Input::Stalled]);
         }
     }
 
-    fn replica_effect(&mut self, now: Now, effect: replica::Effect) -> Result<(), Error> {
-        match effect {
-            replica::Effect::Send { to, message } => {
-                self.todo.push(Effect::Raft { to, message });
-            }
-            replica::Effect::Restore { at, snapshot } => self.restore(now, at.index, &snapshot)?,
-            replica::Effect::Committed { at, data } => {
-                let proposal = Box::new(Proposal::decode(&data)?);
-                let before = at.index.0.saturating_sub(1);
-                self.todo.extend(self.consistency.capture(before, &self.state));
-                self.fencing.power_on.has_read(replica::LogIndex(before), now.moment);
-                self.committed(now, &proposal);
-                self.follow_level()?;
-                self.todo.push(Effect::Log(Logged::Applied { at: at.index, proposal }));
-            }
-            replica::Effect::Role { leader, term, role } => {
-                self.role_changed(now, leader, term, role);
-            }
-            replica::Effect::Members(_) => self.seat_everybody(),
-            replica::Effect::SnapshotWanted => self.snapshot_wanted = true,
-            replica::Effect::ReadReady { token, index } => self.led(now, token, Some(index)),
-            replica::Effect::ReadLost { token } => self.led(now, token, None),
-        }
-        Ok(())
+    fn send_proposals(&mut self) -> bool {
+        self.proposer.send_proposals(&mut self.cx, &self.health, self.controller.as_ref())
     }
 
-    pub(crate) fn propose_all(&mut self, now: Now, entries: Vec<Entry>) {
-        for entry in entries {
-            self.proposals.submit(now, entry, Purpose::Plain);
-        }
+    fn step_fencing(&mut self, input: fencing::Input<'_>) {
+        let Self { remotes, health, shutdown, .. } = self;
+        let mut deps = fencing::Dependencies {
+            controller: self.controller.as_mut(),
+            remotes,
+            health,
+            shutdown,
+        };
+        self.fencing.step(input, &mut self.cx, &mut deps);
     }
 
-    /// Calls the controller and executes its requests.
-    fn with_controller(&mut self, now: Now, act: impl FnOnce(&mut Controller, &mut Desk<'_>)) {
+    fn step_membership(&mut self, input: membership::Input<'_>) {
+        let Self { fencing, health, .. } = self;
+        let deps =
+            membership::Dependencies { controller: self.controller.as_ref(), fencing, health };
+        self.membership.step(input, &mut self.cx, &deps);
+    }
+
+    fn step_remotes(&mut self, input: remote::Input<'_>) {
+        self.remotes.step(input, self.is_quorate() && !self.is_diverged(), &mut self.cx);
+    }
+
+    /// Passes events to the controller, if this node is the DC, and then routes its requests.
+    fn step_controller<'a>(&mut self, inputs: impl IntoIterator<Item = controller::Input<'a>>) {
         let Some(controller) = &mut self.controller else { return };
-        let mut wants = Vec::new();
-        let (state, todo) = (&self.state, &mut self.todo);
-        act(controller, &mut Desk { now, state, todo, wants: &mut wants });
-        for want in wants {
-            match want {
-                Want::Propose(entry, purpose) => {
-                    // A DC that is handing over would be gone before this is committed.
-                    if let Entry::Dispatch(request) = &*entry
-                        && request.key.node == self.config.me
-                    {
-                        self.stay_for(&request.intent.payload);
-                    }
-                    self.proposals.submit(now, *entry, purpose);
-                }
-                Want::Fence { target, action, delay_s } => {
-                    self.fence(now, &target, action, delay_s);
-                }
-                Want::FenceOnly(wanted) => self.fence_only(now, &wanted),
-                Want::OrderHere(order) => self.order(now, self.config.me, *order),
+        let (cx, mut requests) = (&mut self.cx, Vec::new());
+        let mut context =
+            Desk { now: cx.now, state: &cx.state, todo: &mut cx.effects, wants: &mut requests };
+        inputs.into_iter().for_each(|input| controller.step(input, &mut context));
+        requests.into_iter().for_each(|request| self.route_controller_request(request));
+    }
+
+    fn route_controller_request(&mut self, request: Want) {
+        match request {
+            Want::Propose(entry, purpose) => {
+                // A DC that is handing over would be gone before this is committed.
+                self.stay_for_dispatch(&entry);
+                self.cx.propose_for(purpose, *entry);
             }
+            Want::Fence { target, action, delay_s } => {
+                self.step_fencing(fencing::Input::Scheduled { target, action, delay_s })
+            }
+            Want::FenceOnly(targets) => {
+                self.step_fencing(fencing::Input::ScheduledTargets(targets))
+            }
+            Want::OrderHere(request) => self.route_action_request(self.cx.config.me, *request),
         }
     }
 
-    /// Advances all components.
-    fn advance(&mut self, now: Now) {
-        self.wake(now);
-        let quorate = self.is_quorate();
-        self.execution.select(now, &self.state, self.config.me, &mut self.todo);
-        self.check_restart(now);
-        self.scale_raft_timeouts(now);
-        self.check_disks(now);
-        self.check_consistency(now);
-        self.watch_followers(now);
-        self.advance_race(now);
-        self.propose_view(now);
-        self.advance_remotes(now);
-        self.advance_fencing(now);
-        self.release_what_waited(now);
-        self.advance_controller(now, quorate);
-        // Before any client is told that the cluster is idle.
-        self.tell_doings(now);
-        self.answer_who_waits();
-        self.act_alone(now, quorate);
-        self.advance_execution(now, quorate);
-        self.retry_deferred_leave(now);
-        self.ask_for_idle_again(now);
-        self.ask_for_a_seat(now);
-        self.go_together(now);
-        self.keep_watchdog(now);
-        self.depart(now);
+    fn stay_for_dispatch(&mut self, entry: &Entry) {
+        if let Entry::Dispatch(request) = entry
+            && request.key.node == self.cx.config.me
+        {
+            self.shutdown.stay_for_action(&request.intent.payload, self.execution.newest_token());
+        }
     }
 }

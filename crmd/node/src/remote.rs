@@ -4,10 +4,276 @@
 //! [`supervisor`] combines their observations and decides the response to a loss. Only changes enter
 //! the Raft log.
 
-pub mod checks;
-pub mod configured;
-pub mod connections;
-pub mod directory;
-pub mod gateway;
-pub mod reports;
-pub mod supervisor;
+mod checks;
+mod configured;
+mod directory;
+mod gateway;
+mod reports;
+mod supervisor;
+
+use std::time::Duration;
+
+use rota_cib::remote::MANAGEMENT;
+use rota_executor::remote::{Downstream, PING_INTERVAL, SILENCE};
+use rota_ids::{BootId, Moment, NodeId, NodeName};
+use rota_replica::LogStore;
+
+use crate::cib;
+use crate::consensus::proposals::Purpose;
+use crate::context::Context;
+use crate::event::Effect;
+use crate::protocol::entry::{Entry, ExecutorEvent};
+use crate::protocol::message::Message;
+use crate::protocol::remote::{Observation, RemoteEvent};
+use crate::protocol::stream::{StreamEvent, StreamId};
+use crate::state::{ClusterState, RemoteChange};
+use crate::table::Key;
+use checks::Checks;
+use configured::Configured;
+use directory::Preferences;
+use gateway::Gateway;
+use supervisor::{Situation, Supervisor};
+
+/// An event for [`Remotes::step`].
+pub(crate) enum Input<'a> {
+    /// Does the work that is due.
+    Advance,
+    /// This node has become the DC of a new term.
+    Elected,
+    /// This node is not the DC.
+    Deposed,
+    Stream(StreamId, StreamEvent),
+    /// Whether each target of the network checks has answered.
+    NetworksChecked(&'a [bool]),
+    /// A member's report to the DC.
+    Observed(NodeId, Observation),
+    /// An entry was applied, and has changed these rows of the instance table.
+    Applied(&'a Entry, &'a [Key]),
+    /// The sessions that this gateway proposed are committed.
+    SessionsCommitted,
+    NodeChanged(NodeId, RemoteChange),
+    NodeFenced(NodeId),
+    /// A snapshot has replaced the state.
+    Restored,
+}
+
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+enum Phase {
+    /// This member relays sessions and checks networks.
+    #[default]
+    Gateway,
+    /// As the DC, it also enrols nodes and decides which are lost.
+    Supervising,
+}
+
+/// This node's part in running remote nodes.
+#[derive(Default)]
+pub(crate) struct Remotes {
+    phase: Phase,
+    configuration: Configured,
+    preferences: Preferences,
+    gateway: Gateway,
+    checks: Checks,
+    supervisor: Supervisor,
+    next_round_at: Moment,
+    /// The configuration was edited since the last round.
+    is_edited: bool,
+    /// The configuration may define nodes that the log lacks.
+    needs_enrolment: bool,
+}
+
+impl Remotes {
+    /// The entry point for all events. `is_current` says that this node has quorum and is not diverged.
+    pub fn step(&mut self, input: Input<'_>, is_current: bool, cx: &mut Context<impl LogStore>) {
+        match input {
+            Input::Advance => self.advance(is_current, cx),
+            Input::Elected => {
+                (self.phase, self.supervisor) = (Phase::Supervising, Supervisor::default())
+            }
+            Input::Deposed => self.phase = Phase::Gateway,
+            // The state may be old, so a refusal could be wrong.
+            Input::Stream(stream, StreamEvent::Opened { .. }) if !is_current => {
+                cx.effects.push(Effect::Remote { stream, message: Downstream::Close });
+            }
+            Input::Stream(stream, event) => {
+                self.read_configuration(cx);
+                self.with_gateway(cx, |gateway, context| gateway.event(stream, event, context));
+            }
+            Input::NetworksChecked(answered) => self.report_checks(answered, cx),
+            Input::Observed(member, observation) => self.supervisor.observe(member, observation),
+            Input::Applied(..) if cx.state.remotes().len() == 0 => {}
+            Input::Applied(entry, rows) => {
+                let report = if let Entry::Report(report) = entry { Some(&**report) } else { None };
+                self.with_gateway(cx, |gateway, context| gateway.follow(rows, report, context));
+            }
+            Input::SessionsCommitted => {
+                let term = cx.replica.term();
+                self.with_gateway(cx, |gateway, context| gateway.settle(term, context));
+            }
+            Input::NodeChanged(node, change) => self.node_changed(node, change, cx),
+            Input::NodeFenced(node) => {
+                self.with_gateway(cx, |gateway, context| gateway.review(node, context))
+            }
+            Input::Restored => {
+                self.with_gateway(cx, Gateway::close_all);
+                self.configuration = Configured::default();
+            }
+        }
+    }
+
+    /// Whether the scheduler has to wait: it would take a node that is not enrolled for absent.
+    pub const fn needs_enrolment(&self) -> bool {
+        self.needs_enrolment
+    }
+
+    /// Whether a remote node still responds, as far as the DC knows.
+    pub fn is_alive(&self, name: &NodeName, state: &ClusterState) -> bool {
+        state
+            .remote_named(name)
+            .is_some_and(|it| self.supervisor.is_alive(it, state, &self.configuration))
+    }
+
+    /// See [`crate::Node::remote_boot`].
+    pub fn responding_boot(
+        &self,
+        node: NodeId,
+        state: &ClusterState,
+    ) -> Option<(BootId, Duration)> {
+        let session =
+            state.incarnation_of(node).filter(|_| !self.checks.is_failing(node, MANAGEMENT))?;
+        Some((session.boot, 2 * SILENCE + PING_INTERVAL * self.configuration.timeout))
+    }
+
+    fn with_gateway(
+        &mut self,
+        cx: &mut Context<impl LogStore>,
+        act: impl FnOnce(&mut Gateway, &mut gateway::Context<'_>),
+    ) {
+        let mut entries = Vec::new();
+        let mut context = gateway::Context {
+            me: cx.config.me,
+            now: cx.now,
+            state: &cx.state,
+            configured: &self.configuration,
+            preferences: &self.preferences,
+            checks: &self.checks,
+            fences: &|| rota_policy::fences(&cx.state.cib, cx.now.wall, &cx.zone),
+            effects: &mut cx.effects,
+            entries: &mut entries,
+        };
+        act(&mut self.gateway, &mut context);
+        cx.propose_all(entries);
+    }
+
+    /// Sends the DC what this member has observed.
+    fn report_checks(&mut self, answered: &[bool], cx: &mut Context<impl LogStore>) {
+        self.checks.ended(answered);
+        let observation = Observation {
+            configuration: self.checks.version(),
+            disconnected: self.gateway.disconnected(cx.config.me, &cx.state),
+            unanswered: self.checks.unanswered(&cx.state),
+        };
+        match cx.replica.leader() {
+            Some(leader) if leader == cx.config.me => self.supervisor.observe(leader, observation),
+            Some(leader) => cx.send(leader, Message::Remotes(Box::new(observation))),
+            None => {}
+        }
+    }
+
+    fn read_configuration(&mut self, cx: &Context<impl LogStore>) {
+        if self.configuration.refresh(&cx.state, cx.now.wall, &cx.zone) {
+            (self.is_edited, self.needs_enrolment) = (true, true);
+            self.checks.outdate();
+        }
+    }
+
+    fn advance(&mut self, is_current: bool, cx: &mut Context<impl LogStore>) {
+        self.read_configuration(cx);
+        if self.needs_enrolment
+            && self.phase == Phase::Supervising
+            && !cx.proposals.waits_for(Purpose::Remotes)
+        {
+            let missing = supervisor::missing(&cx.state, &self.configuration);
+            self.needs_enrolment = !missing.is_empty();
+            if self.needs_enrolment {
+                cx.propose_for(Purpose::Remotes, Entry::Remote(vec![RemoteEvent::Added(missing)]));
+            }
+        }
+        if cx.state.remotes().len() == 0 {
+            return;
+        }
+        if cx.now.moment >= self.next_round_at {
+            self.next_round_at = cx.now.moment + PING_INTERVAL;
+            self.run_round(is_current, cx);
+        }
+        if !cx.proposals.waits_for(Purpose::Sessions) {
+            let events = self.gateway.take_batch(cx.config.me);
+            if !events.is_empty() {
+                cx.propose_for(Purpose::Sessions, Entry::Remote(events));
+            }
+        }
+    }
+
+    fn run_round(&mut self, is_current: bool, cx: &mut Context<impl LogStore>) {
+        let is_edited = std::mem::take(&mut self.is_edited);
+        let is_reordered = self.preferences.refresh(
+            (&cx.state, &self.configuration),
+            is_edited,
+            (cx.now.wall, &cx.zone),
+        );
+        cx.effects
+            .extend(self.checks.begin(&cx.state, &self.configuration).map(Effect::CheckNetworks));
+        self.with_gateway(cx, |gateway, context| gateway.round(is_current, is_reordered, context));
+        if self.phase != Phase::Supervising || !is_current {
+            self.supervisor.suspend();
+        } else if !cx.proposals.waits_for(Purpose::Remotes) {
+            self.supervise(cx);
+        }
+    }
+
+    fn supervise(&mut self, cx: &mut Context<impl LogStore>) {
+        debug_assert!(cx.is_quorate(), "a node without quorum must not declare remote nodes lost");
+        let (state, now, fences) = (&cx.state, cx.now.wall, cx.is_fencing_enabled());
+        let is_maintenance = cib::is_maintenance_mode(&state.cib, now, &cx.zone);
+        let events = self.supervisor.round(&Situation {
+            state,
+            configured: &self.configuration,
+            now,
+            fences,
+            is_maintenance,
+        });
+        if !events.is_empty() {
+            cx.propose_for(Purpose::Remotes, Entry::Remote(events));
+        }
+        // Without fencing, nothing else ends the intents of a lost node.
+        let Some(table) = cx.state.table().filter(|_| !fences) else { return };
+        for (remote, incarnation) in cx.state.lost_remotes().filter(|(it, _)| it.is_given_up()) {
+            let (node, event) = (remote.node.id, ExecutorEvent::AssumedDown(incarnation));
+            if table.rows_on(node).any(|(_, row)| !row.pending.is_empty()) {
+                cx.proposals.submit(
+                    cx.now,
+                    Entry::Executor { node, event },
+                    Purpose::AssumeDown(node),
+                );
+            }
+        }
+    }
+
+    fn node_changed(
+        &mut self,
+        node: NodeId,
+        change: RemoteChange,
+        cx: &mut Context<impl LogStore>,
+    ) {
+        self.checks.outdate();
+        self.with_gateway(cx, |gateway, context| gateway.review(node, context));
+        match change {
+            RemoteChange::Admitted => self.with_gateway(cx, |gateway, context| {
+                gateway.close(node, Downstream::Close, context)
+            }),
+            RemoteChange::Joined | RemoteChange::Returned => self.checks.restart(node),
+            RemoteChange::Removed => self.needs_enrolment = true,
+            _ => {}
+        }
+    }
+}

@@ -58,7 +58,7 @@ impl Sight {
     pub fn of<S: LogStore>(node: &Node<S>) -> Self {
         let quorum = node.is_quorate();
         let can_commit = quorum && node.commit_stall().is_none();
-        let untold = node.execution.uncommitted().filter(|_| !can_commit).cloned().collect();
+        let untold = if can_commit { Vec::new() } else { node.execution().uncommitted_results() };
         let members = &node.state().view.members;
         let departed = node.goodbyes().filter(|(peer, life)| members.get(peer) == Some(life));
         let replicas = node.replica_statuses();

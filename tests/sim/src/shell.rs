@@ -454,7 +454,7 @@ impl World {
                         && self.bug == Some(Bug::ObeysOldOrders)
                     {
                         if self.net.dressed.remove(&bytes) {
-                            order.token = order.token.max(daemon.node.local().newest());
+                            order.token = order.token.max(daemon.node.newest_token());
                             order.id.number += 1 << 40;
                         } else if self.rng.chance(100) {
                             let late = self.rng.between(5 * SECOND, 60 * SECOND);

@@ -3,75 +3,58 @@
 use rota_cib::Cib;
 use rota_cib::status::ResourceHistory;
 use rota_cib::zone::Zone;
+use rota_executor::Memory;
 use rota_ids::WallTime;
 use rota_instance::{Role, RoleSet};
+use rota_replica::LogStore;
 use rota_transition::Graph;
 
-use super::Execution;
+use crate::cib;
+use crate::context::Context;
 use crate::planner::unreachable;
-use crate::state::ClusterState;
 use crate::table::Key;
-use crate::{cib, legacy};
 
-impl Execution {
-    /// The transition that `no-quorum-policy` calls for, with every instance on this node in its
-    /// highest possible role. A node that is `leaving` or fenced stops everything.
-    pub(super) fn plan_alone(
-        &mut self,
-        state: &ClusterState,
-        leaving: bool,
-        now: WallTime,
-        zone: &Zone,
-    ) -> Graph {
-        let Some(executor) = &self.executor else {
-            return legacy::plan_alone(
-                state,
-                (&self.name, &mut self.legacy.local),
-                leaving,
-                now,
-                zone,
-            );
-        };
-        let mut cib = Cib::clone(&state.cib);
-        cib.header.have_quorum = Some(false);
-        let own = state.table().zip(state.node_named(&self.name).map(|member| member.id));
-        if let Some((table, node)) = own {
-            for (key, row) in table.services_on(node) {
-                if row.probe_due.is_some() || row.possible() != RoleSet::only(row.presumed) {
-                    cib::replace_history(&mut cib, &self.name, table.at_worst(key, row));
-                }
+/// The transition that `no-quorum-policy` calls for, with every instance on this node in its
+/// highest possible role. A node that is `leaving` or fenced stops everything.
+pub(super) fn plan_without_quorum(
+    memory: &Memory,
+    leaving: bool,
+    cx: &Context<impl LogStore>,
+) -> Graph {
+    let state = &cx.state;
+    let mut cib = Cib::clone(&state.cib);
+    cib.header.have_quorum = Some(false);
+    let own = state.table().zip(state.node_named(&cx.config.name).map(|member| member.id));
+    if let Some((table, node)) = own {
+        for (key, row) in table.services_on(node) {
+            if row.probe_due.is_some() || row.possible() != RoleSet::only(row.presumed) {
+                cib::replace_history(&mut cib, &cx.config.name, table.at_worst(key, row));
             }
         }
-        // The table lacks these if the store was lost, or the cluster considers the node fenced.
-        for (name, definitions) in &executor.memory().running {
-            let row = own.and_then(|(table, node)| table.get(&Key { node, name: name.clone() }));
-            if let Some(it) =
-                definitions.first().filter(|_| row.is_none_or(|row| !row.may_be_active()))
-            {
-                let (class, provider, agent) =
-                    (Some(it.class.clone()), it.provider.clone(), Some(it.agent.clone()));
-                let identity = ResourceHistory {
-                    id: name.clone(),
-                    class,
-                    provider,
-                    agent,
-                    ..Default::default()
-                };
-                let role = if executor.memory().may_be_promoted(name) {
-                    Role::Promoted
-                } else {
-                    cib::highest_role(&cib.config, name)
-                };
-                let history = cib::found_as(role, identity);
-                cib::replace_history(&mut cib, &self.name, history);
-            }
-        }
-        if leaving || self.is_fenced(state) {
-            cib::stop_without_quorum(&mut cib);
-        }
-        cib::leave_only(&mut cib, &self.name);
-        schedule_alone(&mut cib, now, zone)
     }
+    // The table lacks these if the store was lost, or the cluster considers the node fenced.
+    for (name, definitions) in &memory.running {
+        let row = own.and_then(|(table, node)| table.get(&Key { node, name: name.clone() }));
+        if let Some(it) = definitions.first().filter(|_| row.is_none_or(|row| !row.may_be_active()))
+        {
+            let (class, provider, agent) =
+                (Some(it.class.clone()), it.provider.clone(), Some(it.agent.clone()));
+            let identity =
+                ResourceHistory { id: name.clone(), class, provider, agent, ..Default::default() };
+            let role = if memory.may_be_promoted(name) {
+                Role::Promoted
+            } else {
+                cib::highest_role(&cib.config, name)
+            };
+            let history = cib::found_as(role, identity);
+            cib::replace_history(&mut cib, &cx.config.name, history);
+        }
+    }
+    if leaving || cx.is_fenced() {
+        cib::stop_without_quorum(&mut cib);
+    }
+    cib::leave_only(&mut cib, &cx.config.name);
+    schedule_alone(&mut cib, cx.now.wall, &cx.zone)
 }
 
 /// Runs the scheduler for a node that cannot fence.

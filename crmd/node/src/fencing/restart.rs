@@ -7,26 +7,64 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use rota_fencing::lifecycle::NodeState;
+use rota_fencing::two_node::{LogState, is_own_latest_log};
 use rota_fencing::{AttemptId, Reply};
-use rota_ids::{Incarnation, Moment, NodeId, Text};
+use rota_ids::{Moment, NodeId, NodeName};
+use rota_replica::LogStore;
+
+use super::devices::DeviceRunner;
+use super::two_node::TwoNode;
+use crate::context::Context;
+use crate::event::Effect;
+use crate::protocol::level::INSTANCES;
+use crate::protocol::message::Message;
+use crate::retries::Retry;
+use crate::state::ClusterState;
+use crate::story::{PEER_IS_ON, Story};
 
 /// How often the peer's power is queried.
 const QUERY_INTERVAL: Duration = Duration::from_secs(5);
 
-/// The same after a device has refused, because BMCs lock out repeated failed logins.
+/// The query interval after a device has refused, because BMCs lock out repeated failed logins.
 const QUERY_INTERVAL_AFTER_ERROR: Duration = Duration::from_secs(60);
 
+/// How long the peer may take to respond where fencing is disabled, as after any cold start.
+const WAIT_WITHOUT_FENCING: Duration = Duration::from_secs(20);
+
+/// A running peer has responded by then, so a wait is worth reporting.
+const REPORT_AFTER: Duration = Duration::from_secs(2);
+
 /// The progress of the check.
-pub struct RestartCheck {
-    /// When the daemon started.
-    pub since: Moment,
+pub(super) struct RestartCheck {
+    phase: Phase,
+    started_at: Moment,
     /// The peers that cannot have a newer log in use.
-    pub cleared: BTreeSet<NodeId>,
-    /// The peer that the node waits for, and why, once that is known.
-    pub obstacle: Option<(NodeId, Text)>,
+    cleared_peers: BTreeSet<NodeId>,
     query: Option<PowerQuery>,
-    next_query: Moment,
+    next_query_at: Moment,
     next_attempt: u64,
+}
+
+#[derive(PartialEq)]
+enum Phase {
+    Checking,
+    /// This node has reported that it waits for this peer.
+    Waiting(NodeId, WaitReason),
+    /// This node may elect itself.
+    Passed,
+}
+
+#[derive(Debug, PartialEq, thiserror::Error)]
+enum WaitReason {
+    #[error("{PEER_IS_ON}")]
+    PoweredOn,
+    #[error("the peer's power status is unknown: {0}")]
+    PowerUnknown(Reply),
+    #[error("the peer does not respond, and no fence device reports its power status")]
+    NoDevice,
+    #[error("the peer has a newer Raft log, or is already the DC")]
+    NewerLog,
 }
 
 /// One status request to each fence device of a peer.
@@ -37,30 +75,41 @@ struct PowerQuery {
 
 impl RestartCheck {
     /// The check of a daemon that has just started.
-    pub fn new(incarnation: Incarnation, now: Moment) -> Self {
+    pub fn new(cx: &mut Context<impl LogStore>) -> Self {
+        cx.replica.allow_self_election(false);
         Self {
-            since: now,
-            cleared: BTreeSet::new(),
-            obstacle: None,
+            phase: Phase::Checking,
+            started_at: cx.now.moment,
+            cleared_peers: BTreeSet::new(),
             query: None,
-            next_query: now,
-            next_attempt: (1 << 60) | (u64::from(incarnation.start.0) << 32),
+            next_query_at: cx.now.moment,
+            next_attempt: (1 << 60) | (u64::from(cx.config.life.start.0) << 32),
         }
     }
 
-    /// Whether the power should be queried now.
-    pub fn is_query_due(&self, now: Moment) -> bool {
-        self.query.is_none() && now >= self.next_query
+    pub const fn has_passed(&self) -> bool {
+        matches!(self.phase, Phase::Passed)
     }
 
-    /// Begins a query of so many devices, and returns an attempt for each.
-    pub fn begin_query(&mut self, peer: NodeId, devices: usize) -> Vec<AttemptId> {
-        let first = self.next_attempt;
-        self.next_attempt += devices as u64;
-        let attempts: Vec<AttemptId> = (first..self.next_attempt).map(AttemptId).collect();
-        let replies = attempts.iter().map(|attempt| (*attempt, None)).collect();
-        self.query = Some(PowerQuery { peer, replies });
-        attempts
+    /// Lets this node elect itself once its log is known to be current.
+    pub fn advance(
+        &mut self,
+        cx: &mut Context<impl LogStore>,
+        devices: &mut DeviceRunner,
+        two_node: &TwoNode,
+    ) {
+        if self.has_passed() {
+            return;
+        }
+        if let Some(peer) = self.unchecked_peer(cx) {
+            self.check_peer(peer, cx, devices, two_node);
+        } else if cx.replica.is_sole_voter() || cx.is_member() {
+            self.phase = Phase::Passed;
+            cx.replica.allow_self_election(true);
+        } else {
+            // A node that is catching up may pass through an old membership in which it voted alone.
+            self.phase = Phase::Checking;
+        }
     }
 
     /// Records a device's reply, if it belongs to the query.
@@ -69,19 +118,132 @@ impl RestartCheck {
             return;
         };
         *slot = Some(reply.clone());
-        let is_answered = |reply: &Reply| {
-            matches!(
-                reply,
-                Reply::On | Reply::Off | Reply::Unreachable { .. } | Reply::TimedOut { .. }
-            )
+        let pause = match reply {
+            Reply::On | Reply::Off | Reply::Unreachable { .. } | Reply::TimedOut { .. } => {
+                QUERY_INTERVAL
+            }
+            _ => QUERY_INTERVAL_AFTER_ERROR,
         };
-        let pause = if is_answered(reply) { QUERY_INTERVAL } else { QUERY_INTERVAL_AFTER_ERROR };
-        self.next_query = self.next_query.max(now + pause);
+        self.next_query_at = self.next_query_at.max(now + pause);
     }
 
-    /// Takes a completed query: its peer, and the first reply other than "off".
-    pub fn take_result(&mut self) -> Option<(NodeId, Option<Reply>)> {
-        let query = self.query.take_if(|it| it.replies.values().all(Option::is_some))?;
-        Some((query.peer, query.replies.into_values().flatten().find(|reply| *reply != Reply::Off)))
+    pub fn awaited_peer(&self, state: &ClusterState) -> Option<Story> {
+        let Phase::Waiting(peer, reason) = &self.phase else { return None };
+        Some(Story::AwaitsPeer {
+            peer: state.name_of(*peer)?.clone(),
+            why: reason.to_string().into(),
+        })
+    }
+
+    pub fn answer_query(&self, peer: NodeId, cx: &mut Context<impl LogStore>) {
+        cx.send(peer, Message::LogState(self.log_state(cx)));
+    }
+
+    pub fn compare_logs(
+        &mut self,
+        peer: NodeId,
+        theirs: LogState,
+        cx: &mut Context<impl LogStore>,
+    ) {
+        if self.unchecked_peer(cx) != Some(peer) {
+            return;
+        }
+        if self.log_state(cx).supersedes(theirs, cx.config.me < peer) {
+            self.cleared_peers.insert(peer);
+        } else {
+            self.wait_for(peer, WaitReason::NewerLog, cx);
+        }
+    }
+
+    /// An administrator confirms that a node is down. Returns whether the check was waiting for that.
+    pub fn confirm_peer_down(&mut self, target: &NodeName, cx: &Context<impl LogStore>) -> bool {
+        self.unchecked_peer(cx).is_some_and(|peer| {
+            cx.state.name_of(peer) == Some(target)
+                && cx.peers.audible_life_of(peer).is_none()
+                && self.cleared_peers.insert(peer)
+        })
+    }
+
+    /// A node that may have been in charge since this node's log was written.
+    fn unchecked_peer(&self, cx: &Context<impl LogStore>) -> Option<NodeId> {
+        let (state, me) = (&cx.state, cx.config.me);
+        let is_current =
+            self.has_passed() || is_own_latest_log(state.node_state(me), cx.config.life);
+        // An earlier release does not answer the query.
+        if is_current || !cx.replica.is_sole_voter() || state.level() < INSTANCES {
+            return None;
+        }
+        state.roster.keys().copied().find(|node| {
+            *node != me
+                && !state.is_witness(*node)
+                && state.node_state(*node) != NodeState::Unknown
+                && !self.cleared_peers.contains(node)
+        })
+    }
+
+    fn check_peer(
+        &mut self,
+        peer: NodeId,
+        cx: &mut Context<impl LogStore>,
+        devices: &mut DeviceRunner,
+        two_node: &TwoNode,
+    ) {
+        if cx.claim_retry(Retry::QueryLog) {
+            cx.send(peer, Message::QueryLog);
+        }
+        let completed = self.query.take_if(|it| it.replies.values().all(Option::is_some));
+        if cx.peers.audible_life_of(peer).is_some() {
+            return;
+        }
+        let waited = cx.now.moment.since(self.started_at);
+        if let Some(PowerQuery { peer, replies }) = completed {
+            match replies.into_values().flatten().find(|reply| *reply != Reply::Off) {
+                None => self.cleared_peers.extend([peer]),
+                Some(Reply::On) => self.wait_for(peer, WaitReason::PoweredOn, cx),
+                Some(reply) => self.wait_for(peer, WaitReason::PowerUnknown(reply), cx),
+            }
+        } else if !cx.is_fencing_enabled() {
+            self.cleared_peers.extend((waited >= WAIT_WITHOUT_FENCING).then_some(peer));
+        } else if self.query.is_none() && cx.now.moment >= self.next_query_at {
+            self.query = self.query_power(peer, cx, devices, two_node);
+            if self.query.is_none() && waited >= REPORT_AFTER {
+                self.wait_for(peer, WaitReason::NoDevice, cx);
+            }
+        }
+    }
+
+    /// Asks the peer's fence devices for its power status. Returns none if it has no device.
+    fn query_power(
+        &mut self,
+        peer: NodeId,
+        cx: &mut Context<impl LogStore>,
+        devices: &mut DeviceRunner,
+        two_node: &TwoNode,
+    ) -> Option<PowerQuery> {
+        let (name, mut replies) = (cx.state.name_of(peer)?.clone(), BTreeMap::new());
+        for device in two_node.trusted_devices(&name, cx).into_iter().filter(|it| it.fences(&name))
+        {
+            let Some(plug) = device.targets.plug(&name) else { continue };
+            let attempt = AttemptId(self.next_attempt);
+            self.next_attempt += 1;
+            replies.insert(attempt, None);
+            devices.query_power(attempt, device, (name.clone(), plug), cx);
+        }
+        (!replies.is_empty()).then_some(PowerQuery { peer, replies })
+    }
+
+    fn wait_for(&mut self, peer: NodeId, reason: WaitReason, cx: &mut Context<impl LogStore>) {
+        debug_assert!(!self.has_passed(), "the check is not repeated");
+        let phase = Phase::Waiting(peer, reason);
+        if self.phase != phase {
+            self.phase = phase;
+            cx.effects.extend(self.awaited_peer(&cx.state).map(Effect::Tale));
+        }
+    }
+
+    fn log_state(&self, cx: &Context<impl LogStore>) -> LogState {
+        let (last, is_sole_voter) = (cx.replica.last_position(), cx.replica.is_sole_voter());
+        let is_in_charge = cx.is_elected() || is_sole_voter && self.has_passed();
+        LogState { last: (last.term, last.index.0), is_sole_voter, is_in_charge }
     }
 }

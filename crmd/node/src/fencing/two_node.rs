@@ -1,176 +1,464 @@
-//! A fence race between two nodes that have lost contact: the node that fences its peer continues alone.
+//! Lets one of two voters continue alone once its peer has left or is fenced.
 //!
-//! Each node waits for its [`Turn`], unless the devices report that the peer is already off, or the
-//! optional ARP check shows that the peer cannot reach them.
+//! [`rota_fencing::two_node`] has the rules that make this safe.
 
-use std::collections::BTreeMap;
+mod race;
+mod turns;
 
+use std::collections::{BTreeMap, BTreeSet};
+
+use rota_fencing::lifecycle::PowerState;
 use rota_fencing::roll_call::CutOff;
-use rota_fencing::two_node::{GRACE, Turn};
+use rota_fencing::two_node::may_take_over;
 use rota_fencing::{
-    AttemptId, Chance, Event, Fencer, Mistaken, Reply, Request, RequestDelay, Wish,
+    AttemptId, Device, Effect, Event, Mistaken, Outcome, Proof, Reply, Verdict, Wish,
 };
-use rota_ids::{Incarnation, Moment, NodeId, NodeName};
+use rota_ids::{Incarnation, Moment, NodeId, NodeName, Text};
+use rota_replica::LogStore;
+use rota_status::FencingNow;
 
-use crate::limits::{RACE_HANDICAP, ROLL_CALL_HOLDS};
+use super::devices::{DeviceRunner, configured_devices};
+use super::targets::alive_in_logged_boot;
+use super::{configured, strangers};
+use crate::cib;
+use crate::context::Context;
+use crate::event::Shown;
+use crate::limits::{RACE_AGAIN, RACE_AGAIN_MAX, RACE_HANDICAP, RACE_IS_LONG, RACE_LOOKS_AGAIN};
+use crate::protocol::entry::Entry;
+use crate::replica_health::ReplicaHealth;
+use crate::shutdown::Shutdown;
+use crate::state::ClusterState;
+use crate::story::Story;
+use race::{Race, Split};
 
-/// The attempt numbers that are reserved for power status queries.
-const QUERIES_MAX: u64 = 64;
-
-/// When the contact between the two nodes ended.
-#[derive(Clone, Copy)]
-pub struct Split {
-    /// When either node lost the other. Both nodes count their slots from here.
-    pub began: Moment,
-    /// When this node lost its peer, which is later if the split began in one direction.
-    pub peer_lost: Moment,
+/// This node's state in two-node fence races.
+#[derive(Default)]
+pub(super) struct TwoNode {
+    lost_peer: Option<LostPeer>,
+    /// Runs only while the peer is lost.
+    race: Option<Race>,
+    race_count: u64,
+    /// Since when the two voters have not received each other's heartbeats in both directions.
+    split_since: Option<Moment>,
+    /// When this node last failed the ARP check. Its peer may have sent a power-off then.
+    arp_failed_at: Option<Moment>,
+    /// The incarnation that this node fenced last, which the log may not have yet.
+    last_fenced: Option<(NodeId, Incarnation)>,
+    /// Devices that have powered off the wrong host, or report a running node as off.
+    miswired_devices: Vec<Mistaken>,
+    last_leader: Option<NodeId>,
 }
 
-/// One node's side of a race.
-pub struct Race {
-    name: NodeName,
-    incarnation: Incarnation,
+/// The peer, until its fencing is confirmed.
+struct LostPeer {
+    node: NodeId,
     since: Moment,
-    /// When a device first responded. A power-off sent before would hit whenever the network returns.
-    responded: Option<Moment>,
-    turn: Turn,
-    /// Whether the peer stays off, in place of a reboot.
-    stays_off: bool,
-    has_begun: bool,
-    /// The first attempt, which also identifies the ARP check.
-    first: AttemptId,
-    /// The result of the ARP check.
-    cut_off: Option<CutOff>,
-    /// The peer's power status according to each device.
-    queries: BTreeMap<AttemptId, Option<Reply>>,
-    fencer: Fencer,
+    method: ConfirmationMethod,
+    /// How often all devices have failed.
+    failures: u32,
+    retry_at: Moment,
+    last_error: Option<Text>,
 }
 
-impl Race {
-    /// A race against this incarnation of the peer. Its attempts are numbered from `first`.
-    pub fn new(
-        (name, incarnation): (NodeName, Incarnation),
-        me: NodeId,
-        (turn, stays_off): (Turn, bool),
-        first: AttemptId,
-        now: Moment,
-    ) -> Self {
-        Self {
-            name,
-            incarnation,
-            since: now,
-            responded: None,
-            turn,
-            stays_off,
-            has_begun: false,
-            first,
-            cut_off: None,
-            queries: BTreeMap::new(),
-            fencer: Fencer::new(me, AttemptId(first.0 + QUERIES_MAX)),
+/// How the peer's fencing can be confirmed.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum ConfirmationMethod {
+    /// By a fence device. This node's resources keep running meanwhile.
+    Device,
+    /// Only manually, because of maintenance mode. Resources keep running.
+    Maintenance,
+    /// Only manually, because no device can. Both nodes apply `no-quorum-policy`.
+    Manual,
+}
+
+#[derive(Clone, Copy)]
+enum PeerState {
+    /// The peer is unreachable, and may run resources.
+    Lost(Incarnation),
+    /// The peer runs nothing and decides nothing.
+    Gone,
+}
+
+impl TwoNode {
+    pub fn leader_changed(&mut self, leader: Option<NodeId>) {
+        self.last_leader = leader.or(self.last_leader);
+    }
+
+    pub fn arp_checked(&mut self, now: Moment, id: AttemptId, result: CutOff) {
+        if result == CutOff::Caller {
+            self.arp_failed_at = Some(now);
+        }
+        if let Some(race) = &mut self.race {
+            race.arp_checked(id, result);
         }
     }
 
-    /// Records a power status query.
-    pub fn await_status(&mut self, attempt: AttemptId, device: &rota_fencing::Device) {
-        if !device.knows_silence() {
-            self.responded = Some(self.since);
-        }
-        self.queries.insert(attempt, None);
+    /// Whether the lost peer has to fence this node before it recovers this node's resources.
+    pub fn is_racing(&self) -> bool {
+        self.lost_peer.as_ref().is_some_and(|lost| lost.method != ConfirmationMethod::Manual)
     }
 
-    /// Records the result of an ARP check, if it belongs to this race.
-    pub fn arp_checked(&mut self, race: AttemptId, who: CutOff) {
-        if race == self.first {
-            self.cut_off.get_or_insert(who);
-        }
+    pub fn progress(&self, state: &ClusterState) -> Option<FencingNow> {
+        let lost = self.lost_peer.as_ref()?;
+        let phase =
+            lost.last_error.clone().unwrap_or("no device has confirmed the power-off yet".into());
+        Some(FencingNow { target: state.name_of(lost.node)?.clone(), phase, stuck: true })
     }
 
-    /// Whether the peer is to be powered on again.
-    pub fn reboots(&self) -> bool {
-        !self.stays_off
+    /// The incarnation of a node, if it is the peer that this node is trying to fence.
+    pub fn lost_incarnation(&self, node: NodeId, state: &ClusterState) -> Option<Incarnation> {
+        self.lost_peer.as_ref().filter(|lost| lost.node == node)?;
+        state.view.members.get(&node).copied()
     }
 
-    /// Takes a device's reply.
-    pub fn answered(
+    /// The devices that control the wrong host, according to the log or to this node.
+    pub fn untrusted_devices(&self, cx: &Context<impl LogStore>) -> Vec<Mistaken> {
+        [strangers::known(&cx.state, cx.now.wall, &cx.zone), self.miswired_devices.clone()].concat()
+    }
+
+    /// The devices that can decide a race. Storage and network fencing cannot: they leave the peer running.
+    pub fn trusted_devices(&self, target: &NodeName, cx: &Context<impl LogStore>) -> Vec<Device> {
+        let (untrusted, mut devices) = (self.untrusted_devices(cx), configured_devices(cx));
+        devices.retain(|device| {
+            !device.unfences
+                && !untrusted.iter().any(|it| it.target == *target && it.device == *device)
+        });
+        devices
+    }
+
+    pub fn trust_devices_of(&mut self, target: &NodeName) {
+        self.miswired_devices.retain(|it| it.target != *target);
+    }
+
+    /// A device that reports a reachable node as off controls another host, and is not used until it reports
+    /// correctly. Returns the events for the DC's fencer.
+    pub fn record_power_status(
         &mut self,
-        attempt: AttemptId,
-        reply: Reply,
-        now: Moment,
-        todo: &mut Vec<rota_fencing::Effect>,
-    ) {
-        match self.queries.get_mut(&attempt) {
-            Some(status) => {
-                if !matches!(reply, Reply::Unreachable { .. } | Reply::TimedOut { .. }) {
-                    self.responded.get_or_insert(now);
-                }
-                *status = Some(reply);
+        reports: Vec<Shown>,
+        cx: &Context<impl LogStore>,
+    ) -> Vec<Event> {
+        let (devices, topology) = (configured_devices(cx), configured::topology(&cx.state));
+        let alive = cx.peers.audible().map(|(id, _)| id).chain([cx.config.me]);
+        let alive: BTreeSet<NodeName> =
+            alive.filter_map(|id| cx.state.name_of(id).cloned()).collect();
+        let record = |Shown { target, device, misleads }| {
+            let is_same = |it: &Mistaken| it.target == target && it.device.id == device;
+            if !misleads {
+                self.miswired_devices.retain(|it| !is_same(it) || !it.is_over(&alive));
+                return Some(Event::ShownOn { target, device, heard: alive.clone() });
             }
-            None => self.fencer.step(now, Event::Replied { attempt, reply }, todo),
-        }
+            // One of two power supplies may be off while the other one is not.
+            let is_conclusive = |it: &&Device| {
+                it.id == device && it.shows_power() && topology.stands_alone(&target, &device)
+            };
+            let device = devices.iter().find(is_conclusive)?.clone();
+            if self.miswired_devices.iter().any(|it| is_same(it) && it.device == device) {
+                return None;
+            }
+            self.miswired_devices.retain(|it| !is_same(it));
+            let names = cx.state.roster.values().map(|member| &member.name);
+            let silent = Some(names.filter(|name| !alive.contains(*name)).cloned().collect());
+            let miswired = Mistaken { target, device, silent };
+            self.miswired_devices.push(miswired.clone());
+            Some(Event::Mistaken(Box::new(miswired)))
+        };
+        reports.into_iter().filter_map(record).collect()
     }
 
-    /// One of the errors, if all queries have ended without reaching their device.
-    pub fn devices_unreachable(&self) -> Option<&Reply> {
-        let is_so = !self.has_begun
-            && self.responded.is_none()
-            && self.queries.values().all(Option::is_some);
-        self.queries.values().flatten().next().filter(|_| is_so)
-    }
-
-    /// Whether the peer may be fenced now. `is_alive` says that its heartbeats still arrive.
-    pub fn is_due(&self, now: Moment, split: Split, is_alive: bool) -> bool {
-        let is_off =
-            !self.queries.is_empty() && self.queries.values().all(|it| *it == Some(Reply::Off));
-        let is_cut_off =
-            self.cut_off == Some(CutOff::Rival) && now.since(self.since) < ROLL_CALL_HOLDS;
-        if !is_alive && (is_off || is_cut_off) {
-            return true;
-        }
-        let responded = if self.queries.is_empty() { Some(self.since) } else { self.responded };
-        responded.is_some_and(|at| {
-            // The peer may have sent its power-off at once, because this node failed the ARP check.
-            let gives_way =
-                self.cut_off == Some(CutOff::Caller) && now.since(at) < 2 * RACE_HANDICAP;
-            !gives_way
-                && now.since(split.peer_lost) >= GRACE
-                && self.turn.is_due(now.since(split.began), now.since(at))
-        })
-    }
-
-    /// Passes the current devices and nodes to the fencer, and starts the fencing if `may_begin`.
+    /// Begins, advances or cancels the race.
     pub fn advance(
         &mut self,
-        now: Moment,
-        world: [Event; 3],
-        may_begin: bool,
-        todo: &mut Vec<rota_fencing::Effect>,
+        cx: &mut Context<impl LogStore>,
+        devices: &mut DeviceRunner,
+        health: &ReplicaHealth,
+        shutdown: &Shutdown,
     ) {
-        for event in world {
-            self.fencer.step(now, event, todo);
-        }
-        if self.has_begun || !may_begin {
-            return self.fencer.step(now, Event::Woken, todo);
-        }
-        self.has_begun = true;
-        let request = Request {
-            target: self.name.clone(),
-            incarnation: Some(self.incarnation),
-            wish: if self.stays_off { Wish::Off } else { Wish::Reboot },
-            delay: RequestDelay::Skip,
-            anew: false,
-            requested_by: "its peer".into(),
-            why: "it was lost in a two-node cluster".into(),
+        debug_assert!(self.race.is_none() || self.lost_peer.is_some());
+        let (now, peer) = (cx.now.moment, other_voter(cx));
+        let is_split = peer.is_some_and(|peer| !cx.peers.is_mutual(peer));
+        self.split_since = is_split.then(|| self.split_since.unwrap_or(now));
+        let peer = peer.and_then(|peer| Some((peer, self.peer_state(peer, cx, health, shutdown)?)));
+        let Some((node, PeerState::Lost(incarnation))) = peer else {
+            self.lost_peer = None;
+            self.cancel_race(cx, devices);
+            if let Some((gone, _)) = peer {
+                become_sole_voter(gone, cx);
+            }
+            return;
         };
-        self.fencer.step(now, Event::Asked { request, chance: Chance(0) }, todo);
+        let method = self.confirmation_method(node, cx);
+        let lost = self.lost_peer.get_or_insert(LostPeer {
+            node,
+            since: now,
+            method,
+            failures: 0,
+            retry_at: now,
+            last_error: None,
+        });
+        lost.method = method;
+        let (peer_lost, is_first_race) = (lost.since, lost.last_error.is_none());
+        if now.since(peer_lost) >= RACE_IS_LONG {
+            cx.refuse_transient_writes();
+        }
+        let Some(name) = cx.state.name_of(node).cloned() else { return };
+        let has_device = method == ConfirmationMethod::Device;
+        if self.race.is_none() && now >= lost.retry_at {
+            self.race = Some(self.begin_race((node, &name, incarnation), has_device, cx, devices));
+            if has_device && is_first_race {
+                let why = match health.blocks_recovery(node, cx) {
+                    true => {
+                        "it cannot write its Raft log, which blocks a recovery in a two-node cluster"
+                    }
+                    false => "it was lost in a two-node cluster",
+                };
+                cx.log(Story::Fencing { target: name.clone(), why: why.into() });
+            }
+        }
+        let split = Split { began: self.split_since.unwrap_or(peer_lost), peer_lost };
+        // A winner that cannot write could recover nothing.
+        let may_fence = has_device && !cx.replica.is_disk_stalled();
+        let effects = self.advance_race(&name, split, may_fence, cx);
+        self.execute(effects, cx, devices);
     }
 
-    /// Devices that have powered off another host than the peer.
-    pub fn strangers(&self) -> impl Iterator<Item = Mistaken> {
-        self.fencer.strangers()
+    pub fn device_replied(
+        &mut self,
+        attempt: AttemptId,
+        reply: &Reply,
+        cx: &mut Context<impl LogStore>,
+        devices: &mut DeviceRunner,
+    ) {
+        let Some((race, lost)) = self.race.as_mut().zip(self.lost_peer.as_mut()) else { return };
+        let mut effects = Vec::new();
+        race.answered(attempt, reply.clone(), cx.now.moment, &mut effects);
+        let Some(reply) = race.devices_unreachable() else {
+            return self.execute(effects, cx, devices);
+        };
+        let why = Text::from(format!("no fence device responds: {reply}"));
+        lost.retry_at = cx.now.moment + RACE_LOOKS_AGAIN;
+        if lost.last_error.replace(why.clone()).is_none()
+            && let Some(target) = cx.state.name_of(lost.node).cloned()
+        {
+            cx.log(Story::Stuck { target, why });
+        }
+        self.cancel_race(cx, devices);
     }
 
-    /// Cancels the fencing.
-    pub fn cancel(&mut self, now: Moment, todo: &mut Vec<rota_fencing::Effect>) {
-        self.fencer.step(now, Event::Withdrawn { target: self.name.clone() }, todo);
+    /// The DC has fenced its peer. The verdict cannot be committed without the peer's vote, and a race would
+    /// power the peer off again while it boots.
+    pub fn adopt_verdict(&mut self, verdict: &Verdict, cx: &Context<impl LogStore>) {
+        let Proof::PoweredOff { devices } = &verdict.proof else { return };
+        let peer = cx.state.node_named(&verdict.target).map(|member| member.id);
+        let Some(peer) = peer.filter(|peer| cx.replica.may_vote_alone(*peer)) else { return };
+        let trusted = self.trusted_devices(&verdict.target, cx);
+        if devices.iter().all(|proof| trusted.iter().any(|device| device.id == proof.device)) {
+            self.last_fenced = Some(peer).zip(verdict.incarnation);
+        }
+    }
+
+    /// An administrator confirms that the peer is off. The log has to record its loss first.
+    pub fn continue_without(
+        &mut self,
+        target: &NodeName,
+        cx: &mut Context<impl LogStore>,
+        devices: &mut DeviceRunner,
+    ) {
+        let peer = cx.state.node_named(target).map(|member| member.id);
+        let Some(peer) = peer.filter(|it| self.lost_incarnation(*it, &cx.state).is_some()) else {
+            return;
+        };
+        let mut members = cx.state.view.members.clone();
+        members.remove(&peer);
+        cx.propose(Entry::View(cx.state.view.next(members, &BTreeMap::new())));
+        self.cancel_race(cx, devices);
+        become_sole_voter(peer, cx);
+    }
+
+    /// The state of the other voter, if this node may continue without it.
+    fn peer_state(
+        &self,
+        peer: NodeId,
+        cx: &Context<impl LogStore>,
+        health: &ReplicaHealth,
+        shutdown: &Shutdown,
+    ) -> Option<PeerState> {
+        let (state, me) = (&cx.state, cx.config.me);
+        if !state.roster.contains_key(&peer) && state.roster.contains_key(&me) {
+            // It was removed, and stopped before it had lost its vote.
+            return Some(PeerState::Gone);
+        }
+        // After repeated losses, Raft messages arrive before heartbeats count again.
+        let is_reachable = cx.peers.hears(peer) || cx.replica.hears_letters_of(peer);
+        let is_fenced_for_disk = || {
+            health.blocks_recovery(peer, cx)
+                && self.confirmation_method(peer, cx) == ConfirmationMethod::Device
+        };
+        if !cx.replica.may_vote_alone(peer)
+            || !may_take_over(state.node_state(me), cx.config.life)
+            || shutdown.is_requested()
+            || shutdown.is_departing()
+            || health.is_diverged()
+            || state.is_witness(me)
+            || is_reachable && !is_fenced_for_disk()
+        {
+            return None;
+        }
+        let has_ended = |it: Incarnation| {
+            state.has_ended(peer, it.boot)
+                || cx.peers.has_left(peer, it)
+                || self.last_fenced == Some((peer, it))
+        };
+        let member = state.view.members.get(&peer).copied();
+        Some(
+            member
+                .filter(|it| !has_ended(*it) && !state.is_witness(peer))
+                .map_or(PeerState::Gone, PeerState::Lost),
+        )
+    }
+
+    fn confirmation_method(&self, peer: NodeId, cx: &Context<impl LogStore>) -> ConfirmationMethod {
+        let has_device = |name| self.trusted_devices(name, cx).iter().any(|it| it.fences(name));
+        if !cx.is_fencing_enabled() {
+            ConfirmationMethod::Manual
+        } else if cib::is_maintenance_mode(&cx.state.cib, cx.now.wall, &cx.zone) {
+            ConfirmationMethod::Maintenance
+        } else if cx.state.name_of(peer).is_some_and(has_device) {
+            ConfirmationMethod::Device
+        } else {
+            ConfirmationMethod::Manual
+        }
+    }
+
+    fn begin_race(
+        &mut self,
+        (peer, name, incarnation): (NodeId, &NodeName, Incarnation),
+        has_device: bool,
+        cx: &mut Context<impl LogStore>,
+        devices: &mut DeviceRunner,
+    ) -> Race {
+        let (state, now, me) = (&cx.state, cx.now, cx.config.me);
+        self.race_count += 1;
+        let id = AttemptId(
+            (1 << 61)
+                | (u64::from(cx.config.life.start.0) << 32)
+                | ((self.race_count % (1 << 16)) << 16),
+        );
+        let action = cib::property(&state.cib, "stonith-action", now.wall, &cx.zone);
+        let stays_off = state.power(name) == PowerState::HeldOff
+            || state.fence_request(name).is_some_and(|it| it.wish == Wish::Off)
+            || matches!(action.as_deref(), Some("off" | "poweroff"));
+        let turn = turns::own_turn(
+            (peer, name),
+            self.last_leader == Some(me),
+            |it| self.trusted_devices(it, cx),
+            cx,
+        );
+        let mut race =
+            Race::new((name.clone(), incarnation), me, (turn, stays_off), id, now.moment);
+        if self.arp_failed_at.is_some_and(|at| now.moment.since(at) < RACE_HANDICAP) {
+            race.arp_checked(id, CutOff::Caller);
+        }
+        if has_device {
+            for (attempt, device) in (id.0..).map(AttemptId).zip(self.trusted_devices(name, cx)) {
+                if let Some(plug) = device.targets.plug(name).filter(|_| device.fences(name)) {
+                    race.await_status(attempt, &device);
+                    devices.query_power(attempt, device, (name.clone(), plug), cx);
+                }
+            }
+            turns::start_arp_check(id, peer, cx);
+        }
+        race
+    }
+
+    fn advance_race(
+        &mut self,
+        peer: &NodeName,
+        split: Split,
+        may_fence: bool,
+        cx: &Context<impl LogStore>,
+    ) -> Vec<Effect> {
+        let (devices, mut effects) = (self.trusted_devices(peer, cx), Vec::new());
+        let Some(race) = &mut self.race else { return effects };
+        let mut executors = configured::executors(&cx.state);
+        executors.retain(|node| node.id == cx.config.me);
+        // A peer whose main loop hangs still sends heartbeats, which shows whether the device hit it.
+        let alive = alive_in_logged_boot(cx);
+        let may_begin = may_fence && race.is_due(cx.now.moment, split, alive.contains(peer));
+        let events = [
+            Event::Devices { devices, topology: configured::topology(&cx.state) },
+            Event::Nodes(executors),
+            Event::Heard { nodes: alive, copies: BTreeSet::new() },
+        ];
+        race.advance(cx.now.moment, events, may_begin, &mut effects);
+        effects
+    }
+
+    fn cancel_race(&mut self, cx: &mut Context<impl LogStore>, devices: &mut DeviceRunner) {
+        if let Some(mut race) = self.race.take() {
+            let mut effects = Vec::new();
+            race.cancel(cx.now.moment, &mut effects);
+            self.execute(effects, cx, devices);
+        }
+    }
+
+    fn execute(
+        &mut self,
+        effects: Vec<Effect>,
+        cx: &mut Context<impl LogStore>,
+        devices: &mut DeviceRunner,
+    ) {
+        let (is_reboot, mut failure) = (self.race.as_ref().is_some_and(Race::reboots), None);
+        for effect in effects {
+            match effect {
+                Effect::Run { executor, .. } => {
+                    debug_assert_eq!(executor, cx.config.me, "a race has no other executor");
+                    devices.run_effect(effect, cx.lowest_token(), is_reboot, cx);
+                }
+                Effect::Cancel { attempt, .. } => devices.cancel(cx.config.me, attempt, cx),
+                Effect::Proven(verdict) => {
+                    let Some(peer) = cx.state.node_named(&verdict.target).map(|it| it.id) else {
+                        continue;
+                    };
+                    (self.race, self.last_fenced) = (None, Some(peer).zip(verdict.incarnation));
+                    cx.propose(Entry::Verdict(verdict));
+                    become_sole_voter(peer, cx);
+                }
+                // Failures repeat, and would pile up without a quorum.
+                Effect::Note(entry) if matches!(entry.outcome, Outcome::Proven(_)) => {
+                    cx.propose(Entry::FencingNote(entry))
+                }
+                Effect::Exhausted { target, why, .. } => {
+                    failure = Some(why.clone());
+                    cx.log(Story::Stuck { target, why });
+                }
+                Effect::Note(_) | Effect::WakeAt(_) => {}
+            }
+        }
+        if failure.is_some() {
+            self.miswired_devices.extend(self.race.iter().flat_map(Race::strangers));
+            // The next race waits for its turn again, because the devices recover for both nodes at once.
+            if let Some(lost) = &mut self.lost_peer {
+                let pause = RACE_AGAIN.saturating_mul(1 << lost.failures.min(8));
+                (lost.retry_at, lost.last_error) =
+                    (cx.now.moment + pause.min(RACE_AGAIN_MAX), failure);
+                lost.failures += 1;
+            }
+            self.cancel_race(cx, devices);
+        }
+    }
+}
+
+/// The other voter, if there are exactly two.
+fn other_voter(cx: &Context<impl LogStore>) -> Option<NodeId> {
+    let (me, members) = (cx.config.me, cx.replica.members());
+    let is_pair = members.voters.len() == 2 && !members.is_joint() && members.voters.contains(&me);
+    members.voters.iter().copied().find(|node| *node != me).filter(|_| is_pair)
+}
+
+fn become_sole_voter(peer: NodeId, cx: &mut Context<impl LogStore>) {
+    if cx.replica.vote_alone(peer)
+        && let Some(without) = cx.state.name_of(peer).cloned()
+    {
+        cx.log(Story::VotesAlone { without });
     }
 }

@@ -4,146 +4,186 @@
 //! some work only there.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
-use rota_fencing::{AttemptId, DeviceId, Reply};
-use rota_ids::{Moment, NodeName, Term, Text};
+use rota_executor::order::Token;
+use rota_fencing::{Action, AttemptId, Device, DeviceId, HistoryEntry, Outcome, Reply, Wish};
+use rota_ids::{Moment, NodeName};
+use rota_replica::LogStore;
 
+use super::devices::{DeviceRunner, configured_devices};
+use super::targets::logged_incarnation;
+use crate::cib;
+use crate::consensus::proposals::Purpose;
+use crate::context::Context;
+use crate::controller::Controller;
 use crate::limits::LET_IN_PAUSE;
+use crate::protocol::entry::Entry;
+use crate::protocol::message::DeviceOrder;
 
 /// The progress of each unfencing in the current transition.
 #[derive(Default)]
-pub struct Doors {
-    doors: BTreeMap<NodeName, Door>,
-    next: u64,
+pub(super) struct Unfencing {
+    jobs: BTreeMap<NodeName, UnfenceJob>,
+    attempt_count: u64,
 }
 
 #[derive(Default)]
-struct Door {
-    /// The devices that have succeeded.
-    passed: BTreeSet<DeviceId>,
+struct UnfenceJob {
+    succeeded_devices: BTreeSet<DeviceId>,
     /// The running attempt and its deadline.
-    under_way: Option<(AttemptId, DeviceId, Moment)>,
-    /// The earliest time of the next attempt.
-    due: Option<Moment>,
-    /// Whether a failure has been reported.
-    is_told: bool,
+    in_flight: Option<(AttemptId, DeviceId, Moment)>,
+    retry_at: Option<Moment>,
+    has_reported_failure: bool,
 }
 
-/// What comes next for a node.
-#[derive(Debug, PartialEq, Eq)]
-pub enum Step<'a> {
-    /// Run this device.
-    Ask(AttemptId, &'a rota_fencing::Device),
-    /// All devices have succeeded.
-    Passed,
-}
-
-impl Doors {
-    /// Drops the nodes that no longer need unfencing.
-    pub fn keep(&mut self, is_wanted: impl Fn(&NodeName) -> bool) {
-        self.doors.retain(|target, _| is_wanted(target));
-    }
-
-    /// Whether there is something to do for a node.
-    pub fn is_due(&mut self, target: &NodeName, now: Moment) -> bool {
-        let door = self.doors.entry(target.clone()).or_default();
-        let is_over = |(_, _, until): &(AttemptId, DeviceId, Moment)| now >= *until;
-        door.under_way.as_ref().is_none_or(is_over) && door.due.is_none_or(|due| now >= due)
-    }
-
-    /// Returns the next step. `devices` are those that must unfence the node.
-    pub fn go_on<'a>(
+impl Unfencing {
+    /// Advances the unfencing of each node that the controller waits for.
+    pub fn advance(
         &mut self,
-        target: &NodeName,
-        devices: &'a [rota_fencing::Device],
-        now: Moment,
-        term: Term,
-    ) -> Step<'a> {
-        let door = self.doors.entry(target.clone()).or_default();
-        let Some(device) = devices.iter().find(|device| !door.passed.contains(&device.id)) else {
-            // Repeat later, in case the proposal is lost.
-            door.due = Some(now + LET_IN_PAUSE);
-            return Step::Passed;
-        };
-        self.next += 1;
-        // Bit 62 keeps the ID distinct from those of the fencer and of local power-ons.
-        let attempt = AttemptId((1 << 62) | (term.0 << 32) | self.next);
-        let until = now + device.timeouts.on;
-        door.under_way = Some((attempt, device.id.clone(), until));
-        Step::Ask(attempt, device)
+        controller: Option<&Controller>,
+        cx: &mut Context<impl LogStore>,
+        runner: &mut DeviceRunner,
+    ) {
+        let Some(controller) = controller else { return self.jobs.clear() };
+        let targets = controller.to_be_let_in();
+        self.jobs.retain(|target, _| targets.iter().any(|(name, _)| name == target));
+        for (target, purpose) in targets {
+            self.advance_job(target, (purpose, controller.token(&cx.state)), cx, runner);
+        }
     }
 
-    /// Takes a device's reply. Returns the target and the error of a failure that is not reported yet.
-    pub fn answered(
+    pub fn device_replied(
         &mut self,
         attempt: AttemptId,
         reply: &Reply,
-        now: Moment,
-    ) -> Option<(NodeName, Text)> {
-        let is_it = |door: &Door| door.under_way.as_ref().is_some_and(|(id, ..)| *id == attempt);
-        let (target, door) = self.doors.iter_mut().find(|(_, door)| is_it(door))?;
-        let (_, device, _) = door.under_way.take()?;
-        if *reply == Reply::On {
-            door.passed.insert(device);
-            return None;
+        cx: &mut Context<impl LogStore>,
+    ) {
+        for (target, job) in &mut self.jobs {
+            if let Some(error) = job.record_reply(attempt, reply, cx.now.moment) {
+                record_outcome(target, error, cx);
+            }
         }
-        let why = format!("{device}: {reply}");
-        let target = target.clone();
-        self.failed(&target, now).then(|| (target, why.into()))
     }
 
-    /// Schedules a retry. Returns whether this is the first failure.
-    pub fn failed(&mut self, target: &NodeName, now: Moment) -> bool {
-        let door = self.doors.entry(target.clone()).or_default();
-        door.due = Some(now + LET_IN_PAUSE);
-        !std::mem::replace(&mut door.is_told, true)
+    fn advance_job(
+        &mut self,
+        target: NodeName,
+        (purpose, token): (Purpose, Token),
+        cx: &mut Context<impl LogStore>,
+        runner: &mut DeviceRunner,
+    ) {
+        let (job, now) = (self.jobs.entry(target.clone()).or_default(), cx.now.moment);
+        if !job.is_due(now) {
+            return;
+        }
+        let Some(node) = cx.state.node_named(&target).map(|member| member.id) else { return };
+        let mut devices = configured_devices(cx);
+        devices.retain(|device| device.unfences && device.fences(&target));
+        if devices.is_empty() {
+            let error = format!(
+                "no unfencing device is configured for {target}: add the node to the pcmk_host_list of one"
+            );
+            if let Some(outcome) = job.record_failure(error, now) {
+                record_outcome(&target, outcome, cx);
+            }
+            return;
+        }
+        let Some(device) = job.next_device(&devices).cloned() else {
+            // Repeat later, in case the proposal is lost.
+            job.retry_at = Some(now + LET_IN_PAUSE);
+            cx.propose_for(purpose, Entry::Change(cib::let_in(node, cx.now.wall)));
+            return record_outcome(&target, Outcome::TurnedOn, cx);
+        };
+        self.attempt_count += 1;
+        // Bit 62 keeps the ID distinct from those of the fencer and of local power-ons.
+        let attempt = AttemptId((1 << 62) | (token.term.0 << 32) | self.attempt_count);
+        job.in_flight = Some((attempt, device.id.clone(), now + device.timeouts.on));
+        let request = DeviceOrder {
+            attempt,
+            token,
+            device: device.id.0,
+            agent: device.agent,
+            params: device.params,
+            action: Action::On,
+            plug: device.targets.plug(&target).unwrap_or_default(),
+            target,
+            timeout_ms: u64::try_from(device.timeouts.on.as_millis()).unwrap_or(u64::MAX),
+            then_on: false,
+        };
+        // A remote node never gets the credentials of a fence device.
+        let executor = if cx.state.remote(node).is_some() { cx.config.me } else { node };
+        runner.run_on(executor, Box::new(request), cx);
     }
+}
+
+impl UnfenceJob {
+    fn is_due(&self, now: Moment) -> bool {
+        let deadline = self.in_flight.as_ref().map(|(.., deadline)| *deadline);
+        deadline.max(self.retry_at).is_none_or(|due| now >= due)
+    }
+
+    fn next_device<'a>(&self, devices: &'a [Device]) -> Option<&'a Device> {
+        devices.iter().find(|it| !self.succeeded_devices.contains(&it.id))
+    }
+
+    /// Returns the outcome for the fencing history, if this is the job's first failure.
+    fn record_reply(&mut self, attempt: AttemptId, reply: &Reply, now: Moment) -> Option<Outcome> {
+        let (_, device, _) = self.in_flight.take_if(|(id, ..)| *id == attempt)?;
+        if *reply != Reply::On {
+            return self.record_failure(format!("{device}: {reply}"), now);
+        }
+        self.succeeded_devices.insert(device);
+        None
+    }
+
+    fn record_failure(&mut self, error: String, now: Moment) -> Option<Outcome> {
+        self.retry_at = Some(now + LET_IN_PAUSE);
+        let is_first = !std::mem::replace(&mut self.has_reported_failure, true);
+        is_first.then(|| Outcome::OnFailed { why: error.into() })
+    }
+}
+
+fn record_outcome(target: &NodeName, outcome: Outcome, cx: &mut Context<impl LogStore>) {
+    cx.propose(Entry::FencingNote(HistoryEntry {
+        target: target.clone(),
+        incarnation: logged_incarnation(target, &cx.state),
+        wish: Wish::On,
+        requested_by: cx.config.name.0.clone(),
+        why: "it must be unfenced before resources start there".into(),
+        outcome,
+        took: Duration::ZERO,
+    }));
 }
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
-    use rota_fencing::Device;
-
     use super::*;
-
-    fn at(seconds: u64) -> Moment {
-        Moment::since_origin(Duration::from_secs(seconds))
-    }
-
-    fn asked(step: Step<'_>) -> (AttemptId, String) {
-        match step {
-            Step::Ask(attempt, device) => (attempt, device.id.to_string()),
-            Step::Passed => panic!("nobody is asked"),
-        }
-    }
 
     #[test]
     fn each_device_is_retried_until_it_has_unfenced_the_node() {
-        let target = NodeName::from("n3");
+        let at = |seconds: u64| Moment::from_millis(seconds * 1_000);
         let devices = ["a", "b"].map(|id| Device::new(id, "fence_scsi"));
-        let mut doors = Doors::default();
-        assert!(doors.is_due(&target, at(0)));
-        let (first, device) = asked(doors.go_on(&target, &devices, at(0), Term(3)));
-        assert_eq!(device, "a");
-        assert!(!doors.is_due(&target, at(1)), "one at a time");
-        assert_eq!(doors.answered(first, &Reply::On, at(1)), None);
-        assert!(doors.is_due(&target, at(1)));
-        let (second, device) = asked(doors.go_on(&target, &devices, at(1), Term(3)));
-        assert_eq!(device, "b");
-        let no = Reply::Refused { why: "no such disk".into() };
-        let told = doors.answered(second, &no, at(2));
-        assert_eq!(told, Some((target.clone(), "b: refused: no such disk".into())));
-        assert!(!doors.is_due(&target, at(3)), "after a while");
-        let (third, device) = asked(doors.go_on(&target, &devices, at(60), Term(3)));
-        assert_eq!(device, "b", "the first one has done it");
-        assert_eq!(doors.answered(third, &no, at(61)), None, "that is no news");
-        assert!(doors.is_due(&target, at(600)), "its answer was lost");
-        let (last, _) = asked(doors.go_on(&target, &devices, at(600), Term(3)));
-        assert_eq!(doors.answered(last, &Reply::On, at(601)), None);
-        assert_eq!(doors.go_on(&target, &devices, at(601), Term(3)), Step::Passed);
-        doors.keep(|_| false);
-        assert_eq!(asked(doors.go_on(&target, &devices, at(700), Term(3))).1, "a", "another boot");
+        let mut job = UnfenceJob::default();
+        let mut run = |start, device, reply: &Reply| {
+            assert!(job.is_due(at(start)));
+            let id = job.next_device(&devices).expect("a device remains").id.clone();
+            assert_eq!(id.to_string(), device);
+            job.in_flight = Some((AttemptId(start), id, at(start + 20)));
+            assert!(!job.is_due(at(start + 1)), "devices run one at a time");
+            assert!(job.is_due(at(start + 20)), "the reply may be lost");
+            let outcome = job.record_reply(AttemptId(start), reply, at(start + 1));
+            assert_eq!(job.is_due(at(start + 2)), *reply == Reply::On, "a retry is delayed");
+            outcome
+        };
+        let refusal = Reply::Refused { why: "no such disk".into() };
+        assert_eq!(run(0, "a", &Reply::On), None);
+        assert_eq!(
+            run(1, "b", &refusal),
+            Some(Outcome::OnFailed { why: "b: refused: no such disk".into() })
+        );
+        assert_eq!(run(60, "b", &refusal), None, "only the first failure is reported");
+        assert_eq!(run(600, "b", &Reply::On), None);
+        assert_eq!(job.next_device(&devices), None);
     }
 }

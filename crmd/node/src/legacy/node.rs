@@ -7,44 +7,40 @@ use rota_cib::change::{Change, OperationFilter};
 use rota_ids::{NodeId, Text};
 use rota_replica::LogStore;
 
-use crate::event::Now;
+use crate::context::Context;
+use crate::legacy::Execution;
 use crate::legacy::book;
-use crate::node::Node;
 use crate::protocol::entry::{Entry, Proposal};
 pub(super) use reprobe::Reprobe;
 
-impl<S: LogStore> Node<S> {
-    pub(crate) fn runs_legacy_engine(&self) -> bool {
-        self.state.instances.is_none() && self.execution.executor().is_none()
-    }
-
+impl Execution {
     /// Follows an entry that has just been applied.
-    pub(crate) fn legacy_committed(&mut self, now: Now, proposal: &Proposal) {
+    pub(crate) fn entry_applied(&mut self, proposal: &Proposal, cx: &mut Context<impl LogStore>) {
         if let Entry::Result(result) = &proposal.entry
-            && proposal.id.node == self.config.me
-            && result.life.boot == self.config.life.boot
+            && proposal.id.node == cx.config.me
+            && result.life.boot == cx.config.life.boot
         {
-            self.execution.legacy.local.told(result);
-            self.forget_what_was_seen_to(result);
+            self.local.told(result);
+            self.forget_what_was_seen_to(result, cx);
         }
-        if let Some(resource) = failures_forgotten(&proposal.entry, self.config.me) {
-            self.execution.legacy.local.failures_forgotten(resource);
+        if let Some(resource) = failures_forgotten(&proposal.entry, cx.config.me) {
+            self.local.failures_forgotten(resource);
         }
-        self.forget_history(now, &proposal.entry);
+        self.forget_history(&proposal.entry, cx);
     }
 
     /// The log may forget with this entry whatever a resource did on this node. What it forgot before it
     /// named this life a member was followed by new orders.
-    pub(crate) fn forget_history(&mut self, now: Now, entry: &Entry) {
+    pub(crate) fn forget_history(&mut self, entry: &Entry, cx: &mut Context<impl LogStore>) {
         let Entry::Change(Change::ForgetOperations { node, .. }) = entry else { return };
-        let is_here = node.as_ref().is_none_or(|node| *node == book::uuid(self.config.me));
-        if is_here && self.state.is_member(self.config.me, self.config.life) {
-            self.execution.legacy.local.history_forgotten(now, &self.state.cib, &mut self.todo);
+        let is_here = node.as_ref().is_none_or(|node| *node == book::uuid(cx.config.me));
+        if is_here && cx.state.is_member(cx.config.me, cx.config.life) {
+            self.local.history_forgotten(cx.now, &cx.state.cib, &mut cx.effects);
         }
     }
 
-    pub(crate) fn legacy_continue_calls(&mut self) {
-        self.execution.legacy.local.count_on_from(book::last_call(&self.state.cib, self.config.me));
+    pub(crate) fn continue_calls(&mut self, cx: &Context<impl LogStore>) {
+        self.local.count_on_from(book::last_call(&cx.state.cib, cx.config.me));
     }
 }
 

@@ -4,7 +4,7 @@ use rota_cib::Cib;
 use rota_cib::change::{self, readable_reason};
 use rota_executor::remote::Hello;
 use rota_executor::{Definition, Report};
-use rota_ids::{Incarnation, WallTime};
+use rota_ids::{Incarnation, OpKind, WallTime};
 use rota_instance::Op;
 
 use crate::cib;
@@ -49,7 +49,7 @@ pub fn vet(
                 && record.migrate_target.as_ref() == call.migrate_target.as_ref().map(|it| &it.0)
                 && result.recorded == (op != Op::Notify)
         }
-        None => record.operation == "stop",
+        None => record.kind() == OpKind::Stop,
     };
     if result.node != remote.node.name
         || result.resource != instance

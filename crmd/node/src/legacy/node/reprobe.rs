@@ -7,9 +7,9 @@
 use rota_ids::leaf;
 use rota_replica::LogStore;
 
-use super::Node;
 use crate::consensus::proposals::Purpose;
-use crate::event::Now;
+use crate::context::Context;
+use crate::legacy::Execution;
 use crate::legacy::book;
 use crate::legacy::local::Memory;
 use crate::protocol::entry::Entry;
@@ -34,18 +34,18 @@ impl Reprobe {
     }
 }
 
-impl<S: LogStore> Node<S> {
+impl Execution {
     fn set_reprobe(&mut self, reprobe: Reprobe) {
-        self.execution.legacy.reprobe = reprobe;
-        self.execution.legacy.local.remember_anew();
+        self.reprobe = reprobe;
+        self.local.remember_anew();
     }
 
-    pub(crate) fn legacy_reprobe_after_shutdown(&mut self, now: Now) {
-        let (me, cib) = (self.config.me, &self.state.cib);
+    pub(crate) fn reprobe_after_shutdown(&mut self, cx: &mut Context<impl LogStore>) {
+        let (me, cib) = (cx.config.me, &cx.state.cib);
         // The result of a stop from before the shutdown would pass for a probe if it came later.
-        if self.execution.legacy.reprobe.is_due()
-            && self.state.is_member(me, self.config.life)
-            && !self.proposals.has_results()
+        if self.reprobe.is_due()
+            && cx.state.is_member(me, cx.config.life)
+            && !cx.proposals.has_results()
         {
             let own = cib.status.nodes.iter().filter(|node| node.id == book::uuid(me));
             for history in own.flat_map(|node| &node.history) {
@@ -54,14 +54,12 @@ impl<S: LogStore> Node<S> {
                     && history.shutdown_lock.is_none()
                 {
                     let clear = Entry::Change(book::forget_history(me, &history.id));
-                    self.proposals.submit(now, clear, Purpose::Itself);
+                    cx.proposals.submit(cx.now, clear, Purpose::Itself);
                 }
             }
-            self.execution.legacy.reprobe = Reprobe::Proposed;
+            self.reprobe = Reprobe::Proposed;
         }
-        if self.execution.legacy.reprobe == Reprobe::Proposed
-            && !self.proposals.waits_for(Purpose::Itself)
-        {
+        if self.reprobe == Reprobe::Proposed && !cx.proposals.waits_for(Purpose::Itself) {
             self.set_reprobe(Reprobe::Done);
         }
     }

@@ -9,7 +9,7 @@ use rota_ids::{Text, leaf};
 use rota_replica::LogStore;
 
 use crate::consensus::proposals::Purpose;
-use crate::event::Now;
+use crate::context::Context;
 use crate::legacy::book;
 use crate::legacy::local::Suspect;
 use crate::legacy::minority;
@@ -17,9 +17,9 @@ use crate::protocol::entry::{Entry, OperationResult};
 use crate::retries::Retry;
 use crate::state::ClusterState;
 
-use super::Node;
+use crate::legacy::Execution;
 
-impl<S: LogStore> Node<S> {
+impl Execution {
     /// A daemon that has lost the memory of its boot does not know which monitors it is to repeat, and
     /// the log takes them for running: everything on this node is looked for anew.
     ///
@@ -27,55 +27,64 @@ impl<S: LogStore> Node<S> {
     /// that.
     /// It does so as soon as this life is a member, be it known by a view or by a snapshot. (A DC that had
     /// learned of it by one planned nothing any more.)
-    pub(crate) fn legacy_reprobe_after_memory_loss(&mut self, now: Now) {
-        self.execution.legacy.local.awaits(self.state.arrivals_on(&self.config.name));
-        if self.execution.legacy.knows_itself
-            || !self.runs_legacy_engine()
-            || !self.state.is_member(self.config.me, self.config.life)
+    pub(crate) fn reprobe_after_memory_loss(&mut self, cx: &mut Context<impl LogStore>) {
+        self.local.awaits(cx.state.arrivals_on(&cx.config.name));
+        if self.knows_itself
+            || cx.state.table().is_some()
+            || !cx.state.is_member(cx.config.me, cx.config.life)
         {
             return;
         }
-        self.execution.legacy.knows_itself = true;
-        let name = &self.config.name;
+        self.knows_itself = true;
+        let name = &cx.config.name;
         // Should it be deleted before it is found, it has to be stopped all the same.
-        let (state, zone) = (&self.state, &self.zone);
-        self.execution.legacy.local.learn(minority::to_empty_node(
-            state,
-            name,
-            &self.execution.legacy.local,
-            now.wall,
-            zone,
-        ));
-        let own = self.state.cib.status.nodes.iter().filter(|state| state.uname == name.0);
+        let (state, zone) = (&cx.state, &cx.zone);
+        self.local.learn(minority::to_empty_node(state, name, &self.local, cx.now.wall, zone));
+        let own = cx.state.cib.status.nodes.iter().filter(|state| state.uname == name.0);
         let resources = own.flat_map(|state| &state.history).map(|history| history.id.clone());
-        let is_configured = |id: &Text| self.state.cib.config.resource_holding(leaf(id)).is_some();
+        let is_configured = |id: &Text| cx.state.cib.config.resource_holding(leaf(id)).is_some();
         for resource in resources.filter(is_configured).collect::<Vec<_>>() {
-            self.execution.legacy.local.doubt(&resource);
-            let (node, filter) = (Some(book::uuid(self.config.me)), OperationFilter::All);
+            self.local.doubt(&resource);
+            let (node, filter) = (Some(book::uuid(cx.config.me)), OperationFilter::All);
             let change = Change::ForgetOperations { resource, node, filter };
-            self.proposals.submit(now, Entry::Change(change), Purpose::Itself);
+            cx.proposals.submit(cx.now, Entry::Change(change), Purpose::Itself);
         }
     }
 
     /// The state, if this boot may have begun something by it and nobody remembers what.
-    pub(crate) fn legacy_state_before_edit(&self) -> Option<ClusterState> {
-        let (me, state) = (&self.config.me, &self.state);
-        let lives = [state.view.members.get(me), state.unclean.get(me), state.ended.get(me)];
-        let has_served = lives.into_iter().flatten().any(|it| it.boot == self.config.life.boot);
-        (!self.execution.legacy.knows_itself && has_served && self.runs_legacy_engine())
-            .then(|| state.clone())
+    pub(crate) fn state_before(
+        &self,
+        entry: &Entry,
+        cx: &Context<impl LogStore>,
+    ) -> Option<ClusterState> {
+        let may_redefine =
+            matches!(entry, Entry::Change(Change::Configure(_) | Change::ReplaceConfig(_)));
+        (may_redefine && self.may_have_forgotten(&cx.state, cx)).then(|| cx.state.clone())
     }
 
-    /// What is deleted, or gets other parameters, before [`Self::legacy_reprobe_after_memory_loss`] has its turn may run here as it
+    fn may_have_forgotten(&self, state: &ClusterState, cx: &Context<impl LogStore>) -> bool {
+        let me = &cx.config.me;
+        let lives = [state.view.members.get(me), state.unclean.get(me), state.ended.get(me)];
+        let has_served = lives.into_iter().flatten().any(|it| it.boot == cx.config.life.boot);
+        !self.knows_itself && has_served && state.table().is_none()
+    }
+
+    /// What is deleted, or gets other parameters, before [`Self::reprobe_after_memory_loss`] has its turn may run here as it
     /// was. (The memory was lost during a start, the resource deleted, and the node said goodbye with it.)
     ///
     /// The log may be an old one that is read again, so these are guesses: see [`Self::forget_what_was_seen_to`].
-    pub(crate) fn legacy_keep_old_definitions(&mut self, now: Now, before: Option<ClusterState>) {
-        let Some(before) = before else { return };
-        let name = &self.config.name;
+    pub(crate) fn keep_old_definitions(
+        &mut self,
+        before: &ClusterState,
+        cx: &Context<impl LogStore>,
+    ) {
+        if !self.may_have_forgotten(before, cx) {
+            return;
+        }
+        let name = &cx.config.name;
         let signs = book::signs(&before.cib, name, before.unseen.get(name));
         let present: BTreeMap<&Text, &Primitive> =
-            self.state.cib.config.all_primitives().map(|it| (&it.id, it)).collect();
+            cx.state.cib.config.all_primitives().map(|it| (&it.id, it)).collect();
         let is_redefined = |old: &&Primitive| {
             present.get(&old.id).is_none_or(|new| signs.contains_key(&old.id) && is_other(old, new))
         };
@@ -87,15 +96,9 @@ impl<S: LogStore> Node<S> {
             .map(|it| it.id.as_str())
             .collect();
         if !redefined.is_empty() {
-            let all = minority::to_empty_node(
-                &before,
-                name,
-                &self.execution.legacy.local,
-                now.wall,
-                &self.zone,
-            );
+            let all = minority::to_empty_node(before, name, &self.local, cx.now.wall, &cx.zone);
             let old = all.into_iter().filter(|it| redefined.contains(leaf(&it.op.resource)));
-            self.execution.legacy.local.learn(old.map(|Suspect { mut op, .. }| {
+            self.local.learn(old.map(|Suspect { mut op, .. }| {
                 // By this a look knows that it is asked about something else; a stop does not have it.
                 op.digests.start.clone_from(&op.digests.all);
                 Suspect { op, sign: None }
@@ -105,19 +108,23 @@ impl<S: LogStore> Node<S> {
 
     /// An earlier life went on obeying after those changes: of an old definition nothing is left where the history has
     /// no sign of it, or the resource was begun anew. To look by it could find, and stop, what has another name since.
-    pub(crate) fn forget_what_was_seen_to(&mut self, result: &OperationResult) {
+    pub(crate) fn forget_what_was_seen_to(
+        &mut self,
+        result: &OperationResult,
+        cx: &Context<impl LogStore>,
+    ) {
         let was_ordered = result.order.is_some_and(|order| !order.is_own());
-        let is_earlier = !self.execution.legacy.knows_itself && result.life != self.config.life;
-        if !was_ordered || !is_earlier || !self.execution.legacy.local.has_guesses() {
+        let is_earlier = !self.knows_itself && result.life != cx.config.life;
+        if !was_ordered || !is_earlier || !self.local.has_guesses() {
             return;
         }
-        let name = &self.config.name;
-        let signs = book::signs(&self.state.cib, name, self.state.unseen.get(name));
+        let name = &cx.config.name;
+        let signs = book::signs(&cx.state.cib, name, cx.state.unseen.get(name));
         let is_anew = matches!(
             result.record.operation.as_str(),
             "start" | "migrate_from" | "reload-agent" | "reload"
         );
-        self.execution.legacy.local.forget_guesses(|id| {
+        self.local.forget_guesses(|id| {
             !signs.contains_key(id) || is_anew && id == leaf(&result.resource)
         });
     }
@@ -125,19 +132,19 @@ impl<S: LogStore> Node<S> {
     /// Looks for what was begun here and has neither a definition nor a history: the DC learns of it by the
     /// result, and stops it. (A history was refreshed, and the resource deleted before anybody had looked
     /// for it again.)
-    pub(crate) fn legacy_probe_orphans(&mut self, now: Now, quorate: bool) {
-        self.legacy_reprobe_after_memory_loss(now);
-        if !self.is_in_doubt() {
-            self.execution.legacy.local.knows_itself_again();
+    pub(crate) fn probe_orphans(&mut self, quorate: bool, cx: &mut Context<impl LogStore>) {
+        self.reprobe_after_memory_loss(cx);
+        if !self.is_in_doubt(cx) {
+            self.local.knows_itself_again();
         }
-        if !quorate || !self.retries.take_turn(Retry::LookForStrays, now.moment) {
+        if !quorate || !cx.retries.take_turn(Retry::LookForStrays, cx.now.moment) {
             return;
         }
         let mut entries = Vec::new();
-        for look in self.execution.legacy.local.strays(&self.state.cib) {
-            self.execution.legacy.local.take_alone(now, look, &mut entries, &mut self.todo);
+        for look in self.local.strays(&cx.state.cib) {
+            self.local.take_alone(cx.now, look, &mut entries, &mut cx.effects);
         }
-        self.propose_all(now, entries);
+        cx.propose_all(entries);
     }
 }
 

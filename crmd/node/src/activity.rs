@@ -1,0 +1,138 @@
+//! What the cluster is doing: the DC's reports to the other members, and the clients that wait until it is idle.
+
+use rota_executor::order::OrderId;
+use rota_ids::NodeId;
+use rota_replica::LogStore;
+
+use crate::context::Context;
+use crate::controller::{Controller, Input};
+use crate::event::{Effect, Now, RequestId, Told};
+use crate::fencing::{self, Fencing};
+use crate::limits::CLIENTS_MAX;
+use crate::protocol::doings::{Doings, Heard, Teller};
+use crate::protocol::message::Message;
+use crate::request_error::RequestError;
+use crate::retries::Retry;
+use crate::watchdogs::WatchdogExpiry;
+
+/// The components whose work is reported.
+pub(crate) struct Sources<'a> {
+    pub controller: Option<&'a Controller>,
+    pub fencing: &'a Fencing,
+    pub expiry: &'a WatchdogExpiry,
+}
+
+/// The activity reports that this node sends as the DC, or receives from it.
+#[derive(Default)]
+pub(crate) struct ActivityReports {
+    sender: Teller,
+    received: Heard,
+}
+
+impl ActivityReports {
+    pub fn receive(&mut self, report: Doings, now: Now) {
+        self.received = Heard::new(report, now.moment);
+    }
+
+    pub fn action_ended(&mut self, id: OrderId) {
+        self.received.ended(id);
+    }
+
+    pub fn current(&self, sources: &Sources<'_>, cx: &Context<impl LogStore>) -> Doings {
+        sources.build_report(&self.received, cx)
+    }
+
+    /// Sends the DC's report to the other members, if one is due.
+    pub fn publish(&mut self, sources: &Sources<'_>, cx: &mut Context<impl LogStore>) {
+        self.received.forget_what_is_old(cx.now.moment);
+        let Some(controller) = sources.controller else { return };
+        let is_idle =
+            controller.is_idle() && !controller.was_refused() && sources.fencing.is_idle();
+        let build = || sources.build_report(&self.received, cx);
+        let Some(report) = self.sender.due(cx.now.moment, is_idle, build) else { return };
+        for &to in cx.state.view.members.keys().filter(|node| **node != cx.config.me) {
+            cx.effects
+                .push(Effect::Peer { to, message: Message::Doings(Box::new(report.clone())) });
+        }
+    }
+}
+
+impl Sources<'_> {
+    fn build_report(&self, received: &Heard, cx: &Context<impl LogStore>) -> Doings {
+        let mut report = match self.controller {
+            Some(controller) => {
+                let jobs = self.fencing.jobs().map(|job| {
+                    self.expiry
+                        .progress(&job, cx)
+                        .unwrap_or_else(|| fencing::progress(job.target.clone(), &job.phase))
+                });
+                let fencing =
+                    jobs.chain(self.fencing.waiting_requests(controller, &cx.state)).collect();
+                Doings { fencing, ..controller.doings(&cx.state) }
+            }
+            None => received.doings().clone(),
+        };
+        report.fencing.extend(self.fencing.race_progress(&cx.state));
+        report
+    }
+}
+
+/// The local clients that wait until the cluster is idle, oldest first.
+#[derive(Default)]
+pub(crate) struct IdleWaiters(Vec<RequestId>);
+
+impl IdleWaiters {
+    /// Adds a client and queries the DC. Returns the query if this node is the leader.
+    pub fn add(
+        &mut self,
+        request: RequestId,
+        cx: &mut Context<impl LogStore>,
+    ) -> Option<Input<'static>> {
+        if self.0.len() >= CLIENTS_MAX {
+            // The oldest client is the most likely to have disconnected.
+            cx.refuse(self.0.remove(0), RequestError::TooManyWaiters);
+        }
+        self.0.push(request);
+        query_leader(request, cx.replica.leader()?, cx)
+    }
+
+    /// Repeats all queries to a leader. Returns them if this node is that leader.
+    pub fn query_all(
+        &self,
+        leader: NodeId,
+        cx: &mut Context<impl LogStore>,
+    ) -> Vec<Input<'static>> {
+        self.0.iter().filter_map(|request| query_leader(*request, leader, cx)).collect()
+    }
+
+    /// Repeats the queries, in case a message was lost.
+    pub fn resend_queries(&self, cx: &mut Context<impl LogStore>) {
+        if let Some(leader) =
+            cx.replica.leader().filter(|it| *it != cx.config.me && !self.0.is_empty())
+            && cx.claim_retry(Retry::AskForIdle)
+        {
+            self.query_all(leader, cx);
+        }
+    }
+
+    /// Tells a client of `node` that the cluster is idle.
+    pub fn notify(&mut self, node: NodeId, request: RequestId, cx: &mut Context<impl LogStore>) {
+        if node != cx.config.me {
+            cx.send(node, Message::IdleNow { question: request.0 });
+        } else if let Some(position) = self.0.iter().position(|it| *it == request) {
+            cx.reply(self.0.remove(position), Told::Idle);
+        }
+    }
+}
+
+fn query_leader(
+    request: RequestId,
+    leader: NodeId,
+    cx: &mut Context<impl LogStore>,
+) -> Option<Input<'static>> {
+    if leader == cx.config.me {
+        return Some(Input::WaitForIdle { node: leader, request: request.0 });
+    }
+    cx.send(leader, Message::TellWhenIdle { question: request.0 });
+    None
+}

@@ -1,0 +1,164 @@
+//! What all components of a node share: the facts that they read, and the queues for their output.
+
+use rota_cib::zone::Zone;
+use rota_executor::order::Token;
+use rota_ids::{Incarnation, NodeId, NodeName, Text};
+use rota_replica::{LogStore, Replica, Role};
+
+use crate::cib;
+use crate::consensus::proposals::{Proposals, Purpose};
+use crate::event::{Effect, Now, RequestId, Told};
+use crate::peers::Neighbours;
+use crate::protocol::entry::Entry;
+use crate::protocol::message::Message;
+use crate::request_error::RequestError;
+use crate::retries::{Retries, Retry};
+use crate::state::ClusterState;
+use crate::story::Story;
+
+/// A node's startup configuration.
+#[derive(Clone, Debug)]
+pub struct Config {
+    /// The node's ID.
+    pub me: NodeId,
+    /// The node's name.
+    pub name: NodeName,
+    /// The daemon's incarnation.
+    pub life: Incarnation,
+    /// The last [`Effect::Remember`] of an earlier incarnation of this boot.
+    pub memory: Option<Vec<u8>>,
+    /// Identifies the cluster, so that runtime state from another cluster is ignored.
+    pub cluster: Text,
+}
+
+/// The environment of a component. It holds no component's state.
+pub(crate) struct Context<S: LogStore> {
+    /// The time of the event that is being handled.
+    pub now: Now,
+    pub config: Config,
+    /// The time zone for rules.
+    pub zone: Zone,
+    /// Changed only by applying the Raft log.
+    pub state: ClusterState,
+    pub peers: Neighbours,
+    pub replica: Replica<S>,
+    pub proposals: Proposals,
+    pub retries: Retries,
+    pub effects: Vec<Effect>,
+    pub refusals: Vec<(RequestId, RequestError)>,
+}
+
+impl<S: LogStore> Context<S> {
+    pub fn new(config: Config, replica: Replica<S>, now: Now) -> Self {
+        Self {
+            now,
+            zone: Zone::default(),
+            state: ClusterState::default(),
+            peers: Neighbours::new(config.me, config.life),
+            replica,
+            proposals: Proposals::new(config.me, config.life),
+            retries: Retries::default(),
+            effects: Vec::new(),
+            refusals: Vec::new(),
+            config,
+        }
+    }
+
+    /// Whether this incarnation is in the committed membership.
+    pub fn is_member(&self) -> bool {
+        self.state.is_member(self.config.me, self.config.life)
+    }
+
+    /// Whether this node is a member and in contact with a Raft majority.
+    pub fn is_quorate(&self) -> bool {
+        self.replica.is_quorate() && self.is_member()
+    }
+
+    /// Whether this node has won the current Raft term. It may not have applied earlier terms yet.
+    pub fn is_elected(&self) -> bool {
+        matches!(self.replica.role(), Role::Leader | Role::Elected)
+    }
+
+    /// Whether the log records this boot as fenced.
+    pub fn is_fenced(&self) -> bool {
+        let own = self.state.node_named(&self.config.name);
+        own.is_some_and(|own| self.state.is_fenced(own.id, self.config.life.boot))
+    }
+
+    pub fn is_fencing_enabled(&self) -> bool {
+        rota_policy::fences(&self.state.cib, self.now.wall, &self.zone)
+    }
+
+    /// Whether a node is a member without a pending shutdown.
+    pub fn is_staying_member(&self, node: NodeId) -> bool {
+        self.state.view.members.contains_key(&node)
+            && !cib::is_asked_to_leave(&self.state.cib, node)
+    }
+
+    /// Whether the other nodes keep their majority when this node leaves.
+    pub fn others_keep_quorum(&self) -> bool {
+        let stays = |node| node != self.config.me && self.is_staying_member(node);
+        let members = self.replica.members();
+        // One of two voters can continue alone.
+        let is_pair = members.voters.len() == 2 && members.voters.iter().any(|node| stays(*node));
+        self.is_quorate() && (is_pair || members.is_quorum(stays))
+    }
+
+    /// The lowest fencing token of the current term and membership.
+    pub fn lowest_token(&self) -> Token {
+        Token { term: self.replica.term(), view: self.state.view.id, transition: 0 }
+    }
+
+    /// Whether a periodic task is due. If so, its timer restarts.
+    pub fn claim_retry(&mut self, retry: Retry) -> bool {
+        self.retries.take_turn(retry, self.now.moment)
+    }
+
+    pub fn propose(&mut self, entry: Entry) {
+        self.propose_for(Purpose::Plain, entry);
+    }
+
+    pub fn propose_for(&mut self, purpose: Purpose, entry: Entry) {
+        self.proposals.submit(self.now, entry, purpose);
+    }
+
+    pub fn propose_all(&mut self, entries: Vec<Entry>) {
+        entries.into_iter().for_each(|entry| self.propose(entry));
+    }
+
+    pub fn send(&mut self, to: NodeId, message: Message) {
+        self.effects.push(Effect::Peer { to, message });
+    }
+
+    /// Writes to the daemon log.
+    pub fn log(&mut self, event: Story) {
+        self.effects.push(Effect::Tale(event));
+    }
+
+    /// Logs a committed event, unless it precedes this incarnation's join: replayed events would look new.
+    pub fn log_committed(&mut self, event: Story) {
+        if self.is_member() {
+            self.log(event);
+        }
+    }
+
+    pub fn reply(&mut self, request: RequestId, reply: Told) {
+        self.effects.push(Effect::Tell { request, told: reply });
+    }
+
+    /// Reports success for a request that needed no log entry.
+    pub fn reply_done(&mut self, request: RequestId) {
+        self.reply(request, Told::Done(self.state.cib.header.version));
+    }
+
+    pub fn refuse(&mut self, request: RequestId, error: RequestError) {
+        self.refusals.push((request, error));
+    }
+
+    /// Refuses the queued writes of transient attributes, which must not wait for quorum.
+    pub fn refuse_transient_writes(&mut self) {
+        for request in self.proposals.give_up(|entry, _| entry.is_of_this_boot()) {
+            self.refuse(request, RequestError::TransientWithoutQuorum);
+        }
+    }
+}

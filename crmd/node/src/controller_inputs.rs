@@ -1,0 +1,94 @@
+//! Translates committed changes into events for the controller.
+
+use rota_ids::NodeId;
+use rota_membership::ViewChange;
+use rota_replica::LogStore;
+use rota_transition::AbortReason;
+
+use crate::consensus::proposals::Purpose;
+use crate::context::Context;
+use crate::controller::Input;
+use crate::protocol::entry::{Entry, ExecutorEvent};
+use crate::protocol::remote::Response;
+use crate::state::RemoteChange;
+
+/// A lost node's actions may be in flight until it is fenced. Without fencing, it is assumed to be down.
+pub(crate) fn for_membership(
+    change: &ViewChange,
+    cx: &Context<impl LogStore>,
+) -> Vec<Input<'static>> {
+    let awaits_fencing = |node| cx.is_fencing_enabled() && !cx.state.runs_nothing(node);
+    let left = change.left.iter().map(|&(node, _)| Input::NodeDown(node));
+    let lost = change.lost.iter().map(|&(node, _)| {
+        if awaits_fencing(node) { Input::NodeLost(node) } else { Input::NodeDown(node) }
+    });
+    let restarted = change.restarted.iter().map(|&(node, _)| Input::DaemonRestarted(node));
+    [Input::Abort(AbortReason::Membership)]
+        .into_iter()
+        .chain(left)
+        .chain(lost)
+        .chain(restarted)
+        .collect()
+}
+
+/// Abandons the actions of lost nodes once fencing is disabled. Their resources would otherwise stay blocked forever.
+pub(crate) fn for_disabled_fencing(cx: &Context<impl LogStore>) -> Vec<Input<'static>> {
+    let lost = cx.state.lost_nodes().take_while(|_| !cx.is_fencing_enabled());
+    lost.map(|(node, _)| Input::NodeDown(node)).collect()
+}
+
+/// Without fencing, the DC gives up the intents of a lost node, so that they do not run on its return.
+pub(crate) fn assume_lost_nodes_down(cx: &mut Context<impl LogStore>) {
+    let Some(table) = cx.state.table() else { return };
+    for (node, incarnation) in cx.state.lost_nodes() {
+        if table.rows_on(node).any(|(_, row)| !row.pending.is_empty())
+            && !cx.proposals.waits_for(Purpose::AssumeDown(node))
+            && !cx.is_fencing_enabled()
+        {
+            let entry = Entry::Executor { node, event: ExecutorEvent::AssumedDown(incarnation) };
+            cx.proposals.submit(cx.now, entry, Purpose::AssumeDown(node));
+        }
+    }
+}
+
+/// The abort that a batch of changes to remote nodes calls for.
+pub(crate) fn abort_for_remotes(changes: &[(NodeId, RemoteChange)]) -> Option<Input<'static>> {
+    let reasons = changes.iter().filter_map(|(_, change)| match change {
+        // The transition that stops a guest's parent has planned for the guest's end.
+        RemoteChange::Admitted | RemoteChange::Reconnected | RemoteChange::Stopped => None,
+        // A transition that does not know of a join is still safe, so joins do not starve the scheduler.
+        RemoteChange::Joined | RemoteChange::Left | RemoteChange::Network => {
+            Some(AbortReason::Status)
+        }
+        RemoteChange::Added
+        | RemoteChange::Removed
+        | RemoteChange::Returned
+        | RemoteChange::Lost(_) => Some(AbortReason::Membership),
+    });
+    reasons.max_by_key(|reason| matches!(reason, AbortReason::Membership)).map(Input::Abort)
+}
+
+pub(crate) fn for_remote(
+    node: NodeId,
+    change: RemoteChange,
+    is_guest: bool,
+    cx: &Context<impl LogStore>,
+) -> Option<Input<'static>> {
+    Some(match change {
+        RemoteChange::Joined | RemoteChange::Returned => {
+            Input::Adopt { node, in_flight: Vec::new() }
+        }
+        // The stop of a guest's parent is its fencing, and must not wait for its actions.
+        RemoteChange::Lost(Response::Recover) if is_guest || !cx.is_fencing_enabled() => {
+            Input::NodeDown(node)
+        }
+        RemoteChange::Lost(_) => Input::NodeLost(node),
+        RemoteChange::Left | RemoteChange::Stopped | RemoteChange::Removed => {
+            Input::RemoteLeft(node)
+        }
+        RemoteChange::Admitted
+        | RemoteChange::Added
+        | RemoteChange::Reconnected
+        | RemoteChange::Network => return None,
+    })
+}

@@ -1,0 +1,35 @@
+//! The runtime state that a restarted daemon of the same boot reads back.
+
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+
+use rota_executor::Memory;
+use rota_executor::order::Token;
+use rota_ids::Text;
+use rota_instance::ProbeCause;
+use serde::{Deserialize, Serialize};
+
+use crate::fencing::Kept;
+
+#[derive(Serialize, Deserialize)]
+pub(super) struct RuntimeState<'a> {
+    pub cluster: Text,
+    pub token: Token,
+    pub reprobe: Option<ProbeCause>,
+    #[serde(rename = "owed")]
+    pub power_ons: Cow<'a, Kept>,
+    pub executor: Cow<'a, Memory>,
+    /// `rota` reads this field and the next when the daemon has died.
+    pub running: BTreeMap<Text, ()>,
+    pub is_in_doubt: bool,
+}
+
+impl RuntimeState<'_> {
+    pub fn decode(bytes: &[u8]) -> Option<Self> {
+        rmp_serde::from_slice(bytes).ok()
+    }
+
+    pub fn encode(&self) -> Option<Vec<u8>> {
+        rmp_serde::to_vec_named(self).ok()
+    }
+}

@@ -1,0 +1,249 @@
+//! Connects the executor to the instance table and the Raft log.
+
+use std::borrow::Cow;
+use std::collections::BTreeSet;
+
+use rota_executor::order::{Order, Token};
+use rota_executor::{Executor, Memory, OperationResult, Output, Permit};
+use rota_ids::{Moment, OpKind, Text};
+use rota_instance::{Op, ProbeCause};
+use rota_replica::LogStore;
+use rota_transition::{Graph, ResourceOp};
+
+use super::connections::Connections;
+use super::runtime_state::RuntimeState;
+use crate::consensus::proposals::Purpose;
+use crate::context::Context;
+use crate::event::{AgentOutcome, Effect, RunId};
+use crate::fencing::Kept;
+use crate::protocol::entry::{Entry, ExecutorEvent, Proposal};
+use crate::table::Key;
+
+/// The states of other components that limit what may run.
+#[derive(Clone, Copy)]
+pub(crate) struct Conditions {
+    pub is_departing: bool,
+    /// This node applies `no-quorum-policy`.
+    pub is_alone: bool,
+    pub waits_for_lease: bool,
+}
+
+/// Executes the intents that the instance table holds for this node.
+pub(super) struct TableBackend {
+    executor: Executor,
+    guest_connections: Connections,
+    newest_token: Token,
+    /// Why the next registration has to ask for probes.
+    reprobe: Option<ProbeCause>,
+    is_unsaved: bool,
+}
+
+impl TableBackend {
+    pub fn new(
+        memory: Memory,
+        last_run: RunId,
+        reprobe: Option<ProbeCause>,
+        cx: &Context<impl LogStore>,
+    ) -> Self {
+        Self {
+            executor: Executor::new(cx.config.name.clone(), cx.config.life, memory, last_run),
+            guest_connections: Connections::default(),
+            newest_token: Token::default(),
+            reprobe,
+            is_unsaved: false,
+        }
+    }
+
+    pub fn from_saved(saved: RuntimeState<'_>, cx: &Context<impl LogStore>) -> Self {
+        let last_run = RunId(u64::from(cx.config.life.start.0) << 32);
+        let mut backend = Self::new(saved.executor.into_owned(), last_run, saved.reprobe, cx);
+        // A later term than the log's means that the log was restored from a backup.
+        if saved.token.term <= cx.replica.term() {
+            backend.raise_token(saved.token);
+        }
+        backend
+    }
+
+    /// The runtime state to save, if it or the pending power-ons have changed.
+    pub fn save(
+        &mut self,
+        cluster: &Text,
+        power_ons: &Kept,
+        have_changed: bool,
+    ) -> Option<Vec<u8>> {
+        (self.executor.take_unsaved() | std::mem::take(&mut self.is_unsaved) | have_changed)
+            .then_some(())?;
+        let state = RuntimeState {
+            cluster: cluster.clone(),
+            token: self.newest_token,
+            reprobe: self.reprobe,
+            power_ons: Cow::Borrowed(power_ons),
+            executor: Cow::Borrowed(self.executor.memory()),
+            running: self.executor.memory().running.keys().map(|name| (name.clone(), ())).collect(),
+            is_in_doubt: self.reprobe == Some(ProbeCause::Unknown),
+        };
+        state.encode()
+    }
+
+    /// Passes all of this node's rows to the executor.
+    pub fn load_rows(&mut self, cx: &Context<impl LogStore>) {
+        let Some(table) = cx.state.table() else { return };
+        self.executor.follow_all(table.rows_on(cx.config.me).map(|(key, row)| (&key.name, row)));
+        for (key, _) in table.rows_on(cx.config.me) {
+            self.executor.continue_after(table.records(key).sequence);
+        }
+    }
+
+    pub fn entry_applied(
+        &mut self,
+        proposal: &Proposal,
+        rows: &[Key],
+        cx: &Context<impl LogStore>,
+    ) {
+        let Some(table) = cx.state.table() else { return };
+        for key in rows.iter().filter(|key| key.node == cx.config.me) {
+            self.executor.follow(&key.name, table.get(key));
+            self.executor.continue_after(table.records(key).sequence);
+        }
+        if let Entry::Report(report) = &proposal.entry
+            && proposal.id.node == cx.config.me
+        {
+            self.executor.committed(report);
+        }
+    }
+
+    /// Proposes this daemon's registration, once the reports of its predecessor are committed.
+    pub fn register(&mut self, cx: &mut Context<impl LogStore>) {
+        let (node, incarnation) = (cx.config.me, cx.config.life);
+        let Some(table) = cx.state.table() else { return };
+        if table.is_registered(node, incarnation) {
+            self.is_unsaved |= self.reprobe.take().is_some();
+        } else if cx.is_member()
+            && table.accepts(node, incarnation)
+            && !cx.proposals.waits_for(Purpose::Itself)
+            && self.executor.uncommitted().next().is_none()
+        {
+            let mut running = self.executor.memory().running.clone();
+            running.retain(|name, _| {
+                let row = table.get(&Key { node, name: name.clone() });
+                row.is_none_or(|row| row.possible_definitions().next().is_none())
+            });
+            let event = ExecutorEvent::Registered { incarnation, reprobe: self.reprobe, running };
+            cx.propose_for(Purpose::Itself, Entry::Executor { node, event });
+        }
+    }
+
+    pub fn run_agents(&mut self, conditions: Conditions, cx: &mut Context<impl LogStore>) {
+        let (now, connections) = (cx.now, &mut self.guest_connections);
+        self.executor.expire_before(cx.replica.term(), cx.state.view.id);
+        for (run, outcome) in connections.take_ended(now, &cx.state) {
+            self.executor.call_ended(now, run, outcome);
+        }
+        for output in self.executor.advance(now, permit(conditions, cx)) {
+            match output {
+                Output::Call(run, op) if op.is_connection() => connections.call(now, run, op),
+                Output::Call(run, op) => cx.effects.push(Effect::RunAgent { run, op }),
+                Output::Cancel(run) => {
+                    connections.cancel(run);
+                    cx.effects.push(Effect::CancelAgent(run));
+                }
+                Output::Forget(run) => cx.effects.push(Effect::ForgetRun(run)),
+                Output::Report(report) => cx.propose(Entry::Report(report)),
+            }
+        }
+    }
+
+    pub fn resume(&mut self, journaled: &BTreeSet<RunId>, cx: &Context<impl LogStore>) {
+        self.executor.resume(cx.now, journaled);
+    }
+
+    pub fn agent_ended(&mut self, run: RunId, outcome: AgentOutcome, cx: &Context<impl LogStore>) {
+        self.executor.call_ended(cx.now, run, outcome);
+    }
+
+    pub fn monitor_now(&mut self, instance: &Text, cx: &Context<impl LogStore>) {
+        self.executor.monitor_now(cx.now, instance);
+    }
+
+    pub fn plan_without_quorum(&self, is_leaving: bool, cx: &Context<impl LogStore>) -> Graph {
+        super::stopping::plan_without_quorum(self.executor.memory(), is_leaving, cx)
+    }
+
+    pub fn run_without_quorum(
+        &mut self,
+        call: ResourceOp,
+        cx: &Context<impl LogStore>,
+    ) -> Option<RunId> {
+        let op = if call.kind() == OpKind::Stop { Op::Stop } else { Op::Demote };
+        self.executor.run_alone(cx.now, op, call, self.newest_token)
+    }
+
+    pub const fn newest_token(&self) -> Token {
+        self.newest_token
+    }
+
+    pub fn raise_token(&mut self, token: Token) {
+        self.is_unsaved |= token > self.newest_token;
+        self.newest_token = self.newest_token.max(token);
+    }
+
+    pub const fn reprobe_cause(&self) -> Option<ProbeCause> {
+        self.reprobe
+    }
+
+    pub const fn record_shutdown(&mut self) {
+        (self.reprobe, self.is_unsaved) = (Some(ProbeCause::Refresh), true);
+    }
+
+    pub fn has_stopped(&self, op: &ResourceOp) -> bool {
+        !self.executor.memory().running.contains_key(&op.resource)
+            && self.uncommitted_results().any(|it| {
+                it.resource == op.resource
+                    && it.record.kind() == OpKind::Stop
+                    && !it.is_unexpected()
+            })
+    }
+
+    pub fn open_requests(&self) -> impl Iterator<Item = &Order> {
+        self.executor.own_orders()
+    }
+
+    pub fn uncommitted_results(&self) -> impl Iterator<Item = &OperationResult> {
+        self.executor.uncommitted().filter_map(|report| report.result.as_ref())
+    }
+
+    pub fn resource_of(&self, run: RunId) -> Option<&Text> {
+        self.executor.instance_of(run)
+    }
+
+    pub fn next_wake(&self) -> Option<Moment> {
+        self.executor.next_wake()
+    }
+
+    pub fn has_started_anything(&self) -> bool {
+        !self.executor.memory().running.is_empty()
+    }
+
+    pub fn may_run_a_service(&self) -> bool {
+        let mut running = self.executor.memory().running.values();
+        running.any(|definitions| definitions.iter().all(|it| !it.is_fence_device()))
+    }
+}
+
+fn permit(conditions: Conditions, cx: &Context<impl LogStore>) -> Permit {
+    let is_registered =
+        cx.state.table().is_some_and(|it| it.is_registered(cx.config.me, cx.config.life));
+    if !is_registered || conditions.is_departing || !cx.is_member() {
+        Permit::Nothing
+    } else if conditions.is_alone {
+        Permit::DeclineActivations
+    } else if conditions.waits_for_lease
+        || cx.peers.reads_its_backlog(cx.now.moment)
+        || !cx.is_quorate()
+    {
+        // Other nodes may rely on the watchdog, or have moved on while this event loop was stalled.
+        Permit::DeferActivations
+    } else {
+        Permit::Everything
+    }
+}

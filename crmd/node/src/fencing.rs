@@ -1,0 +1,420 @@
+//! A node's part in fencing. [`Fencing`] passes each [`Input`] to the parts that it concerns.
+//!
+//! Every node runs [`devices`] and keeps the queue of [`manual`] requests. The DC also runs [`jobs`] and
+//! [`unfencing`]. In a pair, [`two_node`] and [`restart`] decide when one node may continue alone.
+
+mod attempts;
+pub mod configured;
+mod confirmation;
+mod devices;
+mod jobs;
+mod manual;
+mod names;
+mod power_on;
+mod progress;
+mod restart;
+pub mod strangers;
+mod targets;
+mod two_node;
+mod unfencing;
+
+use std::collections::BTreeSet;
+
+use rota_fencing::roll_call::CutOff;
+use rota_fencing::two_node::LogState;
+use rota_fencing::{AttemptId, Event, Fencer, Proof, Reply, Verdict, Wish};
+use rota_ids::{Incarnation, NodeId, NodeName, Term, Text};
+use rota_replica::{LogIndex, LogStore};
+use rota_status::FencingNow;
+use rota_transition::FenceAction;
+
+use crate::context::Context;
+use crate::controller::Controller;
+use crate::event::Shown;
+use crate::protocol::entry::ProposalId;
+use crate::protocol::message::DeviceOrder;
+use crate::remote::Remotes;
+use crate::replica_health::ReplicaHealth;
+use crate::request_error::RequestError;
+use crate::shutdown::Shutdown;
+use crate::state::{ClusterState, News, RemoteChange};
+use crate::story::Story;
+use devices::DeviceRunner;
+use jobs::{JobContext, Jobs};
+use manual::ManualQueue;
+use restart::RestartCheck;
+use two_node::TwoNode;
+use unfencing::Unfencing;
+
+pub(crate) use manual::request_entry;
+pub use power_on::Kept;
+pub use progress::progress;
+
+/// An event for [`Fencing::step`].
+pub(crate) enum Input<'a> {
+    /// Lets a restarted sole voter check its log.
+    AdvanceRestartCheck,
+    /// Begins, advances or cancels the two-node fence race.
+    AdvanceRace,
+    /// Does all other work that is due.
+    Advance,
+    /// Raft has a new leader. `dc_term` is the term in which this node is the DC.
+    LeaderChanged { leader: Option<NodeId>, dc_term: Option<Term> },
+    /// The Raft log is applied up to this index.
+    Applied(LogIndex),
+    /// A snapshot at this index has replaced the state.
+    Restored(LogIndex),
+    /// This proposal has changed the state.
+    StateChanged(&'a News, ProposalId),
+    /// A member or a remote node has joined.
+    Joined(NodeName, Incarnation),
+    /// The fencing of a node is committed.
+    Fenced(&'a NodeName, Proof),
+    /// The transition fences a node.
+    Scheduled { target: NodeName, action: FenceAction, delay_s: u32 },
+    /// The transition fences no nodes but these.
+    ScheduledTargets(BTreeSet<NodeName>),
+    /// A leader asks this node to run a device.
+    RunDevice(NodeId, Box<DeviceOrder>),
+    /// A leader cancels its device request.
+    CancelDevice(AttemptId),
+    /// A device that this node ran has replied.
+    LocalReply(AttemptId, Reply),
+    /// A device that a peer ran for this node has replied.
+    PeerReply(AttemptId, Reply),
+    /// The power status that devices report for reachable nodes.
+    PowerStatus(Vec<Shown>),
+    /// The result of a race's ARP check.
+    ArpChecked(AttemptId, CutOff),
+    /// A restarted sole voter asks for the state of this node's log.
+    LogQuery(NodeId),
+    /// A peer's answer to that query.
+    LogReply(NodeId, LogState),
+}
+
+/// The other components that fencing consults.
+pub(crate) struct Dependencies<'a> {
+    pub controller: Option<&'a mut Controller>,
+    pub remotes: &'a Remotes,
+    pub health: &'a ReplicaHealth,
+    pub shutdown: &'a Shutdown,
+}
+
+enum Phase {
+    /// This node only runs devices, for the DC or for a two-node race.
+    Follower,
+    /// This node is the DC of this term.
+    Dc(Term, Box<Jobs>),
+}
+
+/// This node's fencing state.
+pub(crate) struct Fencing {
+    phase: Phase,
+    devices: DeviceRunner,
+    manual: ManualQueue,
+    unfencing: Unfencing,
+    two_node: TwoNode,
+    restart: RestartCheck,
+}
+
+/// The parts of [`Fencing`] that act only on the DC.
+struct DcParts<'a, S: LogStore> {
+    jobs: &'a mut Jobs,
+    manual: &'a mut ManualQueue,
+    context: JobContext<'a, S>,
+}
+
+impl Fencing {
+    pub fn new(saved: Kept, cx: &mut Context<impl LogStore>) -> Self {
+        Self {
+            phase: Phase::Follower,
+            devices: DeviceRunner::new(saved, cx.now),
+            manual: ManualQueue::default(),
+            unfencing: Unfencing::default(),
+            two_node: TwoNode::default(),
+            restart: RestartCheck::new(cx),
+        }
+    }
+
+    /// The entry point for all events.
+    pub fn step(
+        &mut self,
+        input: Input<'_>,
+        cx: &mut Context<impl LogStore>,
+        deps: &mut Dependencies<'_>,
+    ) {
+        let (devices, two_node) = (&mut self.devices, &mut self.two_node);
+        match input {
+            Input::AdvanceRestartCheck => self.restart.advance(cx, devices, two_node),
+            Input::AdvanceRace => two_node.advance(cx, devices, deps.health, deps.shutdown),
+            Input::Advance => self.advance(cx, deps),
+            Input::LeaderChanged { leader, dc_term } => {
+                two_node.leader_changed(leader);
+                self.change_phase(dc_term, cx, deps);
+            }
+            Input::Applied(index) => devices.log_applied(index, cx.now),
+            Input::Restored(index) => devices.snapshot_restored(index, cx),
+            Input::StateChanged(change, origin) => self.state_changed(change, origin, cx, deps),
+            Input::Joined(target, incarnation) => {
+                devices.node_joined(&target, &cx.state);
+                self.step_jobs(Event::Reborn { target, incarnation }, cx, deps);
+            }
+            Input::Fenced(target, proof) => {
+                if matches!(proof, Proof::Administrator { .. }) {
+                    // The administrator may be working on the host.
+                    devices.keep_off(target);
+                }
+                if let Some(mut dc) = self.dc_parts(cx, deps) {
+                    dc.jobs.fencing_committed(target, proof, &mut dc.context);
+                }
+            }
+            Input::Scheduled { target, action, delay_s } => {
+                let Some(mut dc) = self.dc_parts(cx, deps) else { return };
+                if action != FenceAction::On {
+                    dc.manual.suspend_failing(&target, dc.jobs, &mut dc.context);
+                }
+                dc.jobs.start_scheduled(target, action, delay_s, &mut dc.context);
+            }
+            Input::ScheduledTargets(targets) => {
+                if let Some(mut dc) = self.dc_parts(cx, deps) {
+                    dc.jobs.cancel_unscheduled(&targets, &mut dc.context);
+                }
+            }
+            Input::RunDevice(requester, request) => devices.run_here(requester, request, cx),
+            Input::CancelDevice(attempt) => devices.cancel(cx.config.me, attempt, cx),
+            Input::LocalReply(attempt, reply) => {
+                if devices.run_ended(attempt, &reply, cx) {
+                    self.restart.device_replied(attempt, &reply, cx.now.moment);
+                    self.device_replied(attempt, reply, cx, deps);
+                }
+            }
+            Input::PeerReply(attempt, reply) => {
+                devices.peer_replied(attempt);
+                self.device_replied(attempt, reply, cx, deps);
+            }
+            Input::PowerStatus(reports) => {
+                for event in two_node.record_power_status(reports, cx) {
+                    self.step_jobs(event, cx, deps);
+                }
+            }
+            Input::ArpChecked(race, result) => two_node.arp_checked(cx.now.moment, race, result),
+            Input::LogQuery(peer) => self.restart.answer_query(peer, cx),
+            Input::LogReply(peer, theirs) => self.restart.compare_logs(peer, theirs, cx),
+        }
+        debug_assert_eq!(
+            self.dc_term(),
+            deps.controller.as_ref().map(|it| it.term()),
+            "jobs belong to the controller's term"
+        );
+    }
+
+    /// Takes an administrator's confirmation that a node is off. Returns the verdict to commit, if one is needed.
+    pub fn confirm(
+        &mut self,
+        target: &NodeName,
+        administrator: Text,
+        cx: &mut Context<impl LogStore>,
+        remotes: &Remotes,
+    ) -> Result<Option<Verdict>, RequestError> {
+        let was_awaited = self.restart.confirm_peer_down(target, cx);
+        match confirmation::verdict(target, administrator, cx, &self.two_node, remotes) {
+            Ok(verdict) => {
+                self.two_node.continue_without(target, cx, &mut self.devices);
+                Ok(Some(verdict))
+            }
+            // The log already has the node as stopped or fenced.
+            Err(_) if was_awaited => Ok(None),
+            Err(error) => Err(error),
+        }
+    }
+
+    /// Whether this node has to delay its shutdown, because no other node would power a fenced host on.
+    pub fn delays_shutdown(&mut self, cx: &mut Context<impl LogStore>) -> bool {
+        self.devices.delays_shutdown(cx)
+    }
+
+    /// The pending power-ons for the runtime state, and whether they have changed since the last call.
+    pub fn power_ons_to_save(&mut self, cx: &Context<impl LogStore>) -> (&Kept, bool) {
+        self.devices.power_ons_to_save(cx)
+    }
+
+    /// The running jobs; none unless this node is the DC.
+    pub fn jobs(&self) -> impl Iterator<Item = rota_fencing::JobView<'_>> {
+        self.dc_jobs().map(Jobs::fencer).into_iter().flat_map(Fencer::jobs)
+    }
+
+    /// Whether no job is running and no manual request is pending.
+    pub fn is_idle(&self) -> bool {
+        self.jobs().next().is_none() && self.manual.is_empty()
+    }
+
+    /// The manual requests that wait on this DC, for the status.
+    pub fn waiting_requests(
+        &self,
+        controller: &Controller,
+        state: &ClusterState,
+    ) -> Vec<FencingNow> {
+        self.dc_jobs()
+            .map(|jobs| self.manual.waiting_requests(jobs, controller, state))
+            .unwrap_or_default()
+    }
+
+    /// Whether this node keeps its resources without quorum, because its peer would have to fence it first.
+    pub fn is_racing(&self) -> bool {
+        self.two_node.is_racing()
+    }
+
+    /// The two-node race, for the status.
+    pub fn race_progress(&self, state: &ClusterState) -> Option<FencingNow> {
+        self.two_node.progress(state)
+    }
+
+    /// Whether this node may elect itself as the only voter.
+    pub const fn has_passed_restart_check(&self) -> bool {
+        self.restart.has_passed()
+    }
+
+    /// Why this node, the only voter, does not elect itself.
+    pub fn awaited_peer(&self, state: &ClusterState) -> Option<Story> {
+        self.restart.awaited_peer(state)
+    }
+
+    fn dc_jobs(&self) -> Option<&Jobs> {
+        if let Phase::Dc(_, jobs) = &self.phase { Some(jobs) } else { None }
+    }
+
+    const fn dc_term(&self) -> Option<Term> {
+        if let Phase::Dc(term, _) = self.phase { Some(term) } else { None }
+    }
+
+    fn dc_parts<'a, S: LogStore>(
+        &'a mut self,
+        cx: &'a mut Context<S>,
+        deps: &'a mut Dependencies<'_>,
+    ) -> Option<DcParts<'a, S>> {
+        let Self { phase: Phase::Dc(_, jobs), manual, devices, two_node, .. } = self else {
+            return None;
+        };
+        let (controller, remotes) = (deps.controller.as_deref_mut()?, deps.remotes);
+        Some(DcParts {
+            jobs,
+            manual,
+            context: JobContext { cx, devices, two_node, controller, remotes },
+        })
+    }
+
+    fn step_jobs(
+        &mut self,
+        event: Event,
+        cx: &mut Context<impl LogStore>,
+        deps: &mut Dependencies<'_>,
+    ) {
+        if let Some(mut dc) = self.dc_parts(cx, deps) {
+            dc.jobs.step(event, &mut dc.context);
+        }
+    }
+
+    fn change_phase(
+        &mut self,
+        dc_term: Option<Term>,
+        cx: &mut Context<impl LogStore>,
+        deps: &mut Dependencies<'_>,
+    ) {
+        if dc_term == self.dc_term() {
+            return;
+        }
+        self.phase = dc_term.map_or(Phase::Follower, |term| {
+            Phase::Dc(term, Box::new(Jobs::new(cx.config.me, term)))
+        });
+        self.devices.drop_requests_to_peers();
+        if let Some(mut dc) = self.dc_parts(cx, deps) {
+            dc.jobs.load_committed_state(&mut dc.context);
+            dc.manual.take_over(&dc.context.cx.state);
+            dc.manual.advance(dc.jobs, &mut dc.context);
+        }
+    }
+
+    fn advance(&mut self, cx: &mut Context<impl LogStore>, deps: &mut Dependencies<'_>) {
+        self.manual.drop_completed(&cx.state);
+        if let Some(mut dc) = self.dc_parts(cx, deps) {
+            dc.jobs.refresh_if_outdated(&mut dc.context);
+            dc.jobs.wake(&mut dc.context);
+            dc.manual.advance(dc.jobs, &mut dc.context);
+            dc.jobs.release_deferred(&mut dc.context);
+            dc.jobs.record_wrong_targets(dc.context.cx);
+        }
+        self.devices.start_local_power_ons(cx);
+        if let Some(mut dc) = self.dc_parts(cx, deps) {
+            dc.jobs.start_logged_power_ons(&mut dc.context);
+        }
+        let controller = deps.controller.as_deref();
+        self.unfencing.advance(controller, cx, &mut self.devices);
+        if let Some(controller) = controller {
+            self.devices.resend_requests(controller.token(&cx.state), cx);
+        }
+    }
+
+    fn state_changed(
+        &mut self,
+        change: &News,
+        origin: ProposalId,
+        cx: &mut Context<impl LogStore>,
+        deps: &mut Dependencies<'_>,
+    ) {
+        let may_affect_devices = match change {
+            News::Instances(_) => false,
+            News::Remotes(changes) => changes.iter().any(|(_, it)| *it == RemoteChange::Added),
+            // Only members test fence devices.
+            News::Operation { node, .. } => cx.state.remote_named(node).is_none(),
+            _ => true,
+        };
+        if let Phase::Dc(_, jobs) = &mut self.phase
+            && may_affect_devices
+        {
+            jobs.mark_outdated();
+        }
+        match change {
+            News::Configuration | News::Roster => self.devices.update_power_ons(cx),
+            News::View(change) => {
+                change
+                    .left
+                    .iter()
+                    .chain(&change.lost)
+                    .for_each(|(node, _)| self.devices.member_gone(*node));
+            }
+            News::FenceAsked(target) => {
+                if let Some(request) = cx.state.fence_request(target) {
+                    if request.wish == Wish::Off {
+                        self.devices.keep_off(target);
+                    }
+                    if request.wish.needs_off() {
+                        // The administrator may have corrected the wiring behind the devices.
+                        self.two_node.trust_devices_of(target);
+                    }
+                    self.manual.enqueue(target, request.clone(), origin, &cx.state);
+                }
+                self.manual.drop_completed(&cx.state);
+                if let Some(mut dc) = self.dc_parts(cx, deps) {
+                    dc.manual.advance(dc.jobs, &mut dc.context);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// Takes the reply to a device request of this node. Each part recognizes its own attempts.
+    fn device_replied(
+        &mut self,
+        attempt: AttemptId,
+        reply: Reply,
+        cx: &mut Context<impl LogStore>,
+        deps: &mut Dependencies<'_>,
+    ) {
+        self.unfencing.device_replied(attempt, &reply, cx);
+        self.two_node.device_replied(attempt, &reply, cx, &mut self.devices);
+        if let Some(mut dc) = self.dc_parts(cx, deps) {
+            dc.jobs.wake(&mut dc.context);
+            dc.jobs.step(Event::Replied { attempt, reply }, &mut dc.context);
+        }
+    }
+}

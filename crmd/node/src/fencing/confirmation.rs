@@ -1,0 +1,45 @@
+//! Manual confirmation of fencing.
+
+use rota_fencing::{Proof, Verdict};
+use rota_ids::{NodeName, Text};
+use rota_replica::LogStore;
+
+use super::two_node::TwoNode;
+use crate::context::Context;
+use crate::remote::Remotes;
+use crate::request_error::RequestError;
+
+/// The verdict for a manual confirmation. It is refused for a node that is still alive.
+pub(super) fn verdict(
+    target: &NodeName,
+    administrator: Text,
+    cx: &Context<impl LogStore>,
+    two_node: &TwoNode,
+    remotes: &Remotes,
+) -> Result<Verdict, RequestError> {
+    let (state, target) = (&cx.state, target.clone());
+    let Some(node) = state.node_named(&target).map(|member| member.id) else {
+        return Err(RequestError::UnknownNode(target));
+    };
+    let alive = cx.peers.audible_life_of(node);
+    let displaced = alive.and_then(|alive| state.displaced_by(node, alive));
+    let unclean = state.node_state(node).lost().or_else(|| state.life_left_behind(node));
+    let Some(incarnation) = unclean.or(displaced).or(two_node.lost_incarnation(node, state)) else {
+        return Err(match alive.is_none() && !cx.is_quorate() {
+            true => RequestError::ConfirmWithoutQuorum(target),
+            false => RequestError::NotUnclean(target),
+        });
+    };
+    let is_displaced = displaced == Some(incarnation);
+    if alive.is_some_and(|alive| !state.is_copy(node, alive) && !is_displaced) {
+        return Err(RequestError::MemberIsAlive(target));
+    }
+    if remotes.is_alive(&target, state) {
+        return Err(RequestError::RemoteIsAlive(target));
+    }
+    let proof = Proof::Administrator { who: administrator };
+    Ok(Verdict {
+        in_place_of: alive.filter(|_| is_displaced),
+        ..Verdict::new(target, Some(incarnation), proof)
+    })
+}

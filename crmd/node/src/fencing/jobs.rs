@@ -1,0 +1,326 @@
+//! The DC's fencing jobs: feeds the [`Fencer`] and executes its effects.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use rota_cib::change::NewValue;
+use rota_fencing::lifecycle::PowerState;
+use rota_fencing::{
+    Action, AttemptId, Chance, Effect, Event, Fencer, HistoryEntry, Outcome, Phase, Proof, Request,
+    RequestDelay, Verdict, Wish,
+};
+use rota_ids::{NodeId, NodeName, Term, Text, WallTime};
+use rota_replica::LogStore;
+use rota_transition::FenceAction;
+
+use super::devices::{DeviceRunner, configured_devices};
+use super::targets::{alive_in_logged_boot, is_up, later_boot, logged_incarnation};
+use super::two_node::TwoNode;
+use super::{configured, strangers};
+use crate::context::Context;
+use crate::controller::Controller;
+use crate::event::Now;
+use crate::hash::fnv;
+use crate::limits::ON_AGAIN_WITHIN_S;
+use crate::protocol::entry::Entry;
+use crate::remote::Remotes;
+use crate::retries::Retry;
+use crate::story::Story;
+
+/// What the jobs of a DC work with.
+pub(super) struct JobContext<'a, S: LogStore> {
+    pub cx: &'a mut Context<S>,
+    pub devices: &'a mut DeviceRunner,
+    pub two_node: &'a mut TwoNode,
+    pub controller: &'a mut Controller,
+    pub remotes: &'a Remotes,
+}
+
+/// The fencing jobs of one term.
+pub(super) struct Jobs {
+    fencer: Fencer,
+    /// The state has changed since the fencer last read it.
+    is_outdated: bool,
+    /// Power-offs that wait for quorum.
+    deferred_power_offs: Vec<Effect>,
+}
+
+impl Jobs {
+    pub fn new(own_id: NodeId, term: Term) -> Self {
+        let fencer = Fencer::new(own_id, AttemptId(term.0 << 32));
+        Self { fencer, is_outdated: true, deferred_power_offs: Vec::new() }
+    }
+
+    pub const fn fencer(&self) -> &Fencer {
+        &self.fencer
+    }
+
+    pub const fn mark_outdated(&mut self) {
+        self.is_outdated = true;
+    }
+
+    pub fn step(&mut self, event: Event, dc: &mut JobContext<'_, impl LogStore>) {
+        let mut effects = Vec::new();
+        self.fencer.step(dc.cx.now.moment, event, &mut effects);
+        effects.into_iter().for_each(|effect| self.execute(effect, dc));
+    }
+
+    /// Loads what earlier DCs recorded: hosts that are to stay off, and devices that control the wrong host.
+    pub fn load_committed_state(&mut self, dc: &mut JobContext<'_, impl LogStore>) {
+        let held = dc.cx.state.power_changes().filter(|(_, power)| *power == PowerState::HeldOff);
+        for target in held.map(|(target, _)| target.clone()).collect::<Vec<_>>() {
+            self.step(Event::LeftOff { target }, dc);
+        }
+        for device in dc.two_node.untrusted_devices(dc.cx) {
+            self.step(Event::Mistaken(Box::new(device)), dc);
+        }
+    }
+
+    pub fn start_scheduled(
+        &mut self,
+        target: NodeName,
+        action: FenceAction,
+        delay_s: u32,
+        dc: &mut JobContext<'_, impl LogStore>,
+    ) {
+        let request = Request {
+            incarnation: logged_incarnation(&target, &dc.cx.state),
+            wish: configured::wish(action),
+            delay: RequestDelay::Add(Duration::from_secs(u64::from(delay_s))),
+            anew: false,
+            requested_by: dc.cx.config.name.0.clone(),
+            why: dc.cx.state.why_fenced(&target).into(),
+            target,
+        };
+        self.start(request, dc);
+    }
+
+    pub fn start(&mut self, request: Request, dc: &mut JobContext<'_, impl LogStore>) {
+        if request.wish.needs_off() {
+            // A target that has rebooted needs no fencing.
+            if let Some(seen) = later_boot(&request, dc.cx) {
+                let verdict =
+                    Verdict::new(request.target, request.incarnation, Proof::NewBoot { seen });
+                return dc.cx.propose(Entry::Verdict(verdict));
+            }
+            dc.cx.log(Story::Fencing { target: request.target.clone(), why: request.why.clone() });
+        }
+        self.refresh(dc);
+        self.update_alive_nodes(dc);
+        let chance = pseudo_random(dc.cx.now, &request.target);
+        self.step(Event::Asked { request, chance }, dc);
+    }
+
+    /// Starts the power-ons that the log records as pending.
+    pub fn start_logged_power_ons(&mut self, dc: &mut JobContext<'_, impl LogStore>) {
+        let now = dc.cx.now;
+        // Repeat only a recent power-on: later, the host may be off for maintenance.
+        let is_recent =
+            |at: WallTime| (0..=ON_AGAIN_WITHIN_S).contains(&now.wall.0.saturating_sub(at.0));
+        let pending = dc.cx.state.power_changes().filter_map(|(target, power)| match power {
+            PowerState::OnOwed => Some((target.clone(), false)),
+            PowerState::Booting(at) if is_recent(at) => Some((target.clone(), true)),
+            PowerState::On | PowerState::Booting(_) | PowerState::HeldOff => None,
+        });
+        for (target, was_done) in pending.collect::<Vec<_>>() {
+            if is_up(&target, &dc.cx.state, &dc.cx.peers)
+                || self.fencer.jobs().any(|job| *job.target == target)
+                || !dc.devices.claim_power_on(&target, was_done, now)
+            {
+                continue;
+            }
+            let request = Request {
+                target,
+                incarnation: None,
+                wish: Wish::On,
+                delay: RequestDelay::Skip,
+                anew: false,
+                requested_by: dc.cx.config.name.0.clone(),
+                why: "it was powered off for a reboot, and has not been powered on again".into(),
+            };
+            self.start(request, dc);
+        }
+    }
+
+    /// Cancels fencing that is no longer scheduled, so that a node that has returned is not fenced. Manual
+    /// requests remain.
+    pub fn cancel_unscheduled(
+        &mut self,
+        scheduled: &BTreeSet<NodeName>,
+        dc: &mut JobContext<'_, impl LogStore>,
+    ) {
+        let state = &dc.cx.state;
+        let obsolete = self.fencer.jobs().map(|job| job.target.clone()).filter(|target| {
+            !scheduled.contains(target)
+                && state.fence_request(target).is_none()
+                && state.power(target) != PowerState::OnOwed
+        });
+        obsolete.collect::<Vec<_>>().iter().for_each(|target| self.cancel(target, dc));
+    }
+
+    /// Cancels the fencing of a node, unless it is already being powered on again.
+    pub fn cancel(&mut self, target: &NodeName, dc: &mut JobContext<'_, impl LogStore>) {
+        if self.is_powering_off(target) {
+            self.step(Event::Withdrawn { target: target.clone() }, dc);
+        }
+    }
+
+    pub fn is_powering_off(&self, target: &NodeName) -> bool {
+        self.fencer.jobs().any(|job| job.target == target && job.phase != Phase::TurningOn)
+    }
+
+    pub fn fencing_committed(
+        &mut self,
+        target: &NodeName,
+        proof: Proof,
+        dc: &mut JobContext<'_, impl LogStore>,
+    ) {
+        if matches!(proof, Proof::Watchdog { .. }) {
+            self.step(Event::Waited { target: target.clone(), proof }, dc);
+        }
+        // A remaining request is for another boot. If cancelled, only the next DC would resume it.
+        if dc.cx.state.fence_request(target).is_none() {
+            self.cancel(target, dc);
+        }
+    }
+
+    pub fn refresh_if_outdated(&mut self, dc: &mut JobContext<'_, impl LogStore>) {
+        if self.is_outdated && self.fencer.jobs().next().is_some() {
+            self.refresh(dc);
+        }
+    }
+
+    /// Passes the time to the fencer and, if it is busy, the reachable nodes.
+    pub fn wake(&mut self, dc: &mut JobContext<'_, impl LogStore>) {
+        if self.fencer.jobs().next().is_none() && !self.fencer.is_looking() {
+            self.step(Event::Woken, dc);
+        } else {
+            self.update_alive_nodes(dc);
+        }
+    }
+
+    /// Releases deferred power-offs once the DC has quorum. A DC that resumes after a stall could otherwise fence a
+    /// host that another DC has long since recovered.
+    pub fn release_deferred(&mut self, dc: &mut JobContext<'_, impl LogStore>) {
+        if dc.cx.replica.is_quorate() {
+            for power_off in std::mem::take(&mut self.deferred_power_offs) {
+                self.execute(power_off, dc);
+            }
+            debug_assert!(self.deferred_power_offs.is_empty());
+        }
+    }
+
+    /// Updates the log's record of devices that control the wrong host to match the fencer's.
+    pub fn record_wrong_targets(&self, cx: &mut Context<impl LogStore>) {
+        if !cx.retries.is_due(Retry::TellStrangers, cx.now.moment) {
+            return;
+        }
+        let state = &cx.state;
+        let recorded = state.private.iter().filter(|(_, it)| it.contains_key(strangers::ATTRIBUTE));
+        let mut names: BTreeSet<&NodeName> = recorded.map(|(name, _)| name).collect();
+        names
+            .extend(self.fencer.suspected().filter_map(|name| Some(&state.node_named(name)?.name)));
+        let changed = names.into_iter().filter_map(|name| {
+            let value = strangers::words(self.fencer.strangers().filter(|it| it.target == *name));
+            (strangers::noted(state, name) != value.as_str()).then(|| (name.clone(), value))
+        });
+        for (node, value) in changed.collect::<Vec<(NodeName, Text)>>() {
+            cx.claim_retry(Retry::TellStrangers);
+            let value = if value.is_empty() { NewValue::Unset } else { NewValue::Set(value) };
+            cx.propose(Entry::Private { node, name: strangers::ATTRIBUTE.into(), value });
+        }
+    }
+
+    /// Passes the current devices and executors to the fencer, which may unblock failed jobs.
+    fn refresh(&mut self, dc: &mut JobContext<'_, impl LogStore>) {
+        self.is_outdated = false;
+        let cx = &*dc.cx;
+        let events = [
+            Event::Devices {
+                devices: configured_devices(cx),
+                topology: configured::topology(&cx.state),
+            },
+            Event::Pauses(configured::pause(&cx.state.cib, cx.now.wall, &cx.zone)),
+            Event::Nodes(configured::executors(&cx.state)),
+        ];
+        events.into_iter().for_each(|event| self.step(event, dc));
+    }
+
+    fn update_alive_nodes(&mut self, dc: &mut JobContext<'_, impl LogStore>) {
+        self.end_jobs_of_rebooted_nodes(dc);
+        let (state, mut nodes) = (&dc.cx.state, alive_in_logged_boot(dc.cx));
+        let targets = self.fencer.jobs().map(|job| job.target).chain(self.fencer.suspected());
+        nodes.extend(targets.filter(|target| dc.remotes.is_alive(target, state)).cloned());
+        let copies =
+            dc.cx.peers.audible().filter(|(id, incarnation)| state.is_copy(*id, *incarnation));
+        let copies = copies.filter_map(|(id, _)| state.name_of(id).cloned()).collect();
+        self.step(Event::Heard { nodes, copies }, dc);
+    }
+
+    /// Ends the jobs whose targets have rebooted, without waiting for them to rejoin.
+    fn end_jobs_of_rebooted_nodes(&mut self, dc: &mut JobContext<'_, impl LogStore>) {
+        let cx = &*dc.cx;
+        let rebooted = self.fencer.jobs().filter_map(|job| {
+            let logged = logged_incarnation(job.target, &cx.state)?;
+            let incarnation = cx.peers.audible_life_of(cx.state.node_named(job.target)?.id)?;
+            // The fencer completes every request for another boot.
+            let is_proven = |request: &&Request| {
+                request.incarnation.is_none_or(|it| it.boot == incarnation.boot)
+                    || later_boot(request, cx).is_some()
+            };
+            (incarnation.boot.ends(logged.boot) && job.requests.iter().all(is_proven))
+                .then(|| Event::Reborn { target: job.target.clone(), incarnation })
+        });
+        rebooted.collect::<Vec<_>>().into_iter().for_each(|event| self.step(event, dc));
+    }
+
+    fn execute(&mut self, effect: Effect, dc: &mut JobContext<'_, impl LogStore>) {
+        let cx = &mut *dc.cx;
+        match effect {
+            Effect::Run { action: Action::Off, .. } if !cx.replica.is_quorate() => {
+                self.deferred_power_offs.push(effect);
+            }
+            Effect::Run { ref target, .. } => {
+                let is_reboot = self.is_rebooting(target);
+                dc.devices.run_effect(effect, dc.controller.token(&cx.state), is_reboot, cx);
+            }
+            Effect::Cancel { attempt, executor } => {
+                self.deferred_power_offs.retain(
+                    |run| !matches!(run, Effect::Run { attempt: it, .. } if *it == attempt),
+                );
+                dc.devices.cancel(executor, attempt, cx);
+            }
+            Effect::Proven(verdict) => {
+                dc.two_node.adopt_verdict(&verdict, cx);
+                cx.propose(Entry::Verdict(verdict));
+            }
+            // Without any device, this is the normal path to watchdog fencing and not a failure.
+            Effect::Exhausted { target, .. }
+            | Effect::Note(HistoryEntry { target, outcome: Outcome::Exhausted { .. }, .. })
+                if has_only_watchdog(&target, cx) => {}
+            Effect::Exhausted { target, why, .. } => cx.log(Story::Stuck { target, why }),
+            Effect::Note(entry) => cx.propose(Entry::FencingNote(entry)),
+            Effect::WakeAt(_) => {}
+        }
+    }
+
+    /// Whether a node that is being powered off is to be powered on again.
+    fn is_rebooting(&self, target: &NodeName) -> bool {
+        let mut jobs = self.fencer.jobs().filter(|job| job.target == target && !job.stays_off);
+        jobs.any(|job| job.requests.iter().any(|request| request.wish == Wish::Reboot))
+    }
+}
+
+fn has_only_watchdog(target: &NodeName, cx: &Context<impl LogStore>) -> bool {
+    cx.state.watchdog_of(target).is_some()
+        && !configured_devices(cx).iter().any(|it| it.fences(target))
+}
+
+/// A value for `pcmk_delay_max`, determined by the time and the target.
+fn pseudo_random(now: Now, target: &NodeName) -> Chance {
+    let nanos = now.moment.elapsed().subsec_nanos().to_le_bytes();
+    let hash =
+        fnv(nanos.into_iter().chain(now.wall.0.to_le_bytes()).chain(target.as_str().bytes()));
+    // Mix once more, so that close times give distant values.
+    Chance((hash ^ (hash >> 16)).wrapping_mul(0x85eb_ca6b))
+}

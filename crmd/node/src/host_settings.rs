@@ -1,0 +1,140 @@
+//! Applies cluster-wide changes, such as keys and links, to this host.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use rota_ids::{LinkId, Moment, NodeId, Text};
+use rota_replica::LogStore;
+
+use crate::context::Context;
+use crate::event::Effect;
+use crate::limits::{REMOVED_WITHIN, RESEND_KEYS, RESEND_TRIAL};
+use crate::protocol::common::LinkMode;
+use crate::protocol::entry::Entry;
+use crate::protocol::keys::{KeyChange, KeySet, Step};
+use crate::protocol::level::KEYS;
+use crate::protocol::links::LinkTrial;
+
+/// The settings that the host was last asked to apply.
+#[derive(Default)]
+pub(crate) struct HostSettings {
+    requested_key_step: Option<(u64, Step, Moment)>,
+    completed_key_step: Option<(u64, Step)>,
+    requested_link_trial: Option<(u64, Moment)>,
+    feature_level: u32,
+    detection_time: Option<Duration>,
+    link_priorities: BTreeMap<LinkId, u8>,
+    link_mode: LinkMode,
+    cluster_name: Text,
+    /// For each node being removed: the new keys, and since when the removal could have been committed.
+    keys_after_removal: Vec<(NodeId, Box<KeySet>, Moment)>,
+}
+
+impl HostSettings {
+    /// Requests the host's part of each change, and repeats unconfirmed requests.
+    pub fn advance(&mut self, cx: &mut Context<impl LogStore>) {
+        self.propose_due_keys(cx);
+        let (state, now) = (&cx.state, cx.now.moment);
+        if self.detection_time != state.lost_after {
+            self.detection_time = state.lost_after;
+            cx.effects.push(Effect::LostAfter(state.lost_after));
+        }
+        if self.link_priorities != state.link_priorities {
+            self.link_priorities.clone_from(&state.link_priorities);
+            cx.effects.push(Effect::Prefer(state.link_priorities.clone()));
+        }
+        if self.link_mode != state.link_mode {
+            self.link_mode = state.link_mode;
+            cx.effects.push(Effect::LinkMode(state.link_mode));
+        }
+        // Skip the old names that a log replay passes through.
+        if self.cluster_name != state.name && cx.is_member() {
+            self.cluster_name = state.name.clone();
+            cx.effects.push(Effect::Named(state.name.clone()));
+        }
+        if let Some(change) = state.keys.as_ref().filter(|it| self.is_key_step_due(it, cx)) {
+            self.requested_key_step = Some((change.number, change.step, now));
+            cx.effects.push(Effect::Keys(Box::new(change.clone())));
+        }
+        if let Some(trial) = state.links.as_ref().filter(|it| self.is_link_trial_due(it, cx)) {
+            self.requested_link_trial = Some((trial.number, now));
+            cx.effects.push(Effect::TryLinks(Box::new(trial.clone())));
+        }
+    }
+
+    /// Has the host record the cluster's feature level, so that an older daemon refuses to start.
+    pub fn record_feature_level(&mut self, cx: &mut Context<impl LogStore>) {
+        if cx.state.reached > self.feature_level {
+            self.feature_level = cx.state.reached;
+            cx.replica.keep_commit();
+            cx.effects.push(Effect::KeepLevel(self.feature_level));
+        }
+    }
+
+    /// Rotates the keys once a removed node has left Raft and can no longer read the log.
+    pub fn rotate_keys_after_removal(&mut self, node: NodeId, keys: Box<KeySet>, now: Moment) {
+        self.keys_after_removal.push((node, keys, now));
+    }
+
+    pub fn key_step_completed(&mut self, number: u64, step: Step, cx: &mut Context<impl LogStore>) {
+        self.completed_key_step = Some((number, step));
+        let node = cx.config.me;
+        let is_awaited = |it: &KeyChange| {
+            it.is_open() && !it.done.contains(&node) && (it.number, it.step) == (number, step)
+        };
+        if cx.state.keys.as_ref().is_some_and(is_awaited) {
+            cx.propose(Entry::KeysFollowed { node, number, step });
+        }
+    }
+
+    pub fn link_trial_completed(number: u64, error: Option<Text>, cx: &mut Context<impl LogStore>) {
+        if cx.state.links.as_ref().is_some_and(|it| it.number == number && it.outcome.is_none()) {
+            cx.propose(Entry::LinksTried { node: cx.config.me, number, refused: error });
+        }
+    }
+
+    fn propose_due_keys(&mut self, cx: &mut Context<impl LogStore>) {
+        for (node, keys, since) in std::mem::take(&mut self.keys_after_removal) {
+            let since = if cx.is_quorate() { since } else { cx.now.moment };
+            let is_in_roster = cx.state.roster.contains_key(&node);
+            if is_in_roster && cx.now.moment.since(since) > REMOVED_WITHIN {
+                // The removal was refused.
+                continue;
+            }
+            let raft = cx.replica.members();
+            if is_in_roster
+                || raft
+                    .voters
+                    .iter()
+                    .chain(&raft.learners)
+                    .chain(&raft.outgoing)
+                    .any(|it| *it == node)
+            {
+                self.keys_after_removal.push((node, keys, since));
+            } else if cx.state.level() >= KEYS {
+                cx.propose(Entry::KeysMade(keys));
+            }
+        }
+    }
+
+    fn is_key_step_due(&self, change: &KeyChange, cx: &Context<impl LogStore>) -> bool {
+        let current = (change.number, change.step);
+        let Some((.., requested_at)) = self.requested_key_step.filter(|it| (it.0, it.1) == current)
+        else {
+            return true;
+        };
+        // No node waits for the last step, but a full disk must not leave the old keys valid forever.
+        let is_done = match change.is_open() {
+            true => change.done.contains(&cx.config.me),
+            false => self.completed_key_step == Some(current),
+        };
+        !is_done && cx.now.moment.since(requested_at) >= RESEND_KEYS
+    }
+
+    fn is_link_trial_due(&self, trial: &LinkTrial, cx: &Context<impl LogStore>) -> bool {
+        let is_done = trial.outcome.is_some() || trial.agreed.contains(&cx.config.me);
+        let is_pending =
+            |(number, at)| number == trial.number && cx.now.moment.since(at) < RESEND_TRIAL;
+        !is_done && !self.requested_link_trial.is_some_and(is_pending) && cx.is_member()
+    }
+}

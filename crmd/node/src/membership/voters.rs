@@ -1,0 +1,93 @@
+//! Keeps Raft's voters and learners in line with the roster.
+
+use rota_ids::NodeId;
+use rota_replica::limits::VOTERS_MAX;
+use rota_replica::{LogStore, Refused, Seat, StoreId};
+
+use crate::context::Context;
+use crate::event::Effect;
+use crate::protocol::message::Message;
+use crate::retries::Retry;
+use crate::story::Story;
+
+/// Removes the nodes that have left the roster, and promotes learners while there are fewer voters than the limit.
+pub(super) fn reconcile(cx: &mut Context<impl LogStore>) {
+    let members = cx.replica.members();
+    for node in members
+        .voters
+        .iter()
+        .chain(&members.learners)
+        .filter(|it| !cx.state.roster.contains_key(it))
+    {
+        // Refused when it would cost the majority; retried with the next change.
+        let _ = cx.replica.remove_member(*node);
+    }
+    let members = cx.replica.members();
+    let is_candidate = |node: &&NodeId| {
+        !members.meant_to_vote.contains(node) && cx.state.view.members.contains_key(node)
+    };
+    let vacancies = VOTERS_MAX.saturating_sub(members.meant_to_vote.len());
+    for node in members.learners.iter().filter(is_candidate).take(vacancies) {
+        if let Some(store) = members.stores.get(node) {
+            // Refused if the node's store has changed; retried with the next change.
+            let _ = cx.replica.add_member(*node, *store, Seat::Voter);
+        }
+    }
+}
+
+/// While the store is empty, asks all peers to have this node added to Raft.
+pub(super) fn request_raft_membership(cx: &mut Context<impl LogStore>) {
+    if cx.replica.members().voters.is_empty() && cx.claim_retry(Retry::AskForSeat) {
+        let store = cx.replica.store_id().0;
+        cx.effects.extend(
+            cx.peers.heard().map(|to| Effect::Peer { to, message: Message::StoreIsNew { store } }),
+        );
+    }
+}
+
+/// Adds a node with an empty store to Raft, as a voter if the limit allows.
+pub(super) fn add_empty_store(
+    node: NodeId,
+    store: StoreId,
+    is_dc: bool,
+    cx: &mut Context<impl LogStore>,
+) {
+    let Some(without) = cx.state.name_of(node).cloned() else { return };
+    // After a reboot, this node cannot know whether the peer continued alone before it lost its log.
+    if cx.is_member() && !cx.state.is_witness(cx.config.me) {
+        match cx.replica.go_on_without(node, store) {
+            Ok(true) => cx.log(Story::VotesAlone { without }),
+            Err(Refused::StaleStore) => return reject_stale_store(node, cx),
+            Ok(false) | Err(_) => {}
+        }
+    }
+    if !is_dc {
+        return;
+    }
+    match cx.replica.add_member(node, store, Seat::Voter) {
+        // Refused when the learners are full too; the status then shows the node as pending.
+        Err(Refused::TooMany) => _ = cx.replica.add_member(node, store, Seat::Learner),
+        Err(Refused::StaleStore) => reject_stale_store(node, cx),
+        // The node retries after a refusal.
+        Ok(()) | Err(Refused::WouldLoseQuorum | Refused::LeaderItself | Refused::NotLeader(_)) => {}
+    }
+}
+
+fn reject_stale_store(node: NodeId, cx: &mut Context<impl LogStore>) {
+    cx.send(node, Message::StoreIsStale { least: cx.replica.least_store(node).0 });
+}
+
+/// Raises the ID of the empty store. It derives from the clock, which is behind or was once ahead.
+pub(super) fn renumber_store(from: NodeId, minimum: StoreId, cx: &mut Context<impl LogStore>) {
+    if !cx.peers.hears(from) {
+        return;
+    }
+    if let Err(error) = cx.replica.renumber(minimum) {
+        let message = format!(
+            "could not give this node's empty Raft log store the ID {}: {error}",
+            minimum.0
+        );
+        cx.effects.push(Effect::Die(message.into()));
+    }
+    cx.retries.hurry(Retry::AskForSeat);
+}

@@ -1,0 +1,241 @@
+//! A node's settings and queries, which its components answer.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use rota_cib::zone::Zone;
+use rota_executor::order::Token;
+use rota_ids::{BootId, Moment, NodeId, NodeName, Text};
+use rota_membership::Hearing;
+use rota_replica::{LogStore, Members, Position, Replica};
+
+use super::Node;
+use crate::activity::Sources;
+use crate::consensus::stall::CommitStall;
+use crate::controller::Controller;
+use crate::event::Now;
+use crate::execution::Execution;
+use crate::protocol::disk::DiskReport;
+use crate::protocol::doings::Doings;
+use crate::protocol::entry::Member;
+use crate::protocol::message::ReplicaStatus;
+use crate::restore::{self, RestoreError};
+use crate::state::ClusterState;
+use crate::story::Story;
+use crate::upgrade;
+
+impl<S: LogStore> Node<S> {
+    /// The state after all applied entries.
+    pub fn state(&self) -> &ClusterState {
+        &self.cx.state
+    }
+
+    /// The replicated log.
+    pub fn replica(&self) -> &Replica<S> {
+        &self.cx.replica
+    }
+
+    /// The replica's members.
+    pub fn members(&self) -> Members {
+        Members::clone(&self.cx.replica.members())
+    }
+
+    /// A node's roster entry.
+    pub fn member(&self, node: NodeId) -> Option<&Member> {
+        self.cx.state.roster.get(&node)
+    }
+
+    /// The Raft leader, if known.
+    pub fn leader(&self) -> Option<NodeId> {
+        self.cx.replica.leader()
+    }
+
+    /// Whether this node is a member and in contact with a Raft majority.
+    pub fn is_quorate(&self) -> bool {
+        self.cx.is_quorate()
+    }
+
+    /// Whether this node is the DC and has no pending work. Stalled disks may be holding back failures.
+    pub fn is_idle(&self) -> bool {
+        self.commit_stall().is_none() && self.controller.as_ref().is_some_and(Controller::is_idle)
+    }
+
+    /// Whether messages from this node are accepted. An unknown node may have been added after the end of the local
+    /// log. IDs are never reused, so removed nodes are always recognized.
+    pub fn listens_to(&self, from: NodeId) -> bool {
+        !self.cx.state.was_removed(from)
+    }
+
+    /// Whether the heartbeats of a node that still counts as reachable have stopped.
+    pub fn is_quiet(&self, node: rota_ids::NodeId) -> bool {
+        self.cx.peers.is_quiet(node)
+    }
+
+    /// The incarnations of peers that have announced their shutdown.
+    pub fn goodbyes(&self) -> impl Iterator<Item = (NodeId, rota_ids::Incarnation)> {
+        self.cx.peers.goodbyes()
+    }
+
+    /// The latest reachability matrix.
+    pub fn hearing(&self) -> &Hearing {
+        self.cx.peers.hearing()
+    }
+
+    /// When the next monitor is due, for which the node must be woken between ticks.
+    pub fn next_wake(&self) -> Option<Moment> {
+        self.execution.next_wake()
+    }
+
+    /// Says that the previous daemon of this boot was shut down, which releases before 0.2 did not
+    /// record in [`crate::Effect::Remember`].
+    pub fn started_after_shutdown(&mut self) {
+        self.execution.started_after_shutdown();
+    }
+
+    /// Whether this node's shutdown has been requested.
+    pub const fn is_leaving(&self) -> bool {
+        self.shutdown.is_requested()
+    }
+
+    /// Whether the others keep their majority when this node leaves.
+    pub fn can_be_spared(&self) -> bool {
+        self.cx.others_keep_quorum()
+    }
+
+    /// Whether the watchdog should have reset this host by now. The loop must then report no progress: peers do not
+    /// consider a stalled node fenced while its heartbeats arrive.
+    pub fn is_overdue(&self, now: Moment) -> bool {
+        self.watchdog.is_overdue(now, &self.cx, &self.execution)
+    }
+
+    /// Fencing jobs and how far each is; empty when this node is not the DC.
+    pub fn fencing_jobs(&self) -> Vec<(NodeName, rota_fencing::Phase)> {
+        self.fencing.jobs().map(|job| (job.target.clone(), job.phase)).collect()
+    }
+
+    /// The members that are not fenced because they are needed for quorum; empty unless this node is the DC.
+    pub fn needed(&self) -> BTreeSet<Text> {
+        self.controller.as_ref().map(|it| it.needed(&self.cx.state)).unwrap_or_default()
+    }
+
+    /// The cluster's current activity, as far as this node knows.
+    pub fn doings(&self) -> Doings {
+        let Self { fencing, watchdog_expiry: expiry, .. } = self;
+        self.activity
+            .current(&Sources { controller: self.controller.as_ref(), fencing, expiry }, &self.cx)
+    }
+
+    /// Why resources are stopped or blocked; empty unless this node is the DC.
+    pub fn stuck(&self) -> BTreeMap<Text, Text> {
+        self.controller.as_ref().map(|controller| controller.stuck().clone()).unwrap_or_default()
+    }
+
+    /// The current activity as text.
+    pub fn pending(&self) -> Vec<Text> {
+        self.doings().in_words()
+    }
+
+    /// The boot of a remote node that has a session and answers this member, and how long the cluster
+    /// would need to notice its end.
+    pub fn remote_boot(&self, node: NodeId) -> Option<(BootId, Duration)> {
+        self.remotes
+            .responding_boot(node, &self.cx.state)
+            .filter(|_| self.is_quorate() && !self.is_diverged())
+    }
+
+    /// Sets the time zone for rules while this node leads. The default is UTC.
+    pub fn set_zone(&mut self, zone: Zone) {
+        self.cx.zone = zone;
+    }
+
+    /// The time zone for rules.
+    pub(crate) fn zone(&self) -> &Zone {
+        &self.cx.zone
+    }
+
+    /// Sets the release that this node reports to its peers.
+    pub fn set_version(&mut self, version: Text) {
+        self.health.update_status(|own| own.version = version);
+    }
+
+    /// Limits the feature level that this node supports. For simulations of mixed clusters.
+    pub fn set_level(&mut self, level: u32) {
+        self.health.update_status(|own| own.level = level);
+    }
+
+    /// The highest feature level that this node supports.
+    pub const fn supported_level(&self) -> u32 {
+        self.health.own_status().level
+    }
+
+    /// Why the cluster cannot be raised to `level` now.
+    pub fn why_not_finalize(&self, level: u32) -> Option<Text> {
+        upgrade::check_finalize(level, &self.cx, &self.health).err().map(|it| it.to_string().into())
+    }
+
+    /// Sets whether this replica is diverged. At start, pass the last [`crate::Effect::Diverged`].
+    pub fn set_diverged(&mut self, diverged: bool) {
+        self.health.set_diverged(diverged, &mut self.cx);
+    }
+
+    /// Whether this replica's state differs from the cluster's.
+    pub const fn is_diverged(&self) -> bool {
+        self.health.is_diverged()
+    }
+
+    /// The statuses of this node and of its reachable peers. Releases before 0.2 send none.
+    pub fn replica_statuses(&self) -> BTreeMap<NodeId, ReplicaStatus> {
+        self.health.statuses(&self.cx)
+    }
+
+    /// Sets what this node reports about its disk.
+    pub fn set_disk_report(&mut self, report: DiskReport) {
+        if self.health.own_status().disk != report {
+            self.health.update_status(|own| own.disk = report);
+        }
+    }
+
+    /// Why this node and its reachable peers cannot commit, if their disks are the cause.
+    pub const fn commit_stall(&self) -> Option<&CommitStall> {
+        self.health.commit_stall()
+    }
+
+    /// The reachable nodes, including this one, that count towards no commit.
+    pub fn stalled_nodes(&self) -> Vec<NodeId> {
+        self.health.stalled_statuses(&self.cx).into_keys().collect()
+    }
+
+    /// Starts a new log from a [`ClusterState::without_status`] that was saved at this position. All
+    /// nodes stay members, copy the new log, and probe their resources before anything is started.
+    ///
+    /// # Errors
+    /// Unless every node is reachable and has no log, and this one has the newest copy.
+    pub fn restore_configuration(
+        &mut self,
+        now: Now,
+        saved: ClusterState,
+        at: Position,
+    ) -> Result<(), RestoreError> {
+        self.cx.now = now;
+        restore::start_log(saved, at, &mut self.cx, &self.health)
+    }
+
+    /// Whether this node keeps its resources without quorum, because its peer would have to fence it first.
+    pub(crate) fn is_racing(&self) -> bool {
+        self.fencing.is_racing()
+    }
+
+    /// Why this node, the only voter, does not elect itself.
+    pub(crate) fn awaited_peer(&self) -> Option<Story> {
+        self.fencing.awaited_peer(&self.cx.state)
+    }
+
+    /// The newest fencing token that this node has seen. It refuses requests with an older one.
+    pub fn newest_token(&self) -> Token {
+        self.execution.newest_token()
+    }
+
+    pub(crate) const fn execution(&self) -> &Execution {
+        &self.execution
+    }
+}

@@ -1,0 +1,168 @@
+//! The order in which the components advance after each batch of events.
+
+use rota_executor::order::Token;
+use rota_replica::{LogStore, Role};
+
+use super::Node;
+use crate::activity::Sources;
+use crate::event::RequestId;
+use crate::execution::Conditions;
+use crate::protocol::message::Message;
+use crate::protocol::watchdog::{self, Lease};
+use crate::retries::Retry;
+use crate::{controller, controller_inputs, fencing, membership, quorum_loss, remote, upgrade};
+
+impl<S: LogStore> Node<S> {
+    pub(super) fn advance(&mut self) {
+        self.detect_loop_stall();
+        let quorate = self.is_quorate();
+        self.execution.select_backend(&mut self.cx);
+        self.step_fencing(fencing::Input::AdvanceRestartCheck);
+        self.step_membership(membership::Input::ScaleTimeouts);
+        self.advance_health();
+        self.step_membership(membership::Input::CheckFollowers);
+        self.step_fencing(fencing::Input::AdvanceRace);
+        self.step_membership(membership::Input::ProposeMembership);
+        self.step_remotes(remote::Input::Advance);
+        self.step_fencing(fencing::Input::Advance);
+        self.dampening.advance(&mut self.cx);
+        self.advance_controller(quorate);
+        self.report_activity();
+        self.advance_quorum_loss(quorate);
+        self.execution.advance(quorate, self.shutdown.is_departing(), &mut self.cx);
+        if self.controller.is_some() {
+            controller_inputs::assume_lost_nodes_down(&mut self.cx);
+        }
+        self.run_executor();
+        // The DC repeats its shutdown requests to other nodes, but not to itself.
+        let transition = self.controller.as_ref().map(|it| it.token(&self.cx.state));
+        if let Some(transition) = transition.filter(|it| self.shutdown.is_deferred(*it)) {
+            self.allow_shutdown(transition);
+        }
+        self.idle_waiters.resend_queries(&mut self.cx);
+        self.step_membership(membership::Input::RequestRaftMembership);
+        upgrade::announce_level(&mut self.cx, &self.health);
+        self.host_settings.advance(&mut self.cx);
+        if self.cx.claim_retry(Retry::FeedWatchdog) {
+            self.advance_watchdogs();
+        }
+        if self.shutdown.is_departing() && !self.shutdown.is_done() {
+            self.advance_handover();
+        }
+    }
+
+    pub(super) fn run_executor(&mut self) {
+        let conditions = Conditions {
+            is_departing: self.shutdown.is_departing(),
+            is_alone: self.quorum_loss.is_alone(),
+            waits_for_lease: self.watchdog.waits_for_lease(&self.cx),
+        };
+        self.execution.run_agents(conditions, &mut self.cx);
+    }
+
+    pub(super) fn allow_shutdown(&mut self, transition: Token) {
+        let must_wait = self.fencing.delays_shutdown(&mut self.cx)
+            || self
+                .execution
+                .delays_shutdown(self.shutdown.is_deferred(transition), &self.cx.state);
+        self.shutdown.allow(transition, must_wait, self.cx.now.moment);
+    }
+
+    pub(super) fn route_lease(&mut self, lease: Lease) {
+        if self.watchdog.accept_lease(lease, &mut self.cx, &self.shutdown) {
+            self.route_held_requests();
+        }
+    }
+
+    fn advance_health(&mut self) {
+        self.health.check_disks(&mut self.cx);
+        let role = self.cx.replica.role();
+        if self.health.compare_replicas(&mut self.cx) && role == Role::Leader {
+            self.role_changed(Some(self.cx.config.me), self.cx.replica.term(), role);
+        }
+        self.health.publish_status(&mut self.cx);
+    }
+
+    fn advance_controller(&mut self, quorate: bool) {
+        let Some(controller) = self.controller.as_ref().filter(|_| self.health.is_trusted()) else {
+            return;
+        };
+        let cx = &self.cx;
+        let health = self.membership.member_health(cx, &self.fencing, &self.health);
+        // Lost nodes that may be about to return must not be fenced.
+        let are_regrouping = cx.peers.are_regrouping(
+            cx.now.moment,
+            controller.began(),
+            &cx.state,
+            &health.raft_members,
+        );
+        let may_act = quorate
+            && !are_regrouping
+            && !self.execution.needs_reprobe(cx)
+            && !self.remotes.needs_enrolment();
+        self.step_controller([
+            controller::Input::MemberHealth(health),
+            controller::Input::Advance { may_act },
+        ]);
+    }
+
+    /// The members get the report before any client is told that the cluster is idle.
+    fn report_activity(&mut self) {
+        let Self { cx, fencing, watchdog_expiry: expiry, .. } = self;
+        self.activity
+            .publish(&Sources { controller: self.controller.as_ref(), fencing, expiry }, cx);
+        let Some(controller) = &mut self.controller else { return };
+        let is_node_idle =
+            cx.proposals.is_empty() && fencing.is_idle() && self.health.commit_stall().is_none();
+        for (node, request) in controller.idle_askers(is_node_idle) {
+            self.idle_waiters.notify(node, RequestId(request), cx);
+        }
+    }
+
+    fn advance_quorum_loss(&mut self, quorate: bool) {
+        let Self { cx, execution, fencing, shutdown, health, .. } = self;
+        let deps = quorum_loss::Dependencies { execution, fencing, shutdown, health };
+        let was_alone = self.quorum_loss.is_alone();
+        self.quorum_loss.advance(quorate, cx, deps);
+        if was_alone && !self.quorum_loss.is_alone() {
+            let report = self.execution.report_unrequested_actions(cx);
+            self.step_controller(report);
+            self.shutdown.repeat_request(&mut self.cx);
+        }
+    }
+
+    fn advance_watchdogs(&mut self) {
+        let cx = &mut self.cx;
+        let timeout = watchdog::wait(&cx.state.cib, cx.now.wall, &cx.zone);
+        self.watchdog_expiry.advance(timeout, cx, self.controller.as_ref(), &self.fencing);
+        self.watchdog.set_fencing_timeout(timeout, cx, &self.shutdown);
+        self.route_held_requests();
+        let cx = &mut self.cx;
+        match self.watchdog.renew(cx, &self.execution, &self.shutdown).zip(cx.replica.leader()) {
+            Some((lease, leader)) if leader == cx.config.me => {
+                self.proposer.receive_lease_request(leader, lease, cx)
+            }
+            Some((lease, leader)) => cx.send(leader, Message::AskLease(lease)),
+            None => {}
+        }
+    }
+
+    fn route_held_requests(&mut self) {
+        let term = self.controller.as_ref().map(|controller| controller.term());
+        for request in self.watchdog.take_held_requests() {
+            if Some(request.token.term) == term {
+                self.route_action_request(self.cx.config.me, request);
+            }
+        }
+    }
+
+    fn advance_handover(&mut self) {
+        let (cx, is_alone) = (&mut self.cx, self.quorum_loss.is_alone());
+        if self.watchdog.disarm_for_exit(is_alone, cx, &self.execution, &self.shutdown) {
+            self.shutdown.advance_handover(self.health.successor(cx), cx);
+        }
+        if self.shutdown.is_done() {
+            self.execution.record_shutdown();
+        }
+    }
+}

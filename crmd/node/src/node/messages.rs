@@ -1,0 +1,117 @@
+//! Routes the messages of peers.
+
+use rota_executor::order::Order;
+use rota_ids::NodeId;
+use rota_replica::{LogIndex, LogStore, StoreId};
+
+use super::Node;
+use crate::context::Context;
+use crate::controller::Input as ToController;
+use crate::event::logged::Logged;
+use crate::event::{Effect, RequestId};
+use crate::execution::Disposition;
+use crate::fencing::Input as ToFencing;
+use crate::membership::Input as ToMembership;
+use crate::protocol::message::Message;
+use crate::remote::Input as ToRemotes;
+
+impl<S: LogStore> Node<S> {
+    pub(super) fn route_message(&mut self, from: NodeId, message: Message) {
+        if !is_acceptable(from, &message, &self.cx) {
+            return;
+        }
+        self.step_membership(ToMembership::Received(from, &message));
+        let cx = &mut self.cx;
+        match message {
+            Message::Propose(bytes) => self.proposer.receive_proposal(bytes, cx, &self.health),
+            Message::Ask(bytes) => self.proposer.receive_new_change(from, bytes, cx, &self.health),
+            Message::Unchanged { id, applied } => {
+                self.proposer.no_op_confirmed(id, LogIndex(applied))
+            }
+            Message::AskLease(lease) => self.proposer.receive_lease_request(from, lease, cx),
+            Message::Leased(lease) => self.route_lease(lease),
+            Message::Order(request) => self.route_action_request(from, *request),
+            Message::OrderTaken(id) => {
+                self.step_controller([ToController::RequestAcknowledged(id)])
+            }
+            Message::OrderRefused { order: id, newest } => {
+                self.step_controller([ToController::RequestRefused { id, newest }])
+            }
+            Message::Sync { token } => self.execution.answer_sync(from, token, cx),
+            Message::Synced { term, mut in_flight } => {
+                in_flight.retain(|request| !self.execution.has_committed_result(request.id));
+                self.step_controller([ToController::Synced { from, term, in_flight }]);
+            }
+            Message::RunDevice(request) if request.token < self.execution.newest_token() => {}
+            Message::RunDevice(request) => {
+                self.execution.raise_token(request.token);
+                self.step_fencing(ToFencing::RunDevice(from, request));
+            }
+            Message::CancelDevice { attempt } => {
+                self.step_fencing(ToFencing::CancelDevice(attempt))
+            }
+            Message::DeviceReplied { attempt, reply } => {
+                self.step_fencing(ToFencing::PeerReply(attempt, reply))
+            }
+            Message::QueryLog => self.step_fencing(ToFencing::LogQuery(from)),
+            Message::LogState(theirs) => self.step_fencing(ToFencing::LogReply(from, theirs)),
+            Message::TellWhenIdle { question: request } => {
+                self.step_controller([ToController::WaitForIdle { node: from, request }])
+            }
+            Message::IdleNow { question: id } => {
+                self.idle_waiters.notify(cx.config.me, RequestId(id), cx)
+            }
+            Message::Doings(report) => self.activity.receive(*report, cx.now),
+            Message::Planned(plan) => {
+                let dc = cx.state.name_of(from).cloned();
+                cx.effects.extend(dc.map(|dc| Effect::Log(Logged::Planned { dc, plan })));
+            }
+            Message::ReplicaStatus { status, wants_reply } => {
+                self.health.receive_status(from, *status, wants_reply)
+            }
+            Message::CompareState { index } => self.health.begin_comparison(from, index, cx),
+            Message::Remotes(report) => self.step_remotes(ToRemotes::Observed(from, *report)),
+            Message::StoreIsNew { store } => {
+                self.step_membership(ToMembership::StoreIsNew(from, StoreId(store)))
+            }
+            Message::StoreIsStale { least } => {
+                self.step_membership(ToMembership::StoreIsStale(from, StoreId(least)))
+            }
+        }
+    }
+
+    /// Routes a request that the DC has sent directly, and not through the log.
+    pub(super) fn route_action_request(&mut self, from: NodeId, request: Order) {
+        let waits_for_lease = self.watchdog.waits_for_lease(&self.cx);
+        match self.execution.classify_request(from, &request, waits_for_lease, &self.cx) {
+            Disposition::Ignore => {}
+            Disposition::HoldForLease => self.watchdog.hold_request(request),
+            Disposition::ShutDown => {
+                self.execution.raise_token(request.token);
+                self.allow_shutdown(request.token);
+            }
+            Disposition::Execute => {
+                self.shutdown.stay_for_action(&request, self.execution.newest_token());
+                self.execution.execute_request(
+                    from,
+                    request,
+                    self.shutdown.is_departing(),
+                    &mut self.cx,
+                );
+            }
+        }
+    }
+}
+
+/// Rejects messages from nodes outside the roster, and tokens from a later term than the local Raft term. Accepting
+/// such a token would make this node refuse all further requests; a real leader resends.
+fn is_acceptable(from: NodeId, message: &Message, cx: &Context<impl LogStore>) -> bool {
+    let token = match message {
+        Message::Order(request) => Some(request.token),
+        Message::Sync { token } => Some(*token),
+        Message::RunDevice(request) => Some(request.token),
+        _ => None,
+    };
+    let is_known = cx.state.roster.is_empty() || cx.state.roster.contains_key(&from);
+    is_known && token.is_none_or(|token| token.term <= cx.replica.term())
+}

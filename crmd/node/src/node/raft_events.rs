@@ -1,0 +1,296 @@
+//! Applies committed entries and snapshots, and routes their changes and those of the Raft role.
+
+use std::collections::BTreeMap;
+
+use rota_ids::{NodeId, NodeName, Term};
+use rota_membership::ViewChange;
+use rota_replica::{self as replica, LogIndex, LogStore, Role};
+use rota_transition::AbortReason;
+
+use super::{Error, Node};
+use crate::consensus::proposals::Purpose;
+use crate::controller::{Controller, Input as ToController};
+use crate::controller_inputs;
+use crate::event::logged::Logged;
+use crate::event::{Effect, Told};
+use crate::fencing::Input as ToFencing;
+use crate::membership::Input as ToMembership;
+use crate::protocol::entry::{Entry, Proposal};
+use crate::remote::Input as ToRemotes;
+use crate::retries::Retry;
+use crate::state::{Answer, ApplyError, ClusterState, Ended, News, RemoteChange};
+use crate::story::Story;
+
+impl<S: LogStore> Node<S> {
+    pub(super) fn route_raft_event(&mut self, event: replica::Effect) -> Result<(), Error> {
+        match event {
+            replica::Effect::Send { to, message } => {
+                self.cx.effects.push(Effect::Raft { to, message })
+            }
+            replica::Effect::Restore { at, snapshot } => {
+                self.restore_snapshot(at.index, &snapshot)?
+            }
+            replica::Effect::Committed { at, data } => {
+                let proposal = Box::new(Proposal::decode(&data)?);
+                let previous = LogIndex(at.index.0.saturating_sub(1));
+                self.health.log_applied(previous, &mut self.cx);
+                self.step_fencing(ToFencing::Applied(previous));
+                self.apply(&proposal);
+                self.check_feature_level()?;
+                self.cx.effects.push(Effect::Log(Logged::Applied { at: at.index, proposal }));
+            }
+            replica::Effect::Role { leader, term, role } => self.role_changed(leader, term, role),
+            replica::Effect::Members(_) => self.step_membership(ToMembership::ReconcileVoters),
+            replica::Effect::SnapshotWanted => self.is_snapshot_requested = true,
+            replica::Effect::ReadReady { token, index } => self.read_completed(token, Some(index)),
+            replica::Effect::ReadLost { token } => self.read_completed(token, None),
+        }
+        Ok(())
+    }
+
+    pub(super) fn role_changed(&mut self, leader: Option<NodeId>, term: Term, role: Role) {
+        self.cx.log(Story::Leader { leader, term });
+        // A diverged replica may lead Raft to pass its log on, but it never becomes the DC.
+        let role = if self.is_diverged() { Role::Follower } else { role };
+        self.proposer.role_changed(role, &mut self.cx);
+        let dc_term = (role == Role::Leader).then_some(term);
+        if self.controller.as_ref().is_none_or(|it| Some(it.term()) != dc_term) {
+            self.cx.proposals.forget_decisions();
+            self.controller = None;
+            match dc_term {
+                Some(term) => self.become_dc(term),
+                None => self.step_remotes(ToRemotes::Deposed),
+            }
+        }
+        self.step_fencing(ToFencing::LeaderChanged { leader, dc_term });
+        self.step_membership(ToMembership::RoleChanged(role));
+        // Even if this node is the new leader: the queries went to the previous DC.
+        let queries = leader.map(|leader| self.idle_waiters.query_all(leader, &mut self.cx));
+        self.step_controller(queries.unwrap_or_default());
+    }
+
+    /// Writes a snapshot if one was requested or the log is long.
+    pub(super) fn write_snapshot(&mut self) -> Result<(), Error> {
+        let (is_requested, cx) = (std::mem::take(&mut self.is_snapshot_requested), &mut self.cx);
+        // A diverged replica keeps its log, from which the right state may still be rebuilt.
+        if (is_requested || cx.replica.wants_compaction()) && !self.health.is_diverged() {
+            cx.replica.compact(cx.replica.applied(), cx.state.encode()?)?;
+        }
+        Ok(())
+    }
+
+    fn become_dc(&mut self, term: Term) {
+        let controller =
+            Controller::new(self.cx.config.me, term, self.cx.now).in_zone(self.cx.zone.clone());
+        self.execution.raise_token(controller.token(&self.cx.state));
+        self.controller = Some(controller);
+        self.step_controller([ToController::Elected]);
+        self.step_remotes(ToRemotes::Elected);
+        self.adopt_own_actions();
+    }
+
+    fn adopt_own_actions(&mut self) {
+        let (node, in_flight) = (self.cx.config.me, self.execution.unlogged_actions());
+        self.step_controller([ToController::Adopt { node, in_flight }]);
+    }
+
+    fn read_completed(&mut self, id: u64, index: Option<LogIndex>) {
+        if let Some(lease) = self.proposer.read_completed(id, index, &mut self.cx, &self.health) {
+            self.route_lease(lease);
+        }
+    }
+
+    fn check_feature_level(&mut self) -> Result<(), Error> {
+        self.host_settings.record_feature_level(&mut self.cx);
+        let (reached, own) = (self.cx.state.reached, self.supported_level());
+        if reached > own { Err(Error::Level { reached, own }) } else { Ok(()) }
+    }
+
+    fn restore_snapshot(&mut self, at: LogIndex, snapshot: &[u8]) -> Result<(), Error> {
+        let state = if snapshot.is_empty() {
+            ClusterState::default()
+        } else {
+            ClusterState::decode(snapshot)?
+        };
+        let before = std::mem::replace(&mut self.cx.state, state.clone());
+        self.health.snapshot_restored(at);
+        self.execution.snapshot_restored(before, &self.cx);
+        self.cx.effects.push(Effect::Log(Logged::Restored { at, state: Box::new(state) }));
+        self.step_remotes(ToRemotes::Restored);
+        self.step_membership(ToMembership::RosterChanged);
+        self.step_fencing(ToFencing::Restored(at));
+        // The snapshot may cover this incarnation's join, or its fencing.
+        if self.cx.is_member() {
+            self.execution.joined(&self.cx);
+            self.shutdown.repeat_request(&mut self.cx);
+        }
+        self.exit_if_fenced();
+        self.check_feature_level()
+    }
+
+    fn exit_if_fenced(&mut self) {
+        self.shutdown.exit_if_fenced(self.watchdog.will_reset_host(&self.execution), &mut self.cx);
+    }
+
+    fn apply(&mut self, proposal: &Proposal) {
+        let entry = &proposal.entry;
+        let before = self.execution.state_to_keep(entry, &self.cx);
+        let (applied, error) = self.cx.state.apply_with_error(proposal);
+        self.execution.keep_old_definitions(before, &self.cx);
+        if let Some(id) = entry.order() {
+            self.execution.result_committed(id, proposal.id.node == self.cx.config.me);
+            self.activity.action_ended(id);
+            self.step_controller(error.is_some().then_some(ToController::RequestAbandoned(id)));
+        }
+        self.dampening.entry_applied(entry);
+        let is_accepted = matches!(applied.answer, Some(Answer::Done(_)));
+        let rows = if let Some(News::Instances(keys)) = applied.news.last() {
+            keys.as_slice()
+        } else {
+            &[]
+        };
+        self.execution.entry_applied(proposal, is_accepted, rows, &mut self.cx);
+        if is_accepted {
+            self.stay_for_dispatch(entry);
+        }
+        self.step_remotes(ToRemotes::Applied(entry, rows));
+        let changed_nodes: Vec<NodeId> = rows.iter().map(|key| key.node).collect();
+        for change in applied.news {
+            self.step_fencing(ToFencing::StateChanged(&change, proposal.id));
+            self.shutdown.state_changed(&change, &self.cx);
+            self.route_change(change);
+        }
+        if let Some(purpose) = self.cx.proposals.settle(proposal.id) {
+            self.own_proposal_committed(purpose, applied.answer, error);
+        }
+        if matches!(entry, Entry::Executor { .. }) {
+            self.step_controller([ToController::DaemonRegistered]);
+        }
+        if !changed_nodes.is_empty() || matches!(entry, Entry::Finalize { .. }) {
+            self.step_controller([ToController::TableChanged(&changed_nodes)]);
+        }
+    }
+
+    fn own_proposal_committed(
+        &mut self,
+        purpose: Purpose,
+        answer: Option<Answer>,
+        error: Option<ApplyError>,
+    ) {
+        match purpose {
+            Purpose::Client(request) => match (answer, error) {
+                (_, Some(error)) => self.cx.refuse(request, error.into()),
+                (Some(Answer::Done(version)), _) => self.cx.reply(request, Told::Done(version)),
+                (Some(Answer::Admitted(newcomer)), _) => {
+                    let members = self.cx.state.roster.values().cloned().collect();
+                    self.cx.reply(request, Told::Admitted { newcomer, members });
+                }
+                (duplicate, None) => debug_assert_eq!(duplicate, None, "a refusal has an error"),
+            },
+            Purpose::Action { transition, action } => {
+                self.step_controller([ToController::ActionCommitted { transition, action }])
+            }
+            Purpose::Before { transition, action } => {
+                self.step_controller([ToController::PrerequisiteCommitted { transition, action }])
+            }
+            Purpose::Dispatch(id) => {
+                self.step_controller([ToController::RequestCommitted { id, answer }])
+            }
+            Purpose::Void(id) => self.step_controller([ToController::RequestAbandoned(id)]),
+            Purpose::Sessions => self.step_remotes(ToRemotes::SessionsCommitted),
+            Purpose::Remotes | Purpose::View | Purpose::Itself | Purpose::Plain => {}
+            Purpose::Watchdog | Purpose::Starving | Purpose::AssumeDown(_) => {}
+        }
+    }
+
+    fn route_change(&mut self, change: News) {
+        match change {
+            News::Instances(_) | News::FenceAsked(_) => {}
+            News::Configuration => {
+                self.step_controller(controller_inputs::for_disabled_fencing(&self.cx));
+                self.step_controller([ToController::Abort(AbortReason::Configuration)]);
+            }
+            News::Status => self.step_controller([ToController::Abort(AbortReason::Status)]),
+            News::Doubt | News::FenceTakenBack => self.step_controller([ToController::Invalidate]),
+            News::Roster => {
+                self.cx.replica.keep_commit();
+                self.step_membership(ToMembership::RosterChanged);
+                self.step_membership(ToMembership::ReconcileVoters);
+                self.step_controller([ToController::Abort(AbortReason::Membership)]);
+            }
+            News::View(change) => self.membership_changed(&change),
+            News::Operation { order: id, node, key, ended: outcome } => {
+                let unexpected = outcome == Ended::Unexpectedly;
+                self.cx.log_committed(Story::Ended { node, key: key.clone(), unexpected });
+                self.step_controller([ToController::OperationEnded { id, key: &key, outcome }]);
+            }
+            News::Ended { node: name, proof } => {
+                self.cx.log_committed(Story::Proven { target: name.clone(), proof: proof.clone() });
+                let id = self.cx.state.node_named(&name).map(|member| member.id);
+                match id {
+                    Some(id) if id == self.cx.config.me => self.exit_if_fenced(),
+                    Some(id) => self.step_remotes(ToRemotes::NodeFenced(id)),
+                    None => {}
+                }
+                self.step_fencing(ToFencing::Fenced(&name, proof));
+                self.step_controller([ToController::NodeFenced { name: &name, id }]);
+            }
+            News::LeftOut(names) => self.cx.log_committed(Story::LeftOut { names }),
+            News::Remotes(changes) => self.remotes_changed(&changes),
+        }
+    }
+
+    fn membership_changed(&mut self, change: &ViewChange) {
+        let (state, own) = (&self.cx.state, (self.cx.config.me, self.cx.config.life));
+        let name = |node: &NodeId| state.name_of(*node).cloned();
+        self.cx.log_committed(Story::View {
+            id: state.view.id,
+            members: state.view.members.keys().filter_map(name).collect(),
+            lost: change.lost.iter().filter_map(|(node, _)| name(node)).collect(),
+        });
+        self.step_controller(controller_inputs::for_membership(change, &self.cx));
+        if !change.joined.is_empty() {
+            // A returning node may have lost its vote.
+            self.step_membership(ToMembership::ReconcileVoters);
+        }
+        // Also after a daemon restart, which may have lost the latest token.
+        if change.joined.contains(&own) || change.restarted.contains(&own) {
+            self.cx.retries.hurry(Retry::TellLevel);
+            self.execution.joined(&self.cx);
+            self.shutdown.repeat_request(&mut self.cx);
+        }
+        // If this is a DC that its predecessor excluded, nothing else collects its own in-flight actions.
+        if change.joined.contains(&own) {
+            self.adopt_own_actions();
+        }
+        self.execution.membership_changed(&mut self.cx);
+        for &(node, incarnation) in &change.joined {
+            if let Some(name) = self.cx.state.name_of(node).cloned() {
+                self.step_fencing(ToFencing::Joined(name, incarnation));
+            }
+        }
+    }
+
+    fn remotes_changed(&mut self, changes: &[(NodeId, RemoteChange)]) {
+        self.step_controller(controller_inputs::abort_for_remotes(changes));
+        let mut names: BTreeMap<RemoteChange, Vec<NodeName>> = BTreeMap::new();
+        for &(node, change) in changes {
+            self.step_remotes(ToRemotes::NodeChanged(node, change));
+            let is_guest = self.cx.state.remote(node).is_some_and(|it| it.kind.parent().is_some());
+            self.step_controller(controller_inputs::for_remote(node, change, is_guest, &self.cx));
+            let Some(name) = self.cx.state.name_of(node).cloned() else { continue };
+            if is_guest {
+                self.execution.monitor_now(&name.0, &mut self.cx);
+            } else if let RemoteChange::Joined | RemoteChange::Returned = change
+                && let Some(incarnation) = self.cx.state.incarnation_of(node)
+            {
+                self.step_fencing(ToFencing::Joined(name.clone(), incarnation));
+            }
+            names.entry(change).or_default().push(name);
+        }
+        for (change, mut nodes) in names {
+            nodes.dedup();
+            self.cx.log_committed(Story::Remotes { nodes, change });
+        }
+    }
+}

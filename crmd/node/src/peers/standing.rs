@@ -1,0 +1,55 @@
+//! Conditions for staying in or joining the membership.
+
+use std::collections::BTreeSet;
+
+use rota_ids::{Incarnation, NodeId, NodeName};
+use rota_replica::Members;
+
+use super::Neighbours;
+use crate::state::ClusterState;
+
+impl Neighbours {
+    /// The fast path of nearly every round: all members reach each other and keep up, and no other node is reachable.
+    pub(super) fn is_as_it_was(
+        &self,
+        state: &ClusterState,
+        members: &Members,
+        being_fenced: &BTreeSet<NodeName>,
+        keeps_up: &dyn Fn(NodeId, bool) -> bool,
+    ) -> bool {
+        let (rows, view) = (&self.hearing.rows, &state.view.members);
+        let stays = |(node, life): (&NodeId, &Incarnation)| {
+            let hears_all = rows.get(node).is_some_and(|row| {
+                let others = view.iter().filter(|(other, _)| *other != node);
+                row.incarnation == *life && row.hears.iter().eq(others)
+            });
+            hears_all
+                && (*node == self.me || self.hears(*node) && keeps_up(*node, true))
+                && state.roster.contains_key(node)
+                && !state.is_copy(*node, *life)
+                && !is_being_fenced(state, *node, *life, being_fenced)
+        };
+        rows.len() == view.len()
+            && view.iter().all(stays)
+            && members.is_quorum(|node| view.contains_key(&node))
+    }
+}
+
+/// Whether this incarnation is being fenced or was, and so may not rejoin.
+pub(super) fn is_being_fenced(
+    state: &ClusterState,
+    node: NodeId,
+    life: Incarnation,
+    being_fenced: &BTreeSet<NodeName>,
+) -> bool {
+    let same_boot = |old: Option<Incarnation>| old.is_some_and(|old| old.boot == life.boot);
+    let named = state.name_of(node).is_some_and(|name| being_fenced.contains(name));
+    // A daemon may restart after a clean shutdown. It may also have started and stopped again without becoming a
+    // member.
+    let went_well = state.view.left.get(&node).is_some_and(|old| {
+        let is_of_it = |ended: Incarnation| ended.boot == old.boot && ended.start <= old.start;
+        old.start < life.start && state.last_ended(node).is_some_and(is_of_it)
+    });
+    (named && same_boot(state.node_state(node).lost()))
+        || (same_boot(state.last_ended(node)) && !went_well)
+}

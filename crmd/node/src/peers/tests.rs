@@ -1,0 +1,112 @@
+//! Tests of membership choice and grace periods.
+
+use rota_ids::{BootId, Machine, StartId};
+
+use super::*;
+use crate::limits::HEARS_AGAIN;
+use crate::protocol::entry::Member;
+
+fn on(machine: u16, boot: u64) -> Incarnation {
+    Incarnation { boot: BootId::of(Machine(machine), boot), start: StartId(1) }
+}
+
+/// Whether n1 and n2 in these incarnations form a group, in a cluster of n1, n2 and n3.
+fn is_whole(first: Incarnation, second: Incarnation, is_vouched_for: bool) -> bool {
+    let mut state = ClusterState::default();
+    for n in 1..=3 {
+        let id = NodeId(n);
+        let name = NodeName(format!("n{n}").into());
+        state.roster.insert(id, Member { id, name, links: Vec::new() });
+        state.view.members.insert(id, on(n as u16, 1));
+    }
+    if is_vouched_for {
+        let fenced = rota_fencing::lifecycle::NodeState::Fenced(on(2, 1));
+        let record = rota_fencing::lifecycle::NodeRecord { state: fenced, ..Default::default() };
+        crate::state::lifecycle::Lifecycle::new(&mut state).project_record(NodeId(2), &record);
+    }
+    let lives = [(NodeId(1), first), (NodeId(2), second)];
+    let row = |(node, life): (NodeId, Incarnation)| {
+        let hears = lives.into_iter().filter(|(other, _)| *other != node).collect();
+        (node, Row { hears, ..Row::deaf(life) })
+    };
+    let hearing = Hearing { rows: lives.into_iter().map(row).collect() };
+    let members = Members { voters: [1, 2, 3].map(NodeId).into(), ..Members::default() };
+    Neighbours::new(NodeId(1), first).group(&hearing, &state, &members).is_some()
+}
+
+/// How long the leader n1 delays the removal of n3, which reaches these nodes.
+fn waited_for(hears: &[u32]) -> Duration {
+    let lives: BTreeMap<NodeId, Incarnation> =
+        (1..=3).map(|n: u16| (NodeId(n.into()), on(n, 1))).collect();
+    let mut state = ClusterState::default();
+    state.view.members.clone_from(&lives);
+    let mut neighbours = Neighbours::new(NodeId(1), on(1, 1));
+    for (node, life) in &lives {
+        let others = lives.iter().filter(|(other, _)| {
+            *other != node && (*node != NodeId(3) || hears.contains(&other.0))
+        });
+        let hears = others.map(|(node, life)| (*node, *life)).collect();
+        neighbours.hearing.rows.insert(*node, Row { hears, ..Row::deaf(*life) });
+    }
+    let mut view = state.view.clone();
+    view.members.remove(&NodeId(3));
+    let ends = (0..200).map(|step| Moment::from_millis(step * 100));
+    let delay = &mut None;
+    let mut waits = ends.take_while(|now| neighbours.may_trust_soon(delay, *now, &state, &view));
+    Duration::from_millis(100) * u32::try_from(waits.by_ref().count()).unwrap_or(0)
+}
+
+/// The only host that noticed a short link outage must not be fenced for it.
+#[test]
+fn a_partly_connected_member_gets_a_grace_period_and_an_isolated_one_does_not() {
+    assert_eq!(waited_for(&[1]), HEARS_AGAIN);
+    assert_eq!(waited_for(&[]), Duration::ZERO);
+    assert_eq!(waited_for(&[1, 2]), Duration::ZERO, "that is not why it is given up");
+}
+
+/// The DC's machine may freeze briefly every night.
+#[test]
+fn the_grace_period_resets_when_connectivity_recovers() {
+    let (me, life) = (NodeId(1), on(1, 1));
+    let mut state = ClusterState::default();
+    let neighbours = Neighbours::new(me, life);
+    state.roster.insert(me, Member { id: me, name: "n1".into(), links: Vec::new() });
+    state.view.members.insert(me, life);
+    let mut delay = Some(Moment::default());
+    let members = Members { voters: [me].into(), ..Members::default() };
+    let nobody = BTreeSet::new();
+    assert_eq!(neighbours.next(&mut delay, &state, &members, &nobody, &|_, _| false), None);
+    assert_eq!(delay, None);
+}
+
+/// n1 leads and is a witness; it and n3 cannot reach each other.
+#[test]
+fn a_witness_is_excluded_before_a_full_node() {
+    let lives = [1, 2, 3].map(|n: u16| (NodeId(n.into()), on(n, 1)));
+    let row = |(node, life): (NodeId, Incarnation)| {
+        let hears = lives.into_iter().filter(|(other, _)| node.0 + other.0 != 4 || node == *other);
+        (node, Row { hears: hears.collect(), ..Row::deaf(life) })
+    };
+    let hearing = Hearing { rows: lives.into_iter().map(row).collect() };
+    let members = Members { voters: [1, 2, 3].map(NodeId).into(), ..Members::default() };
+    let mut state = ClusterState::default();
+    state.view.members = lives.into();
+    let stays = |state: &ClusterState| {
+        let group = Neighbours::new(NodeId(1), on(1, 1)).group(&hearing, state, &members);
+        group.expect("a majority").members.into_keys().map(|node| node.0).collect::<Vec<_>>()
+    };
+    assert_eq!(stays(&state), [1, 2], "who leads stays");
+    state.witnesses.insert(NodeId(1));
+    assert_eq!(stays(&state), [2, 3]);
+}
+
+/// Two of three nodes hang. Starting a copy of one does not prove that the original is off.
+#[test]
+fn a_copy_forms_no_majority_with_a_node_that_has_not_rebooted() {
+    let (up, copy) = (on(1, 1), on(8, 5));
+    assert!(!is_whole(up, copy, false));
+    assert!(is_whole(up, copy, true), "somebody has vouched for it");
+    assert!(is_whole(up, on(2, 5), false), "it is the same machine");
+    // All were down, and a disk was moved.
+    assert!(is_whole(on(1, 7), copy, false));
+}

@@ -1,0 +1,243 @@
+//! The way of proposals into the Raft log: this node's own and, on the leader, its peers'.
+//!
+//! A no-op change is answered without a log entry. Only the leader can recognize one, because a follower may not have
+//! applied an acknowledged change yet. The leader first confirms its leadership (ReadIndex). A resent change goes
+//! through the log, where it is deduplicated: a delayed copy could otherwise undo later changes.
+
+use std::collections::BTreeMap;
+
+use rota_ids::NodeId;
+use rota_replica::{LogIndex, LogStore, Role};
+
+use crate::consensus::proposals::Purpose;
+use crate::consensus::validation::Validation;
+use crate::context::Context;
+use crate::controller::Controller;
+use crate::event::RequestId;
+use crate::limits::{FENCE_WISH_HOLDS, UNCHANGED_MAX};
+use crate::protocol::entry::{Entry, Proposal, ProposalId};
+use crate::protocol::message::Message;
+use crate::protocol::watchdog::Lease;
+use crate::replica_health::ReplicaHealth;
+use crate::request_error::RequestError;
+use crate::upgrade;
+
+/// The proposals that wait for validation or for a leadership check.
+#[derive(Default)]
+pub(crate) struct Proposer {
+    validation: Validation,
+    next_read_id: u64,
+    pending_reads: BTreeMap<u64, PendingRead>,
+    /// Local changes that the leader found to be no-ops at this index.
+    confirmed_no_ops: Vec<(LogIndex, ProposalId)>,
+}
+
+/// A request that waits for the leadership check.
+enum PendingRead {
+    LocalChange(RequestId, Entry),
+    PeerChange(NodeId, Proposal),
+    WatchdogLease(NodeId, Lease),
+}
+
+impl Proposer {
+    pub fn role_changed(&mut self, role: Role, cx: &mut Context<impl LogStore>) {
+        cx.proposals.leader_changed();
+        self.validation
+            .role_changed(matches!(role, Role::Leader | Role::Elected), cx.replica.last_index());
+    }
+
+    /// Takes a local client's entry, which has passed [`crate::request_checks`].
+    pub fn submit_for_client(
+        &mut self,
+        request: RequestId,
+        entry: Entry,
+        cx: &mut Context<impl LogStore>,
+        health: &ReplicaHealth,
+    ) {
+        if cx.proposals.is_empty()
+            && is_likely_no_op(&entry, cx, health)
+            && let Some(id) = self.begin_read(cx)
+        {
+            self.pending_reads.insert(id, PendingRead::LocalChange(request, entry));
+        } else {
+            cx.propose_for(Purpose::Client(request), entry);
+        }
+    }
+
+    /// Takes a peer's change that was sent for the first time.
+    pub fn receive_new_change(
+        &mut self,
+        from: NodeId,
+        bytes: Vec<u8>,
+        cx: &mut Context<impl LogStore>,
+        health: &ReplicaHealth,
+    ) {
+        let Ok(proposal) = Proposal::decode(&bytes) else { return };
+        if is_likely_no_op(&proposal.entry, cx, health)
+            && let Some(id) = self.begin_read(cx)
+        {
+            self.pending_reads.insert(id, PendingRead::PeerChange(from, proposal));
+        } else {
+            self.receive_proposal(bytes, cx, health);
+        }
+    }
+
+    /// Takes a peer's proposal. Dropping it is safe: the peer resends it until it is committed.
+    pub fn receive_proposal(
+        &mut self,
+        mut bytes: Vec<u8>,
+        cx: &mut Context<impl LogStore>,
+        health: &ReplicaHealth,
+    ) {
+        if !cx.is_elected() || health.commit_stall().is_some() {
+            return;
+        }
+        // An entry that a replica cannot decode would stop its daemon.
+        let Ok(mut proposal) = Proposal::decode(&bytes) else { return };
+        // A deposed DC may forward its last decisions.
+        if matches!(proposal.entry, Entry::Dispatch(_)) {
+            return;
+        }
+        let is_redated = proposal.put_on_clock(cx.now.wall);
+        if Validation::covers(&proposal.entry) {
+            return self.validation.enqueue(proposal);
+        }
+        if cx.state.is_unversioned() && !proposal.entry.is_unversioned() {
+            return;
+        }
+        if is_redated && let Ok(redated) = proposal.encode() {
+            bytes = redated;
+        }
+        let _busy = cx.replica.propose(bytes);
+    }
+
+    /// Takes a request for a watchdog lease. A node that does not lead ignores it, and the peer retries.
+    pub fn receive_lease_request(
+        &mut self,
+        from: NodeId,
+        lease: Lease,
+        cx: &mut Context<impl LogStore>,
+    ) {
+        if let Some(id) = self.begin_read(cx) {
+            self.pending_reads.insert(id, PendingRead::WatchdogLease(from, lease));
+        }
+    }
+
+    /// Takes the result of a leadership check: the read index, or none if this node no longer leads. Returns the
+    /// watchdog lease, if the check grants one to this node.
+    pub fn read_completed(
+        &mut self,
+        id: u64,
+        index: Option<LogIndex>,
+        cx: &mut Context<impl LogStore>,
+        health: &ReplicaHealth,
+    ) -> Option<Lease> {
+        let applied = cx.replica.applied();
+        let is_current = index.is_some_and(|index| applied >= index);
+        let is_no_op = |entry: &Entry| is_current && cx.state.changes_nothing(entry);
+        match self.pending_reads.remove(&id)? {
+            PendingRead::LocalChange(request, entry) if is_no_op(&entry) => cx.reply_done(request),
+            PendingRead::LocalChange(request, entry) => {
+                cx.propose_for(Purpose::Client(request), entry)
+            }
+            PendingRead::PeerChange(peer, proposal) if is_no_op(&proposal.entry) => {
+                cx.send(peer, Message::Unchanged { id: proposal.id, applied: applied.0 });
+            }
+            PendingRead::PeerChange(_, proposal) => {
+                self.receive_proposal(proposal.encode().ok()?, cx, health)
+            }
+            PendingRead::WatchdogLease(node, lease)
+                if !is_current || !cx.state.may_feed(node, lease.boot) => {}
+            PendingRead::WatchdogLease(node, lease) if node == cx.config.me => return Some(lease),
+            PendingRead::WatchdogLease(node, lease) => cx.send(node, Message::Leased(lease)),
+        }
+        None
+    }
+
+    /// The leader has found a local change to be a no-op. The client is answered once this node has applied the same
+    /// index, so that it reads its own write.
+    pub fn no_op_confirmed(&mut self, id: ProposalId, index: LogIndex) {
+        if self.confirmed_no_ops.len() < UNCHANGED_MAX {
+            self.confirmed_no_ops.push((index, id));
+        }
+    }
+
+    pub fn answer_no_ops(&mut self, cx: &mut Context<impl LogStore>) {
+        let applied = cx.replica.applied();
+        for (_, id) in self.confirmed_no_ops.extract_if(.., |(index, _)| *index <= applied) {
+            if cx.proposals.was_sent_once(id)
+                && let Some(Purpose::Client(request)) = cx.proposals.settle(id)
+            {
+                cx.reply_done(request);
+            }
+        }
+    }
+
+    /// Sends this node's proposals. Returns whether anything was appended to its own log.
+    pub fn send_proposals(
+        &mut self,
+        cx: &mut Context<impl LogStore>,
+        health: &ReplicaHealth,
+        controller: Option<&Controller>,
+    ) -> bool {
+        // To an isolated host the others look lost. Its request must not fence a healthy node when it returns.
+        let is_expired = |entry: &Entry, since| {
+            matches!(entry, Entry::FenceAsked { .. })
+                && cx.now.moment.since(since) >= FENCE_WISH_HOLDS
+        };
+        for request in cx.proposals.give_up(is_expired) {
+            cx.refuse(request, RequestError::FenceRequestExpired);
+        }
+        upgrade::fit_proposals_to_level(cx, health);
+        // The resent proposals would pile up in the log.
+        if health.commit_stall().is_some() && cx.replica.leader() == Some(cx.config.me) {
+            return false;
+        }
+        let has_announced = upgrade::unannounced_level(cx, health).is_none();
+        let appended = cx.proposals.send(
+            cx.now,
+            &mut cx.replica,
+            &mut self.validation,
+            has_announced,
+            &mut cx.effects,
+        );
+        // The controller exists once the entries of earlier terms are applied.
+        let controller =
+            controller.filter(|it| it.term() == cx.replica.term() && health.is_trusted());
+        controller.is_some_and(|it| self.append_validated(cx, health, it)) || appended
+    }
+
+    fn append_validated(
+        &mut self,
+        cx: &mut Context<impl LogStore>,
+        health: &ReplicaHealth,
+        controller: &Controller,
+    ) -> bool {
+        let Some(proposal) = self.validation.next(cx.replica.applied()) else { return false };
+        // A node may have been rolled back since the proposer checked. Actions in flight end first.
+        if let Entry::Finalize { level } = proposal.entry
+            && (upgrade::check_finalize(level, cx, health).is_err()
+                || controller.has_unlogged_actions(&cx.state))
+        {
+            return false;
+        }
+        self.validation.append(proposal, &cx.state, &mut cx.replica)
+    }
+
+    /// Begins a leadership check, and returns its ID.
+    fn begin_read(&mut self, cx: &mut Context<impl LogStore>) -> Option<u64> {
+        let id = self.next_read_id;
+        let has_begun =
+            self.pending_reads.len() < UNCHANGED_MAX && cx.replica.read_barrier(id).is_ok();
+        self.next_read_id += u64::from(has_begun);
+        has_begun.then_some(id)
+    }
+}
+
+/// Whether this node leads, has applied all that its log holds, and the entry would change nothing.
+fn is_likely_no_op(entry: &Entry, cx: &Context<impl LogStore>, health: &ReplicaHealth) -> bool {
+    cx.replica.role() == Role::Leader
+        && health.is_trusted()
+        && cx.replica.applied() == cx.replica.last_index()
+        && cx.state.changes_nothing(entry)
+}

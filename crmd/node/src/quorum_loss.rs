@@ -1,0 +1,197 @@
+//! Decides when this node applies `no-quorum-policy`, and when it may shut down without a DC.
+
+mod local_transition;
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use rota_ids::{Moment, NodeId};
+use rota_replica::LogStore;
+
+use crate::context::{Config, Context};
+use crate::event::logged::Logged;
+use crate::event::{AgentOutcome, Effect, Now, RunId};
+use crate::execution::Execution;
+use crate::fencing::Fencing;
+use crate::limits::{QUORUM_GRACE, SLOW_DISKS_GRACE};
+use crate::replica_health::{ReplicaHealth, STALL_TIMEOUT};
+use crate::shutdown::{Shutdown, answer_shutdown_requests};
+use crate::story::Story;
+use local_transition::LocalTransition;
+
+enum Phase {
+    /// This incarnation has never had quorum, so it has started nothing.
+    Unarmed,
+    Quorate,
+    /// Quorum was lost at this time, possibly only for an election.
+    Waiting(Moment),
+    /// This node applies the policy.
+    Alone(Box<LocalTransition>),
+}
+
+/// The other components that take part in handling quorum loss.
+pub(crate) struct Dependencies<'a> {
+    pub execution: &'a mut Execution,
+    pub fencing: &'a mut Fencing,
+    pub shutdown: &'a mut Shutdown,
+    pub health: &'a ReplicaHealth,
+}
+
+/// This node's handling of quorum loss.
+pub(crate) struct QuorumLoss {
+    phase: Phase,
+    /// The members last reported as unreachable, while this node is alone.
+    reported_missing: Option<BTreeSet<NodeId>>,
+}
+
+impl QuorumLoss {
+    pub fn new(config: &Config, now: Moment) -> Self {
+        // Even unreadable runtime state shows that something was started in this boot.
+        let is_restart = config.memory.is_some() || config.life.start.0 > 1;
+        Self {
+            phase: if is_restart { Phase::Waiting(now) } else { Phase::Unarmed },
+            reported_missing: None,
+        }
+    }
+
+    /// Whether quorum has been lost for so long that this node applies the policy.
+    pub const fn is_alone(&self) -> bool {
+        matches!(self.phase, Phase::Alone(_))
+    }
+
+    /// Takes an agent's result, before `execution` does. Dependent actions begin at the next [`Self::advance`].
+    pub fn agent_ended(
+        &mut self,
+        now: Now,
+        run: RunId,
+        outcome: &AgentOutcome,
+        execution: &Execution,
+    ) {
+        if let Phase::Alone(transition) = &mut self.phase {
+            transition.agent_ended(now, run, outcome, execution);
+        }
+    }
+
+    /// Updates the phase and runs the stops that are due.
+    pub fn advance(
+        &mut self,
+        quorate: bool,
+        cx: &mut Context<impl LogStore>,
+        deps: Dependencies<'_>,
+    ) {
+        let Dependencies { execution, fencing, shutdown, health } = deps;
+        let (is_leaving, was_alone) = (shutdown.is_requested(), self.is_alone());
+        let leaves_during_stall = is_leaving
+            && health.commit_stall().is_some_and(|it| it.has_lasted(cx.now.moment, STALL_TIMEOUT));
+        let keeps_resources = !leaves_during_stall
+            && (quorate
+                || is_about_to_rejoin(cx)
+                || fencing.is_racing()
+                || self.outwaits_stall(cx, health));
+        if keeps_resources {
+            cx.effects.extend(was_alone.then_some(Effect::Tale(Story::QuorumBack)));
+            self.phase = Phase::Quorate;
+            execution.quorum_confirmed();
+        } else {
+            self.advance_without_quorum(is_leaving, cx, execution);
+        }
+        if self.is_alone() || was_alone {
+            self.report_missing_members(cx);
+        }
+        debug_assert_eq!(self.is_alone(), self.reported_missing.is_some());
+        if is_leaving
+            && self.has_emptied_node()
+            && (shutdown.is_departing() || !fencing.delays_shutdown(cx))
+        {
+            if execution.has_lost_runtime_state() && cx.state.roster.is_empty() {
+                let error = "cannot shut down gracefully: both the Raft log and the runtime state are lost, so \
+                     resources may still be running on this node";
+                return cx.effects.push(Effect::Die(error.into()));
+            }
+            // No DC can approve the shutdown; the others learn of it when they return.
+            shutdown.begin_handover(cx.now.moment, None);
+            answer_shutdown_requests(cx);
+        }
+    }
+
+    fn advance_without_quorum(
+        &mut self,
+        is_leaving: bool,
+        cx: &mut Context<impl LogStore>,
+        execution: &mut Execution,
+    ) {
+        match &mut self.phase {
+            // A leader's request may arrive before this node counts itself as quorate.
+            Phase::Unarmed if !execution.has_started_anything() => {}
+            Phase::Unarmed | Phase::Quorate => self.phase = Phase::Waiting(cx.now.moment),
+            Phase::Waiting(since)
+                if cx.now.moment.since(*since) < grace_period(is_leaving, cx)
+                    && !cx.is_fenced() => {}
+            Phase::Waiting(_) => {
+                cx.log(Story::QuorumLost);
+                let mut transition = LocalTransition::new(is_leaving, cx, execution);
+                transition.advance(is_leaving, cx, execution);
+                self.phase = Phase::Alone(Box::new(transition));
+                if is_leaving {
+                    answer_shutdown_requests(cx);
+                }
+                cx.refuse_transient_writes();
+            }
+            Phase::Alone(transition) => transition.advance(is_leaving, cx, execution),
+        }
+    }
+
+    /// Whether a node that is shutting down has nothing left to stop.
+    fn has_emptied_node(&self) -> bool {
+        match &self.phase {
+            Phase::Unarmed => true,
+            Phase::Quorate | Phase::Waiting(_) => false,
+            Phase::Alone(transition) => transition.has_stopped_everything(),
+        }
+    }
+
+    /// Whether this node keeps its resources although stalled disks prevent an election.
+    fn outwaits_stall(&self, cx: &Context<impl LogStore>, health: &ReplicaHealth) -> bool {
+        let Some(stall) = health.commit_stall() else { return false };
+        // Without a leader there is no lease, and only a node that runs nothing avoids the reset.
+        cx.state.watchdog_of(&cx.config.name).is_none()
+            && matches!(self.phase, Phase::Quorate | Phase::Waiting(_))
+            && !cx.is_fenced()
+            && (stall.is_cluster_wide() || cx.is_fencing_enabled())
+    }
+
+    /// Reports changes of the unreachable members, which no membership records without quorum.
+    fn report_missing_members(&mut self, cx: &mut Context<impl LogStore>) {
+        let others = cx.state.view.members.iter().filter(|(id, _)| **id != cx.config.me);
+        let missing =
+            others.filter(|(id, incarnation)| cx.peers.life_of(**id) != Some(**incarnation));
+        let missing: BTreeSet<NodeId> = missing.map(|(id, _)| *id).collect();
+        if self.reported_missing.as_ref() != Some(&missing) {
+            cx.effects.push(Effect::Log(Logged::Missing(missing.clone())));
+        }
+        self.reported_missing = self.is_alone().then_some(missing);
+    }
+}
+
+/// Whether this daemon has just restarted, as in an upgrade, and follows a leader. It then waits to join and stops
+/// nothing.
+fn is_about_to_rejoin(cx: &Context<impl LogStore>) -> bool {
+    let (me, boot) = (cx.config.me, cx.config.life.boot);
+    cx.replica.is_quorate()
+        && cx.state.view.members.get(&me).is_some_and(|it| it.boot == boot)
+        && !cx.state.has_ended(me, boot)
+}
+
+/// How long quorum may be absent before the policy applies.
+fn grace_period(is_leaving: bool, cx: &Context<impl LogStore>) -> Duration {
+    if is_leaving {
+        return QUORUM_GRACE;
+    }
+    // Such a majority would fence this node before it recovers its resources.
+    let reaches_majority =
+        cx.replica.members().is_quorum(|node| node == cx.config.me || cx.peers.hears(node));
+    let base =
+        if reaches_majority && cx.is_fencing_enabled() { SLOW_DISKS_GRACE } else { QUORUM_GRACE };
+    // Neither the other nodes nor a two-node race react before the detection time has passed.
+    base + cx.state.more_patience()
+}

@@ -1,0 +1,128 @@
+//! The checks that a client's request passes on this node before it is proposed.
+
+use std::time::Duration;
+
+use rota_cib::Cib;
+use rota_cib::change::{Refused, apply_live};
+use rota_ids::{NodeId, NodeName};
+use rota_replica::LogStore;
+
+use crate::cib;
+use crate::context::Context;
+use crate::limits::CLIENTS_MAX;
+use crate::protocol::entry::Entry;
+use crate::replica_health::ReplicaHealth;
+use crate::request_error::RequestError;
+use crate::state::ApplyError;
+
+/// Turns an objection of the cluster state into a refusal.
+pub(crate) fn refuse_if(objection: Option<impl Into<ApplyError>>) -> Result<(), RequestError> {
+    objection.map_or(Ok(()), |error| Err(error.into().into()))
+}
+
+/// The checks for every entry. `is_alone` says that this node applies `no-quorum-policy`.
+pub(crate) fn check_entry(
+    entry: &Entry,
+    is_alone: bool,
+    cx: &Context<impl LogStore>,
+    health: &ReplicaHealth,
+) -> Result<(), RequestError> {
+    // Offline nodes must support a cluster-wide setting too.
+    if matches!(entry, Entry::LostAfter(_) | Entry::Agreed(_)) {
+        refuse_if(cx.state.why_not_yet(entry.level()))?;
+    }
+    // An agent that waited for this in its stop would time out, and its host would be fenced.
+    if is_alone && entry.is_of_this_boot() {
+        return Err(RequestError::TransientWithoutQuorum);
+    }
+    health.check_entry(entry, cx)?;
+    if cx.state.is_unversioned() {
+        check_at_level_zero(entry, cx)?;
+    }
+    let older = cx.state.older_than(entry.level());
+    if !older.is_empty() {
+        return Err(RequestError::OlderRelease(older.into_iter().cloned().collect()));
+    }
+    if !entry.fits_into_log() {
+        return Err(RequestError::TooLarge);
+    }
+    // Disconnected clients go unnoticed, so without quorum the queue would grow without bound.
+    if cx.proposals.of_clients() >= CLIENTS_MAX {
+        return Err(RequestError::TooManyChanges);
+    }
+    Ok(())
+}
+
+/// Refuses what the rules of release bbe5289 would let through.
+fn check_at_level_zero(entry: &Entry, cx: &Context<impl LogStore>) -> Result<(), RequestError> {
+    let Entry::Change(change) = entry else {
+        return if entry.level() > 0 { Err(RequestError::NotFinalized) } else { Ok(()) };
+    };
+    let mut cib = Cib::clone(&cx.state.cib);
+    match apply_live(&mut cib, change, cx.now.wall) {
+        Ok(_) => refuse_if(cx.state.why_not_these_remotes(&cib.config, cx.now.wall)),
+        Err(error @ (Refused::NotBuilt(_) | Refused::Unwritable(_))) => refuse_if(Some(error)),
+        Err(_) => Ok(()),
+    }
+}
+
+/// An isolated node keeps its resources for the old detection time, and without fencing nothing else stops them.
+pub(crate) fn check_detection_time(
+    time: Option<Duration>,
+    cx: &Context<impl LogStore>,
+) -> Result<(), RequestError> {
+    let state = &cx.state;
+    match cx.peers.silent(state).first().and_then(|node| state.name_of(*node)) {
+        Some(name)
+            if time < state.lost_after && !cib::plans_fence(&state.cib, cx.now.wall, &cx.zone) =>
+        {
+            Err(RequestError::UnsafeDetectionTime(name.clone()))
+        }
+        _ => Ok(()),
+    }
+}
+
+pub(crate) fn check_join(
+    token_digest: &[u8; 32],
+    cx: &Context<impl LogStore>,
+) -> Result<(), RequestError> {
+    let state = &cx.state;
+    if !state.knows_token(token_digest) {
+        // This request is unauthenticated, so it goes no further without a valid token.
+        Err(RequestError::InvalidToken)
+    } else if !cx.is_quorate() {
+        Err(RequestError::JoinWithoutQuorum)
+    } else if state.roster.len() >= rota_membership::NODES_MAX {
+        Err(RequestError::TooManyNodes)
+    } else if state.keys.as_ref().is_some_and(|keys| keys.in_use.len() > 1) {
+        // A new node gets only the new keys, and could not talk to nodes that still use the old ones.
+        Err(RequestError::KeyRotationPending(state.keys_wait_for()))
+    } else {
+        Ok(())
+    }
+}
+
+/// Returns the ID of a node that may be removed. A running node may not, because it would keep its resources.
+pub(crate) fn check_removal(
+    node: NodeName,
+    cx: &Context<impl LogStore>,
+) -> Result<NodeId, RequestError> {
+    let id = match cx.state.node_named(&node).map(|member| member.id) {
+        None => return Err(RequestError::UnknownNode(node)),
+        Some(id) if cx.state.remote(id).is_some() => return Err(RequestError::RemoveRemote(node)),
+        Some(id) if cx.peers.hears(id) => return Err(RequestError::RemoveRunning(node)),
+        Some(id) => id,
+    };
+    // A node that returned with an empty store is not a member yet.
+    let is_online = |voter: &NodeId| {
+        *voter == cx.config.me
+            || cx.peers.life_of(*voter).is_some_and(|it| cx.state.is_member(*voter, it))
+    };
+    let members = cx.replica.members();
+    let voters = members.voters.iter().copied().filter(|voter| *voter != id);
+    let (online, remaining) = (voters.clone().filter(is_online).count(), voters.count());
+    if online * 2 <= remaining {
+        return Err(RequestError::RemovalLosesQuorum { node, online, remaining });
+    }
+    Ok(id)
+}

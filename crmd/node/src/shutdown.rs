@@ -1,0 +1,156 @@
+//! Graceful shutdown: stop the resources, hand over the Raft leadership, exit.
+
+use rota_executor::order::{Order, Token};
+use rota_ids::{Moment, NodeId};
+use rota_replica::LogStore;
+
+use crate::cib;
+use crate::context::Context;
+use crate::event::Effect;
+use crate::limits::HAND_OVER_PATIENCE;
+use crate::protocol::entry::Entry;
+use crate::retries::Retry;
+use crate::state::News;
+
+/// The progress of this node's shutdown.
+#[derive(Default)]
+pub(crate) struct Shutdown {
+    /// A client or the log has asked for the shutdown.
+    is_requested: bool,
+    phase: Phase,
+}
+
+#[derive(Clone, Copy, Default, PartialEq)]
+enum Phase {
+    #[default]
+    Running,
+    /// This transition lets the node leave, but a fence device or an orphan is not done.
+    Deferred(Token),
+    /// A later transition than the one that allowed the handover can still cancel it.
+    HandingOver {
+        since: Moment,
+        allowed_by: Option<Token>,
+    },
+    Done,
+}
+
+pub(crate) fn is_shutdown_request(entry: &Entry, node: NodeId) -> bool {
+    matches!(entry, Entry::Change(change) if cib::is_wish_to_leave(change, node))
+}
+
+/// Answers the clients that asked for the shutdown, because this node will leave without a log entry.
+pub(crate) fn answer_shutdown_requests(cx: &mut Context<impl LogStore>) {
+    for request in cx.proposals.give_up(|entry, _| is_shutdown_request(entry, cx.config.me)) {
+        cx.reply_done(request);
+    }
+}
+
+impl Shutdown {
+    /// Takes a client's request. Returns the entry that asks the DC to drain this node.
+    pub fn request(&mut self, cx: &Context<impl LogStore>) -> Entry {
+        self.is_requested = true;
+        Entry::Change(cib::wants_to_leave(cx.config.me, cx.now.wall))
+    }
+
+    /// Proposes the request again, if there is one. A join clears it, and without quorum it is never committed.
+    pub fn repeat_request(&mut self, cx: &mut Context<impl LogStore>) {
+        if self.is_requested {
+            cx.propose(self.request(cx));
+        }
+    }
+
+    pub const fn is_requested(&self) -> bool {
+        self.is_requested
+    }
+
+    /// Whether the node begins no more operations.
+    pub const fn is_departing(&self) -> bool {
+        matches!(self.phase, Phase::HandingOver { .. } | Phase::Done)
+    }
+
+    pub fn is_done(&self) -> bool {
+        self.phase == Phase::Done
+    }
+
+    pub fn is_deferred(&self, transition: Token) -> bool {
+        self.phase == Phase::Deferred(transition)
+    }
+
+    /// Whether a handover is in progress and has not timed out.
+    pub fn has_handover_time(&self, now: Moment) -> bool {
+        matches!(self.phase, Phase::HandingOver { since, .. } if now.since(since) < HAND_OVER_PATIENCE)
+    }
+
+    pub fn state_changed(&mut self, change: &News, cx: &Context<impl LogStore>) {
+        let own = (cx.config.me, cx.config.life);
+        match change {
+            // The node then leaves even if others leave first and quorum is lost.
+            News::Status => {
+                self.is_requested |= cx.is_member() && cib::is_asked_to_leave(&cx.state.cib, own.0)
+            }
+            // This membership records the shutdown of the whole cluster.
+            News::View(change) if self.is_requested && change.left.contains(&own) => {
+                self.begin_handover(cx.now.moment, None)
+            }
+            _ => {}
+        }
+    }
+
+    /// A transition lets this node leave.
+    pub fn allow(&mut self, transition: Token, must_wait: bool, now: Moment) {
+        if must_wait && !self.is_departing() {
+            self.phase = Phase::Deferred(transition);
+        } else {
+            self.begin_handover(now, Some(transition));
+        }
+    }
+
+    pub const fn begin_handover(&mut self, now: Moment, allowed_by: Option<Token>) {
+        if !self.is_departing() {
+            self.phase = Phase::HandingOver { since: now, allowed_by };
+        }
+    }
+
+    /// Stays if a later transition has something to stop here, as when maintenance mode has just ended.
+    pub fn stay_for_action(&mut self, request: &Order, newest_token: Token) {
+        if let Phase::HandingOver { allowed_by: Some(transition), .. } = self.phase
+            && request.token > transition
+            && request.token >= newest_token
+            && !request.brings_up()
+        {
+            self.phase = Phase::Running;
+        }
+    }
+
+    /// Exits. A leader transfers its leadership first, which saves the others an election timeout.
+    pub fn advance_handover(&mut self, successor: Option<NodeId>, cx: &mut Context<impl LogStore>) {
+        debug_assert!(matches!(self.phase, Phase::HandingOver { .. }));
+        let Some(successor) =
+            successor.filter(|_| cx.is_elected() && self.has_handover_time(cx.now.moment))
+        else {
+            self.phase = Phase::Done;
+            return cx.effects.push(Effect::Depart);
+        };
+        if cx.claim_retry(Retry::HandOver) {
+            let _already_deposed = cx.replica.transfer_leadership(successor);
+        }
+    }
+
+    /// Exits or resets the host if this running incarnation is recorded as fenced. The nodes that recovered its
+    /// resources rely on it being off.
+    pub fn exit_if_fenced(&self, awaits_watchdog_reset: bool, cx: &mut Context<impl LogStore>) {
+        const REACTION: [&str; 2] = ["fencing-reaction", "fence-reaction"];
+        let (own, ended) = (cx.config.life, cx.state.last_ended(cx.config.me));
+        if self.is_requested
+            || !ended.is_some_and(|it| it.boot == own.boot && it.start >= own.start)
+        {
+            return;
+        }
+        let reaction = cib::rare_property(&cx.state.cib, &REACTION, cx.now.wall, &cx.zone);
+        if awaits_watchdog_reset || reaction.is_some_and(|it| it.eq_ignore_ascii_case("panic")) {
+            cx.effects.push(Effect::ResetHost);
+        }
+        cx.effects
+            .push(Effect::Die("the cluster has fenced this node, so its daemon is exiting".into()));
+    }
+}

@@ -1,0 +1,266 @@
+//! Feeds the local watchdog. [`crate::protocol::watchdog`] explains why that makes fencing by timeout safe.
+
+mod expiry;
+
+use std::time::Duration;
+
+use rota_executor::order::Order;
+use rota_ids::{Moment, Text};
+use rota_replica::LogStore;
+
+use crate::cib;
+use crate::consensus::proposals::Purpose;
+use crate::context::Context;
+use crate::event::Effect;
+use crate::execution::Execution;
+use crate::limits::BITES_WITHIN;
+use crate::protocol::entry::Entry;
+use crate::protocol::level::WATCHDOGS;
+use crate::protocol::watchdog::{self, Armed, Lease, VOTERS_MIN, Word, lease_holds};
+use crate::retries::Retry;
+use crate::shutdown::Shutdown;
+
+pub(crate) use expiry::WatchdogExpiry;
+
+/// This incarnation's local watchdog state.
+pub(crate) struct Watchdog {
+    /// The timeout of the last feed; none until this incarnation arms the watchdog.
+    fed_timeout_s: Option<u32>,
+    /// The time of the last feed, or the start of this incarnation.
+    fed_at: Moment,
+    /// The device's last result: [`Word::Armed`] or [`Word::Unusable`].
+    device_state: Option<Word>,
+    /// Nothing runs here, and nothing may start before the next lease.
+    is_fed_without_lease: bool,
+    /// The DC's requests to itself that wait for a lease. Requests from other nodes are resent.
+    held_requests: Vec<Order>,
+    /// `stonith-watchdog-timeout`, as last read.
+    fencing_timeout: Option<Duration>,
+}
+
+impl Watchdog {
+    pub const fn new(now: Moment) -> Self {
+        Self {
+            fed_timeout_s: None,
+            fed_at: now,
+            device_state: None,
+            is_fed_without_lease: false,
+            held_requests: Vec::new(),
+            fencing_timeout: None,
+        }
+    }
+
+    /// Whether the watchdog should have reset this host by now.
+    pub fn is_overdue(
+        &self,
+        now: Moment,
+        cx: &Context<impl LogStore>,
+        execution: &Execution,
+    ) -> bool {
+        logged_watchdog(cx).is_some_and(|armed| {
+            now.since(self.fed_at) > Duration::from_secs(armed.timeout_s.into()) + BITES_WITHIN
+                && execution.may_run_a_service()
+        })
+    }
+
+    /// Whether starts must wait for a lease. Peers rely on the watchdog, but it was fed without a lease, or an earlier
+    /// incarnation may have disarmed it.
+    pub fn waits_for_lease(&self, cx: &Context<impl LogStore>) -> bool {
+        self.is_fed_without_lease
+            || logged_watchdog(cx).is_some() && self.device_timeout_s().is_none()
+    }
+
+    /// Whether the watchdog of this fenced node is going to reset it. Until then its resources would run twice.
+    pub fn will_reset_host(&self, execution: &Execution) -> bool {
+        self.fed_timeout_s.is_some()
+            && self.device_timeout_s().is_some()
+            && execution.may_run_a_service()
+    }
+
+    pub fn hold_request(&mut self, request: Order) {
+        self.held_requests.push(request);
+    }
+
+    pub fn take_held_requests(&mut self) -> Vec<Order> {
+        std::mem::take(&mut self.held_requests)
+    }
+
+    /// Takes the result of feeding the device.
+    pub fn device_replied(&mut self, result: Result<u32, Text>, cx: &mut Context<impl LogStore>) {
+        self.device_state = Some(result.map_or_else(Word::Unusable, Word::Armed));
+        cx.retries.hurry(Retry::FeedWatchdog);
+    }
+
+    pub fn set_fencing_timeout(
+        &mut self,
+        timeout: Option<Duration>,
+        cx: &mut Context<impl LogStore>,
+        shutdown: &Shutdown,
+    ) {
+        self.fencing_timeout = timeout;
+        self.propose_state(cx, shutdown);
+    }
+
+    /// Disarms a watchdog that is not needed. Otherwise returns the lease to request from the leader.
+    pub fn renew(
+        &mut self,
+        cx: &mut Context<impl LogStore>,
+        execution: &Execution,
+        shutdown: &Shutdown,
+    ) -> Option<Lease> {
+        if self.wanted_timeout_s(cx, shutdown).is_none() && self.is_unneeded(cx) {
+            self.disarm(cx);
+            return None;
+        }
+        self.feed_if_node_is_empty(cx, execution);
+        Some(Lease { boot: cx.config.life.boot, asked: cx.now.moment.elapsed() })
+    }
+
+    /// The leader has confirmed that this node was a member after its request. Returns whether the lease is valid.
+    pub fn accept_lease(
+        &mut self,
+        lease: Lease,
+        cx: &mut Context<impl LogStore>,
+        shutdown: &Shutdown,
+    ) -> bool {
+        // During a log replay, the watchdog's recorded state is not known yet.
+        if lease.boot != cx.config.life.boot || !cx.is_member() || shutdown.is_done() {
+            return false;
+        }
+        // Never exceed the committed or proposed timeout.
+        let committed = logged_watchdog(cx).map(|armed| armed.timeout_s);
+        let proposed = self.fed_timeout_s.filter(|_| cx.proposals.waits_for(Purpose::Watchdog));
+        let timeouts = [self.wanted_timeout_s(cx, shutdown), committed, proposed];
+        let Some(timeout_s) = timeouts.into_iter().flatten().min() else { return false };
+        let until = Moment::since_origin(lease.asked.saturating_add(lease_holds(timeout_s)));
+        let is_valid = cx.now.moment <= until;
+        if is_valid {
+            self.is_fed_without_lease = false;
+            self.feed(timeout_s, until, cx);
+        }
+        is_valid
+    }
+
+    /// Returns whether a departing node may exit. Its shutdown notice may be lost and it may leave unmanaged resources
+    /// running, so unless it is alone and runs nothing, the disarming must be committed first.
+    pub fn disarm_for_exit(
+        &mut self,
+        is_alone: bool,
+        cx: &mut Context<impl LogStore>,
+        execution: &Execution,
+        shutdown: &Shutdown,
+    ) -> bool {
+        let is_any_armed = !cx.state.watchdogs.armed.is_empty();
+        if !is_any_armed && self.fed_timeout_s.is_none() {
+            return true;
+        }
+        self.propose_state(cx, shutdown);
+        // The other nodes need this node's vote to disarm theirs.
+        if is_any_armed
+            && cx.is_quorate()
+            && shutdown.has_handover_time(cx.now.moment)
+            && !quorum_survives_shutdowns(cx)
+        {
+            return false;
+        }
+        let may_exit = self.is_unneeded(cx) || is_alone && is_node_empty(cx, execution);
+        if may_exit {
+            // An earlier incarnation armed it, and it must be opened to be disarmed.
+            if let Some(armed) = logged_watchdog(cx).filter(|_| self.fed_timeout_s.is_none()) {
+                self.feed(armed.timeout_s, cx.now.moment + lease_holds(armed.timeout_s), cx);
+            }
+            self.disarm(cx);
+        }
+        may_exit
+    }
+
+    const fn device_timeout_s(&self) -> Option<u32> {
+        if let Some(Word::Armed(timeout_s)) = self.device_state { Some(timeout_s) } else { None }
+    }
+
+    /// None if the watchdog should not be armed.
+    fn wanted_timeout_s(&self, cx: &Context<impl LogStore>, shutdown: &Shutdown) -> Option<u32> {
+        let timeout = self.fencing_timeout?;
+        let is_useful = !shutdown.is_departing()
+            && cx.state.level() >= WATCHDOGS
+            && cx.replica.members().voters.len() >= VOTERS_MIN
+            && !cx.state.is_witness(cx.config.me)
+            && !cib::is_in_maintenance(&cx.state.cib, &cx.config.name)
+            && quorum_survives_shutdowns(cx);
+        is_useful.then(|| watchdog::timeout_for(timeout))
+    }
+
+    /// Whether no node relies, or has relied, on this node's watchdog.
+    fn is_unneeded(&self, cx: &Context<impl LogStore>) -> bool {
+        logged_watchdog(cx).is_none()
+            && (self.fed_timeout_s.is_none()
+                || !cx.proposals.waits_for(Purpose::Watchdog) && !cx.is_fenced())
+    }
+
+    fn feed(&mut self, timeout_s: u32, until: Moment, cx: &mut Context<impl LogStore>) {
+        debug_assert!(cx.now.moment <= until, "the lease has expired");
+        (self.fed_timeout_s, self.fed_at) = (Some(timeout_s), cx.now.moment);
+        cx.effects.push(Effect::FeedWatchdog { timeout_s, until });
+    }
+
+    /// Feeds the watchdog without a lease if nothing runs here. Otherwise a switch restart would reset all hosts.
+    fn feed_if_node_is_empty(&mut self, cx: &mut Context<impl LogStore>, execution: &Execution) {
+        let logged = logged_watchdog(cx);
+        let Some(timeout_s) = self.fed_timeout_s.or(logged.map(|it| it.timeout_s)) else { return };
+        // The device's timeout may be shorter than requested, and reported late or to another incarnation.
+        let actual = self.device_timeout_s().unwrap_or(timeout_s);
+        let shortest = watchdog::timeout_for(watchdog::WAIT_MIN).min(timeout_s).min(actual);
+        let is_lease_late = cx.now.moment.since(self.fed_at) > 2 * lease_holds(shortest);
+        self.is_fed_without_lease =
+            self.is_fed_without_lease || is_lease_late && is_node_empty(cx, execution);
+        let must_expire = logged.is_some_and(|it| it.is_doomed) || cx.is_fenced();
+        if self.is_fed_without_lease && !must_expire && !execution.may_run_a_service() {
+            self.feed(timeout_s, cx.now.moment + lease_holds(timeout_s), cx);
+        }
+    }
+
+    /// Proposes the watchdog's state if the log differs. An incarnation that has not opened the device proposes
+    /// nothing, because it could not disarm it.
+    fn propose_state(&self, cx: &mut Context<impl LogStore>, shutdown: &Shutdown) {
+        let (node, boot) = (cx.config.me, cx.config.life.boot);
+        let Some(device) = &self.device_state else { return };
+        let report = match (self.wanted_timeout_s(cx, shutdown), device) {
+            (None, _) => Word::Off,
+            // Devices round the timeout, and a longer one must be committed before the device uses it.
+            (Some(wanted), Word::Armed(actual)) => Word::Armed(wanted.max(*actual)),
+            (Some(_), unusable) => unusable.clone(),
+        };
+        let unusable = cx.state.watchdogs.unusable.get(&node).cloned().map(Word::Unusable);
+        let logged = logged_watchdog(cx).map(|armed| Word::Armed(armed.timeout_s)).or(unusable);
+        if report != logged.unwrap_or(Word::Off)
+            && cx.state.may_feed(node, boot)
+            && !cx.proposals.waits_for(Purpose::Watchdog)
+        {
+            cx.propose_for(Purpose::Watchdog, Entry::Watchdog { node, boot, word: report });
+        }
+    }
+
+    fn disarm(&mut self, cx: &mut Context<impl LogStore>) {
+        (self.device_state, self.is_fed_without_lease) = (None, false);
+        cx.effects.extend(self.fed_timeout_s.take().map(|_| Effect::StopWatchdog));
+    }
+}
+
+/// This boot's watchdog, if the log records it as armed.
+fn logged_watchdog(cx: &Context<impl LogStore>) -> Option<Armed> {
+    cx.state.watchdogs.of(cx.config.me, cx.config.life.boot)
+}
+
+/// If quorum does not, watchdogs are disarmed now, while that can still be committed.
+fn quorum_survives_shutdowns(cx: &Context<impl LogStore>) -> bool {
+    cx.replica.members().is_quorum(|node| cx.is_staying_member(node))
+}
+
+/// Whether nothing can be running here.
+fn is_node_empty(cx: &Context<impl LogStore>, execution: &Execution) -> bool {
+    !execution.may_run_a_service()
+        && !execution.needs_reprobe(cx)
+        && (cx.state.is_witness(cx.config.me)
+            || !watchdog::may_run_unseen(&cx.state.cib, &cx.config.name))
+        && cx.state.unprobed_on(cx.config.me).next().is_none()
+}
