@@ -6,6 +6,7 @@ use std::time::Duration;
 use rota_ids::{Incarnation, NodeName, Text, WallTime};
 use serde::{Deserialize, Serialize};
 
+use crate::compat::{CANCELLED_REASON, is_manual_cancellation};
 use crate::limits::HISTORY_ENTRIES_MAX;
 use crate::proof::Proof;
 use crate::request::Wish;
@@ -27,6 +28,26 @@ pub struct HistoryEntry {
     pub outcome: Outcome,
     /// From the first request to this outcome.
     pub took: Duration,
+}
+
+impl HistoryEntry {
+    /// An entry for a manually cancelled request.
+    pub fn taken_back(target: NodeName, life: Option<Incarnation>, wish: Wish, by: Text) -> Self {
+        Self {
+            target,
+            incarnation: life,
+            wish,
+            requested_by: by,
+            why: CANCELLED_REASON.into(),
+            outcome: Outcome::Withdrawn,
+            took: Duration::ZERO,
+        }
+    }
+
+    /// Whether the entry is from [`Self::taken_back`]. The fencer also withdraws requests that were resolved otherwise.
+    pub fn is_taken_back(&self) -> bool {
+        self.outcome == Outcome::Withdrawn && is_manual_cancellation(&self.why)
+    }
 }
 
 /// The result of a fencing job.
