@@ -2,6 +2,7 @@
 //! agent or node cannot control the terminal.
 
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 use std::fmt::Arguments;
 use std::io::{IsTerminal as _, Write as _};
 use std::sync::OnceLock;
@@ -57,16 +58,16 @@ pub fn part(text: Arguments<'_>) {
 ///
 /// # Errors
 /// When the output is closed.
-pub fn screen(text: &str, colour: fn(&str) -> Option<Colour>) -> std::io::Result<()> {
+pub fn screen(text: &StyledText) -> std::io::Result<()> {
     let mut terminal = std::io::stdout().lock();
     // Move home and erase below, which avoids the flicker of a separate clear.
-    write!(terminal, "\u{1b}[H\u{1b}[J{}", painted(&shown(text), colour))?;
+    write!(terminal, "\u{1b}[H\u{1b}[J{}", painted(text))?;
     terminal.flush()
 }
 
 /// Prints lines, in colour on a terminal unless `NO_COLOR` is set (<https://no-color.org>).
-pub fn lines(text: &str, colour: fn(&str) -> Option<Colour>) {
-    print(&painted(&shown(text), colour));
+pub fn lines(text: &StyledText) {
+    print(&painted(text));
 }
 
 /// A highlight colour. The text always carries the same information.
@@ -80,16 +81,59 @@ pub enum Colour {
     Cyan,
 }
 
+/// Text in which single lines have a colour.
+#[derive(Default)]
+pub(crate) struct StyledText {
+    plain: String,
+    colour_at_offset: BTreeMap<usize, Colour>,
+}
+
+impl StyledText {
+    /// Sets the colour of the line that is written next.
+    pub fn in_colour(&mut self, colour: impl Into<Option<Colour>>) -> &mut String {
+        self.colour_at_offset.extend(Some(self.plain.len()).zip(colour.into()));
+        &mut self.plain
+    }
+
+    pub fn push_str(&mut self, text: &str) {
+        self.plain.push_str(text);
+    }
+
+    pub fn into_plain(self) -> String {
+        self.plain
+    }
+
+    fn styled_lines(&self) -> impl Iterator<Item = (&str, Option<Colour>)> {
+        self.plain.split_inclusive('\n').scan(0, |offset, line| {
+            let colour = self.colour_at_offset.get(offset).copied();
+            *offset += line.len();
+            Some((line, colour))
+        })
+    }
+}
+
+impl From<String> for StyledText {
+    fn from(plain: String) -> Self {
+        Self { plain, ..Self::default() }
+    }
+}
+
+impl std::fmt::Write for StyledText {
+    fn write_str(&mut self, text: &str) -> std::fmt::Result {
+        self.plain.write_str(text)
+    }
+}
+
 /// Whether colours are wanted.
 pub fn has_colours() -> bool {
     std::env::var_os("NO_COLOR").is_none_or(|set| set.is_empty())
 }
 
-fn painted(text: &str, colour: fn(&str) -> Option<Colour>) -> String {
+fn painted(text: &StyledText) -> String {
     if !has_colours() || !std::io::stdout().is_terminal() {
-        return text.to_owned();
+        return shown(&text.plain).into_owned();
     }
-    text.split_inclusive('\n').map(|line| in_colour(line, colour(line))).collect()
+    text.styled_lines().map(|(line, colour)| in_colour(&shown(line), colour)).collect()
 }
 
 fn in_colour(line: &str, colour: Option<Colour>) -> String {
@@ -137,7 +181,15 @@ pub fn value(text: &str) {
 
 #[cfg(test)]
 mod tests {
-    use super::{Colour, in_colour, shown};
+    use super::{Colour, StyledText, in_colour, shown};
+
+    #[test]
+    fn a_colour_applies_to_one_line_whatever_the_text_says() {
+        let mut text = StyledText::from("UNCLEAN\n".to_owned());
+        text.in_colour(Colour::Red).push_str("a\nb\n");
+        let expected = [("UNCLEAN\n", None), ("a\n", Some(Colour::Red)), ("b\n", None)];
+        assert_eq!(text.styled_lines().collect::<Vec<_>>(), expected);
+    }
 
     #[test]
     fn a_colour_ends_with_its_line() {

@@ -15,3 +15,13 @@ pub fn is_log_detail(text: &str) -> bool {
     let details = ["link ", " is reachable", "requesting ", "_monitor_", "was not scheduled"];
     details.iter().any(|part| text.contains(part))
 }
+
+/// Whether a line from `rota cluster join`, of any release, is its advice on the number of votes.
+pub(crate) fn is_vote_hint(line: &str) -> bool {
+    line.contains("--witness")
+}
+
+/// Whether the release that printed this help for `rota cluster join` can rejoin under a new name.
+pub(crate) fn supports_rejoin(help: &str) -> bool {
+    help.contains("--anew")
+}

@@ -163,7 +163,7 @@ fn guarded<T>(act: impl FnOnce() -> Result<T, Error>) -> Result<T, Error> {
 
 fn failed(error: sled::Error) -> Error {
     match error {
-        sled::Error::Io(io) if io.to_string().contains("lock") => Error::InUse,
+        sled::Error::Io(io) if io.to_string().contains("could not acquire lock") => Error::InUse,
         // sled does not sync its blob files, so a power cut can leave them missing or truncated.
         sled::Error::Io(io) if matches!(io.kind(), NotFound | UnexpectedEof | InvalidData) => {
             Error::damaged(io)

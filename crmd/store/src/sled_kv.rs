@@ -115,7 +115,7 @@ impl Kv for SledKv {
 
 fn failed(error: sled::Error) -> Error {
     match error {
-        sled::Error::Io(io) if io.to_string().contains("lock") => Error::InUse,
+        sled::Error::Io(io) if io.to_string().contains("could not acquire lock") => Error::InUse,
         sled::Error::Io(io) => Error::Disk(io),
         other => Error::damaged(other),
     }

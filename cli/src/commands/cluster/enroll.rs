@@ -261,7 +261,7 @@ fn bring_in(host: &Newcomer<'_>, is_witness: bool) -> Result<(), Error> {
         ))
     })?;
     // The hint about votes is printed once, after all hosts have joined.
-    let news = said.lines().filter(|line| !line.contains("--witness"));
+    let news = said.lines().filter(|line| !crate::client::compat::is_vote_hint(line));
     news.for_each(|line| out!("{}: {line}", host.name));
     Ok(())
 }

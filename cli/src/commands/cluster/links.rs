@@ -145,7 +145,7 @@ pub fn use_mode(client: &mut Client, mode: LinkMode) -> Result<(), Error> {
 fn said(mode: LinkMode) -> String {
     let how = match mode {
         LinkMode::Passive => "over the working link with the highest priority",
-        LinkMode::Active => "does, too",
+        LinkMode::Active => "over every link too",
         LinkMode::RoundRobin => "over all links in round-robin order",
     };
     format!(

@@ -111,7 +111,7 @@ pub fn node(words: &Words<'_>) -> Result<(), Error> {
     let knows_how = remote::on(&host, &["cluster", "join", "--help"], "");
     knows_how
         .and_then(|help| {
-            help.contains("--anew")
+            crate::client::compat::supports_rejoin(&help)
                 .then_some(())
                 .ok_or("the node runs an older release of Rota".into())
         })

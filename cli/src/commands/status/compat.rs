@@ -1,7 +1,11 @@
-//! Released functions that take a report without its conditions. New code must not use them.
+//! Released functions that work on plain text, or on a report without its conditions. New code must not use them.
 
 use rota_status::trouble::Trouble;
 use rota_status::{Conditions, StatusReport};
+
+use crate::args::Words;
+use crate::error::Error;
+use crate::output::Colour;
 
 /// The cluster's name, quorum and DC.
 pub fn headline(report: &StatusReport) -> String {
@@ -16,4 +20,26 @@ pub fn text(report: &StatusReport) -> String {
 /// All problems, with times in the local time zone.
 pub fn troubles(report: &StatusReport) -> Vec<Trouble> {
     super::list_troubles(report, &Conditions::from_text(report))
+}
+
+/// The colour of a status line, chosen by its keywords.
+pub fn colour(line: &str) -> Option<Colour> {
+    let has = |words: &[&str]| words.iter().any(|word| line.contains(word));
+    if line.starts_with("  ! ") || has(&["UNCLEAN", "(FAILED)", "(blocked)", "WITHOUT quorum"]) {
+        Some(Colour::Red)
+    } else if line.trim_start().starts_with("-> ") {
+        Some(Colour::Cyan)
+    } else if has(&[" standby", " maintenance", " offline", " Stopped", "(unmanaged)"]) {
+        Some(Colour::Yellow)
+    } else {
+        None
+    }
+}
+
+/// What `rota status` prints.
+///
+/// # Errors
+/// When the daemon cannot answer, or the name is unknown.
+pub fn page(args: &Words<'_>) -> Result<String, Error> {
+    Ok(super::render_styled_page(args)?.into_plain())
 }

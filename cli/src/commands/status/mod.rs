@@ -12,14 +12,15 @@ use std::fmt::Write;
 use rota_status::trouble::{self, Trouble};
 use rota_status::{Conditions, ResourceReport, StatusReport};
 
-pub use compat::{headline, text, troubles};
+pub use compat::{colour, headline, page, text, troubles};
 pub use remotes::of_any_node;
 pub(crate) use words::render_headline;
-pub use words::{colour, counts, of_node, of_resource};
+pub use words::{counts, of_node, of_resource};
 
 use crate::args::Words;
 use crate::client::Client;
 use crate::error::Error;
+use crate::output::{Colour, StyledText};
 
 /// All problems, with times in the local time zone.
 pub(crate) fn list_troubles(report: &StatusReport, conditions: &Conditions) -> Vec<Trouble> {
@@ -33,19 +34,11 @@ pub(crate) fn list_troubles(report: &StatusReport, conditions: &Conditions) -> V
 /// # Errors
 /// When the daemon cannot answer, or the name is unknown.
 pub fn run(words: &Words<'_>) -> Result<(), Error> {
-    let page = page(words)?;
-    match words.value("--output-format") {
-        None | Some("text") => crate::output::lines(&page, colour),
-        Some(_) => out_part!("{page}"),
-    }
+    crate::output::lines(&render_styled_page(words)?);
     Ok(())
 }
 
-/// What the command prints.
-///
-/// # Errors
-/// As [`run`].
-pub fn page(words: &Words<'_>) -> Result<String, Error> {
+fn render_styled_page(words: &Words<'_>) -> Result<StyledText, Error> {
     let mut client = Client::connect()?;
     let what = match words.words() {
         [] | ["status"] => None,
@@ -53,7 +46,7 @@ pub fn page(words: &Words<'_>) -> Result<String, Error> {
         _ => return Err(Error::Usage("rota status [NODE | RESOURCE | failures]".to_owned())),
     };
     match words.value("--output-format").unwrap_or("text") {
-        "json" if what.is_none() => Ok(client.status_json()? + "\n"),
+        "json" if what.is_none() => Ok((client.status_json()? + "\n").into()),
         "text" => {
             let (mut report, conditions) = seen(&mut client)?;
             let whole = report.clone();
@@ -61,8 +54,11 @@ pub fn page(words: &Words<'_>) -> Result<String, Error> {
             if words.has("--hide-inactive") {
                 report.resources.retain(|resource| !resource.nodes.is_empty());
             }
-            let links = if words.has("--full") { links(&report) } else { String::new() };
-            Ok(part_of(&whole, &report, &conditions) + &links)
+            let mut text = part_of(&whole, &report, &conditions);
+            if words.has("--full") {
+                text.push_str(&links(&report));
+            }
+            Ok(text)
         }
         "json" => Err(Error::Usage(
             "JSON output always has the whole status: omit the node or resource name".to_owned(),
@@ -95,12 +91,12 @@ fn work_out_reasons(report: &mut StatusReport, cib: &rota_cib::Cib) {
 
 /// The report as text.
 pub(crate) fn render_report(report: &StatusReport, conditions: &Conditions) -> String {
-    part_of(report, report, conditions)
+    part_of(report, report, conditions).into_plain()
 }
 
 /// Renders `part`, with the totals of `whole`.
-fn part_of(whole: &StatusReport, part: &StatusReport, conditions: &Conditions) -> String {
-    let mut out = String::new();
+fn part_of(whole: &StatusReport, part: &StatusReport, conditions: &Conditions) -> StyledText {
+    let mut out = StyledText::default();
     // Writing into a String cannot fail.
     let _ = write_text(&mut out, whole, part, conditions);
     out
@@ -142,16 +138,26 @@ fn links(report: &StatusReport) -> String {
 }
 
 fn write_text(
-    out: &mut String,
+    out: &mut StyledText,
     whole: &StatusReport,
     report: &StatusReport,
     conditions: &Conditions,
 ) -> std::fmt::Result {
-    writeln!(out, "{}\n{}", render_headline(whole, conditions), counts(whole))?;
+    writeln!(
+        out.in_colour((!whole.quorum).then_some(Colour::Red)),
+        "{}\n{}",
+        render_headline(whole, conditions),
+        counts(whole)
+    )?;
     write_troubles(out, &list_troubles(report, conditions))?;
     writeln!(out, "\nNodes:")?;
     for node in &report.nodes {
-        writeln!(out, "  {:<16} {}", node.name.as_str(), of_node(node))?;
+        writeln!(
+            out.in_colour(words::node_colour(node)),
+            "  {:<16} {}",
+            node.name.as_str(),
+            of_node(node)
+        )?;
     }
     remotes::write(out, report)?;
     if whole.resources.is_empty() || !report.resources.is_empty() {
@@ -171,16 +177,16 @@ fn write_text(
     Ok(())
 }
 
-fn write_troubles(out: &mut String, troubles: &[Trouble]) -> std::fmt::Result {
+fn write_troubles(out: &mut StyledText, troubles: &[Trouble]) -> std::fmt::Result {
     const SHOWN: usize = 20;
     if troubles.is_empty() {
         return Ok(());
     }
     writeln!(out, "\nNeeds attention:")?;
     for trouble in troubles.iter().take(SHOWN) {
-        writeln!(out, "  ! {}", trouble.what)?;
+        writeln!(out.in_colour(Colour::Red), "  ! {}", trouble.what)?;
         if let Some(command) = &trouble.command {
-            writeln!(out, "      -> {command}")?;
+            writeln!(out.in_colour(Colour::Cyan), "      -> {command}")?;
         }
     }
     match troubles.len().saturating_sub(SHOWN) {
@@ -190,15 +196,20 @@ fn write_troubles(out: &mut String, troubles: &[Trouble]) -> std::fmt::Result {
 }
 
 /// With `summarize`, healthy instances on many remote nodes take one line.
-fn write_resources(out: &mut String, report: &StatusReport, summarize: bool) -> std::fmt::Result {
+fn write_resources(
+    out: &mut StyledText,
+    report: &StatusReport,
+    summarize: bool,
+) -> std::fmt::Result {
     writeln!(out, "\nResources:")?;
     if report.resources.is_empty() {
         writeln!(out, "  none; add one with 'rota resource create'")?;
     }
     let mut parents: &[rota_ids::Text] = &[];
     let absent = report.absent_nodes();
-    let resources = if summarize { remotes::summarized(report) } else { report.resources.clone() };
-    for resource in &resources {
+    let all = report.resources.iter().map(|it| (it.clone(), words::resource_colour(it, &absent)));
+    let resources = if summarize { remotes::summarized(report) } else { all.collect() };
+    for (resource, colour) in &resources {
         if resource.parents != parents {
             for (depth, parent) in resource.parents.iter().enumerate() {
                 if parents.get(depth) != Some(parent) {
@@ -210,7 +221,7 @@ fn write_resources(out: &mut String, report: &StatusReport, summarize: bool) -> 
         let indent = resource.parents.len() * 2;
         let width = 24usize.saturating_sub(indent);
         writeln!(
-            out,
+            out.in_colour(*colour),
             "  {:indent$}{:<width$} {:<28} {}",
             "",
             resource.id,
@@ -224,7 +235,7 @@ fn write_resources(out: &mut String, report: &StatusReport, summarize: bool) -> 
     Ok(())
 }
 
-fn write_fencing(out: &mut String, report: &StatusReport) -> std::fmt::Result {
+fn write_fencing(out: &mut StyledText, report: &StatusReport) -> std::fmt::Result {
     const SHOWN: usize = 5;
     if report.fencing_history.is_empty() && report.fencing_now.is_empty() {
         return Ok(());

@@ -7,6 +7,8 @@ use rota_ids::{Text, leaf};
 use rota_status::{Health, NodeReport, RemoteKind, RemoteReport, ResourceReport, StatusReport};
 
 use super::of_node;
+use super::words::{node_colour, resource_colour};
+use crate::output::{Colour, StyledText};
 
 /// Up to this many nodes or instances are listed one by one.
 const LISTED_MAX: usize = 16;
@@ -39,14 +41,19 @@ fn describe(remote: &RemoteReport) -> String {
     text
 }
 
-pub(super) fn write(out: &mut String, report: &StatusReport) -> std::fmt::Result {
+pub(super) fn write(out: &mut StyledText, report: &StatusReport) -> std::fmt::Result {
     let all = &report.remotes;
     let is_healthy =
         |it: &RemoteReport| it.node.is_well() && it.networks.values().all(|is_up| *is_up);
     let listed: Vec<_> =
         all.iter().filter(|it| all.len() <= LISTED_MAX || !is_healthy(it)).collect();
     for remote in listed.iter().take(LISTED_MAX) {
-        writeln!(out, "  {:<16} {}", remote.node.name.as_str(), describe(remote))?;
+        writeln!(
+            out.in_colour(node_colour(&remote.node)),
+            "  {:<16} {}",
+            remote.node.name.as_str(),
+            describe(remote)
+        )?;
     }
     let (healthy, unhealthy) = (all.len() - listed.len(), listed.len().saturating_sub(LISTED_MAX));
     if healthy + unhealthy > 0 {
@@ -60,7 +67,7 @@ pub(super) fn write(out: &mut String, report: &StatusReport) -> std::fmt::Result
 }
 
 /// The resources, with each large set of instances in the same state replaced by one entry.
-pub(super) fn summarized(report: &StatusReport) -> Vec<ResourceReport> {
+pub(super) fn summarized(report: &StatusReport) -> Vec<(ResourceReport, Option<Colour>)> {
     let absent = report.absent_nodes();
     let key = |one: &ResourceReport| {
         let id = if one.agent == CONNECTION { "(remote nodes)" } else { leaf(&one.id) };
@@ -72,13 +79,13 @@ pub(super) fn summarized(report: &StatusReport) -> Vec<ResourceReport> {
     let mut counts = BTreeMap::new();
     report.resources.iter().for_each(|one| *counts.entry(key(one)).or_insert(0) += 1);
     let entry = |one: &ResourceReport| {
-        let key = key(one);
+        let (key, colour) = (key(one), resource_colour(one, &absent));
         match counts.get(&key).copied()? {
-            count if count <= LISTED_MAX || !key.3 => Some(one.clone()),
+            count if count <= LISTED_MAX || !key.3 => Some((one.clone(), colour)),
             count => {
                 counts.remove(&key);
                 let role = format!("{}: {count} instances", one.role).into();
-                Some(ResourceReport { id: key.0, role, nodes: Vec::new(), ..one.clone() })
+                Some((ResourceReport { id: key.0, role, nodes: Vec::new(), ..one.clone() }, colour))
             }
         }
     };

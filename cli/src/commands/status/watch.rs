@@ -23,8 +23,8 @@ pub fn run(words: &Words<'_>) -> Result<(), Error> {
     };
     loop {
         let text =
-            crate::commands::status::page(words).unwrap_or_else(|error| format!("{error}\n"));
-        if crate::output::screen(&text, crate::commands::status::colour).is_err() {
+            super::render_styled_page(words).unwrap_or_else(|error| format!("{error}\n").into());
+        if crate::output::screen(&text).is_err() {
             return Ok(());
         }
         std::thread::sleep(every);

@@ -90,34 +90,27 @@ pub fn of_resource(resource: &ResourceReport, nodes: &[NodeReport]) -> String {
     state
 }
 
-/// The colour of a status line, chosen by its keywords.
-pub fn colour(line: &str) -> Option<Colour> {
-    let has = |words: &[&str]| words.iter().any(|word| line.contains(word));
-    if line.starts_with("  ! ") || has(&["UNCLEAN", "(FAILED)", "(blocked)", "WITHOUT quorum"]) {
-        Some(Colour::Red)
-    } else if line.trim_start().starts_with("-> ") {
-        Some(Colour::Cyan)
-    } else if has(&[" standby", " maintenance", " offline", " Stopped", "(unmanaged)"]) {
-        Some(Colour::Yellow)
-    } else {
-        None
+pub(super) fn node_colour(node: &NodeReport) -> Option<Colour> {
+    match node.state {
+        NodeCondition::Unclean => Some(Colour::Red),
+        _ => (!node.is_well()).then_some(Colour::Yellow),
     }
+}
+
+pub(super) fn resource_colour(resource: &ResourceReport, absent: &[NodeReport]) -> Option<Colour> {
+    let is_unclean =
+        |it: &NodeReport| it.state == NodeCondition::Unclean && resource.nodes.contains(&it.name);
+    if resource.failed || resource.blocked || absent.iter().any(is_unclean) {
+        return Some(Colour::Red);
+    }
+    (!resource.managed || !resource.is_active(absent)).then_some(Colour::Yellow)
 }
 
 #[cfg(test)]
 mod tests {
     use rota_status::{NodeCondition, NodeReport, ResourceReport};
 
-    use super::{colour, of_resource};
-    use crate::output::Colour;
-
-    #[test]
-    fn colours_follow_keywords() {
-        assert_eq!(colour("  n1               online\n"), None);
-        assert_eq!(colour("  n2               UNCLEAN\n"), Some(Colour::Red));
-        assert_eq!(colour("      -> rota resource cleanup web\n"), Some(Colour::Cyan));
-        assert_eq!(colour("  web   ocf:heartbeat:Dummy   Stopped\n"), Some(Colour::Yellow));
-    }
+    use super::of_resource;
 
     #[test]
     fn resource_of_an_earlier_incarnation_is_marked() {

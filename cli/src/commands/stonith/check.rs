@@ -11,6 +11,7 @@ use serde::Serialize;
 use crate::args::Words;
 use crate::client::Client;
 use crate::error::Error;
+use crate::output::{Colour, StyledText};
 
 /// The exit code where a node could not be fenced.
 const UNCOVERED: u8 = 2;
@@ -68,7 +69,7 @@ pub fn check(words: &Words<'_>) -> Result<ExitCode, Error> {
         let json = serde_json::to_string_pretty(&found);
         out!("{}", json.map_err(|error| Error::Refused(error.to_string()))?);
     } else {
-        crate::output::lines(&text(&found), crate::commands::status::colour);
+        crate::output::lines(&text(&found));
     }
     let is_good = found.unasked.is_empty() && found.reach.is_whole();
     Ok(if is_good { ExitCode::SUCCESS } else { ExitCode::from(UNCOVERED) })
@@ -131,9 +132,9 @@ fn narrowed(reach: Reach, about: &About<'_>) -> Reach {
     }
 }
 
-fn text(found: &Found) -> String {
+fn text(found: &Found) -> StyledText {
     let Found { reach, unasked } = found;
-    let mut out = table(&reach.looks);
+    let mut out = StyledText::from(table(&reach.looks));
     for device in ordered(reach.looks.iter().map(|look| look.device.0.as_str())) {
         let of_device = || reach.looks.iter().filter(|look| look.device.0 == *device);
         let sessions: BTreeSet<&str> =
@@ -141,24 +142,31 @@ fn text(found: &Found) -> String {
         let trips = of_device().filter_map(|look| look.round_trip_us);
         let slowest = trips.max().map(|us| format!(", response time {}", time(us)));
         for session in sessions {
-            out += &format!("{device}: {session}{}\n", slowest.as_deref().unwrap_or_default());
+            *out.in_colour(None) +=
+                &format!("{device}: {session}{}\n", slowest.as_deref().unwrap_or_default());
         }
         let concerns: BTreeSet<&str> =
             of_device().flat_map(|l| &l.concerns).map(|c| c.as_str()).collect();
-        concerns.iter().for_each(|concern| out += &format!("  ! {device}: {concern}\n"));
+        concerns.iter().for_each(|concern| {
+            *out.in_colour(Colour::Red) += &format!("  ! {device}: {concern}\n")
+        });
     }
-    out += "\n";
+    out.push_str("\n");
     for Unasked { node, why } in unasked {
-        out += &format!("  ! could not query {node}: {why}\n");
+        *out.in_colour(Colour::Red) += &format!("  ! could not query {node}: {why}\n");
     }
     let others = reach.others();
     // Also show failures that are not yet critical because enough other nodes can fence.
     let quiet = reach.covers.iter().filter(|cover| cover.trouble(others).is_none());
     for cover in quiet.filter(|cover| !cover.failures.is_empty()) {
-        out += &format!("  ! {}\n", cover.reasons());
+        *out.in_colour(Colour::Red) += &format!("  ! {}\n", cover.reasons());
     }
-    reach.troubles.iter().for_each(|trouble| out += &format!("  ! {trouble}\n"));
-    out + &reach.verdict + ".\n"
+    reach
+        .troubles
+        .iter()
+        .for_each(|trouble| *out.in_colour(Colour::Red) += &format!("  ! {trouble}\n"));
+    out.push_str(&format!("{}.\n", reach.verdict));
+    out
 }
 
 /// One row per device and target, and one column per testing node.
@@ -242,7 +250,7 @@ mod tests {
                       fence-n2  n2   on, 12 ms  NO        n/a (self)\n";
         assert_eq!(table(&looks), wanted);
         let reach = Reach { looks, verdict: "n2 can be fenced".into(), ..Reach::default() };
-        let said = text(&Found { reach, unasked: Vec::new() });
+        let said = text(&Found { reach, unasked: Vec::new() }).into_plain();
         let below = "fence-n2: cipher suite 17, operator, response time 400 µs\n  \
                      ! fence-n2: it has a hole\n\nn2 can be fenced.\n";
         assert_eq!(said, wanted.to_owned() + below);

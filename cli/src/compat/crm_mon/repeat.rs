@@ -83,7 +83,7 @@ pub fn run(args: &Args, show: &dyn Fn() -> Result<(String, u8), Failure>) -> Out
             if let Some(agent) = args.value("agent") {
                 tell(agent, args.value("recipient").unwrap_or_default(), &mut seen);
             }
-        } else if crate::output::screen(&text, |_| None).is_err() {
+        } else if crate::output::screen(&text.clone().into()).is_err() {
             return Ok(());
         }
         std::thread::sleep(interval.max(Duration::from_secs(1)));

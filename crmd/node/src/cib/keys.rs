@@ -26,7 +26,9 @@ pub fn action_key(action: &Action) -> Option<Text> {
         }
         Task::Fence { target, action, .. } => format!("fence {target} ({})", action.as_str()),
         Task::ClearFailures { resource, .. } => format!("clear failures of {resource}{node}"),
-        Task::Shutdown => format!("shut down{}", node.trim_start_matches(" on")),
+        Task::Shutdown => {
+            format!("shut down {}", action.node.as_ref().map_or("", |it| it.as_str()))
+        }
         Task::DeleteHistory { resource, .. } => format!("delete the history of {resource}{node}"),
         Task::Maintenance { on } => format!("maintenance {on}{node}"),
         Task::LiftShutdownLock { resource } => format!("unlock {resource}{node}"),

@@ -1,19 +1,19 @@
 //! Two text fields of [`super::Reason`] encode several cases. Their type and format are part of the Rust and JSON
-//! interfaces, so they are encoded and decoded here and nowhere else.
+//! interfaces, so they are encoded here, and decoded in `compat`.
 
 use rota_cib::Text;
 use smol_str::format_smolstr;
 
 /// The `by` of `Reason::Unmanaged`.
 #[derive(Clone, Copy)]
-pub(super) enum UnmanagedBy<'a> {
+pub(crate) enum UnmanagedBy<'a> {
     ClusterMaintenance,
     NodeMaintenance(&'a str),
     UnreachableNode(&'a str),
     Resource(&'a str),
 }
 
-impl<'a> UnmanagedBy<'a> {
+impl UnmanagedBy<'_> {
     pub fn encode(self) -> Text {
         match self {
             Self::ClusterMaintenance => "maintenance-mode".into(),
@@ -22,33 +22,20 @@ impl<'a> UnmanagedBy<'a> {
             Self::Resource(id) => id.into(),
         }
     }
-
-    pub fn decode(field: &'a str) -> Self {
-        match field.split_once(' ') {
-            Some(("node", node)) => Self::NodeMaintenance(node),
-            Some(("unreachable", node)) => Self::UnreachableNode(node),
-            _ if field == "maintenance-mode" => Self::ClusterMaintenance,
-            _ => Self::Resource(field),
-        }
-    }
 }
 
 /// The `constraint` of `Reason::WantedBy`.
 #[derive(Clone, Copy)]
-pub(super) enum ColocationSource<'a> {
+pub(crate) enum ColocationSource<'a> {
     Group(&'a str),
     Constraint(&'a str),
 }
 
-impl<'a> ColocationSource<'a> {
+impl ColocationSource<'_> {
     pub fn encode(self) -> Text {
         match self {
             Self::Group(id) => format_smolstr!("group {id}"),
             Self::Constraint(id) => id.into(),
         }
-    }
-
-    pub fn decode(field: &'a str) -> Self {
-        field.strip_prefix("group ").map_or(Self::Constraint(field), Self::Group)
     }
 }

@@ -11,7 +11,7 @@ mod blocked;
 mod cause;
 mod compare;
 mod definition;
-mod encoding;
+pub(crate) mod encoding;
 mod explained;
 mod facts;
 mod failure;

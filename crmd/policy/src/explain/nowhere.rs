@@ -18,9 +18,10 @@ pub(super) fn no_node(world: &Assignment<'_>, rid: Rid) -> Reason {
         let facts = facts::of(world, rid, nid);
         let against = |f: &&Fact| f.score.is_some_and(|s| s < 0);
         let fact = facts.iter().find(|f| facts::bars(f)).or_else(|| facts.iter().find(against))?;
-        match fact.text.starts_with(node.name.as_str()) {
-            true => Some(fact.text.as_str().into()),
-            false => Some(format_smolstr!("{}: {}", node.name, fact.text)),
+        match fact.reason {
+            // Its text names the node.
+            Reason::Node { .. } => Some(fact.text.as_str().into()),
+            _ => Some(format_smolstr!("{}: {}", node.name, fact.text)),
         }
     };
     Reason::NoNode { nodes: world.nodes.ids().filter_map(told).collect() }

@@ -49,18 +49,12 @@ pub(super) fn spared(
 /// Whether the system refused to execute the agent. This is a failure of the cluster manager rather than the service,
 /// and would recur on every node.
 ///
-/// Such a stop is recorded as "not installed". Older versions recorded the system's error text (`os error 7`).
+/// Such a stop is recorded as "not installed". Earlier releases recorded only the system's error text.
 fn was_not_executed(op: &OperationRecord) -> bool {
-    // ENOENT, E2BIG, EAGAIN, ENOMEM, EACCES, ENFILE, EMFILE, ETXTBSY
-    const REFUSED: [u32; 8] = [2, 7, 11, 12, 13, 23, 24, 26];
     // This includes a package that was removed while its service was running.
-    if op.op_status == status::NOT_INSTALLED {
-        return true;
-    }
-    let said = op.exit_reason.as_deref().unwrap_or_default();
-    let number = said.rsplit_once("(os error ").and_then(|(_, rest)| rest.strip_suffix(')'));
-    op.op_status == status::ERROR
-        && number.and_then(|n| n.parse().ok()).is_some_and(|n: u32| REFUSED.contains(&n))
+    op.op_status == status::NOT_INSTALLED
+        || op.op_status == status::ERROR
+            && op.exit_reason.as_deref().is_some_and(crate::compat::reports_exec_failure)
 }
 
 /// The configured `on-fail` of an operation, or its default.
