@@ -129,15 +129,7 @@ impl Effects {
             Effect::RunDevice(order) => self.devices.run(*order),
             Effect::CancelDevice(attempt) => self.devices.cancel(attempt),
             Effect::RollCall { race, rival, devices } => self.arp_check.run(race, rival, &devices),
-            Effect::Tell { request, told } => {
-                if let Some(answer) = clients.remove(&request) {
-                    // The client may have disconnected.
-                    let _ = answer.send(match told {
-                        Told::Refused(message) => Err(Refusal::from_text(message)),
-                        reply => Ok(reply),
-                    });
-                }
-            }
+            Effect::Tell { request, told } => send_reply(clients.remove(&request), told),
             Effect::Roster(members) => self.set_members(&members, state),
             Effect::Keys(change) => self.rotate_keys(change),
             Effect::TryLinks(trial) => {
@@ -243,4 +235,13 @@ impl Effects {
             }
         });
     }
+}
+
+fn send_reply(client: Option<oneshot::Sender<NodeReply>>, reply: Told) {
+    let Some(client) = client else { return };
+    // The client may have disconnected.
+    let _ = client.send(match reply {
+        Told::Refused(message) => Err(Refusal::from_text(message)),
+        reply => Ok(reply),
+    });
 }

@@ -9,6 +9,7 @@ use rota_replica::{LogStore, Members};
 
 use crate::controller::Controller;
 use crate::event::{Effect, Now, Told};
+pub use crate::legacy::local;
 use crate::node::{Error, Node};
 use crate::state::ClusterState;
 

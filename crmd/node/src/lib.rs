@@ -44,6 +44,7 @@ mod watchdogs;
 
 use rota_protocol as protocol;
 
+pub use compat::local;
 pub use consensus::consistency;
 pub use consensus::stall::CommitStall;
 pub use event::logged::{Logged, PlanTold};
@@ -52,7 +53,6 @@ pub use event::{
     RunId, Shown, Told,
 };
 pub use fencing::configured as fences;
-pub use legacy::local;
 pub use membership::following;
 pub use node::{Config, Error, Node};
 pub use planner::{PlanJob, PlanMade, unreachable};
