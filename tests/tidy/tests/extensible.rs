@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use syn::{Attribute, Fields, Item, UseTree, Visibility};
 
-use crate::source::{rust_files, top};
+use crate::source::{Alias, compat_sources, rust_files, top};
 
 /// A `pub` type that its users could construct or match exhaustively.
 struct Exhaustive {
@@ -117,12 +117,14 @@ impl Library {
     }
 
     /// The exported exhaustive types that have no pattern in `released` under any of their names.
-    fn violations(&self, released: &str) -> Vec<String> {
+    fn violations(&self, released: &str, aliases: &[Alias]) -> Vec<String> {
         let is_exported =
             |it: &&Exhaustive| it.is_in_public_module || self.is_reexported(&it.module, &it.name);
         let is_new = |it: &&Exhaustive| {
             let reexports = self.reexports.iter().filter(|reexport| reexport.name == it.name);
-            let mut names = reexports.map(|reexport| &reexport.alias).chain([&it.name]);
+            let old_names = aliases.iter().filter(|old| old.name == it.name).map(|old| &old.alias);
+            let mut names =
+                reexports.map(|reexport| &reexport.alias).chain(old_names).chain([&it.name]);
             !names.any(|name| released.contains(&format!("::{name}{}", it.pattern)))
         };
         self.exhaustive
@@ -140,11 +142,12 @@ fn new_exported_types_are_extensible() {
     let generated: String = generated.iter().map(|it| fs::read_to_string(it).unwrap()).collect();
     let released: String =
         generated.lines().filter_map(|it| it.get(..it.find("=>")? + 2)).collect();
+    let aliases: Vec<Alias> = compat_sources().into_iter().flat_map(|file| file.aliases).collect();
     let mut found = Vec::new();
     for root in rust_files(&top()).iter().filter(|file| file.ends_with("src/lib.rs")) {
         let mut library = Library::default();
         library.read(items_of(root).unwrap(), root.parent().unwrap(), true);
-        let names = library.violations(&released).into_iter();
+        let names = library.violations(&released, &aliases).into_iter();
         found.extend(names.map(|name| format!("{}: {name}", root.display())));
     }
     assert!(
@@ -171,6 +174,6 @@ fn the_rule_reports_only_types_that_are_new_exported_and_exhaustive() {
         pub use private::{Reexported, Renamed as Old, inner};";
     let mut library = Library::default();
     library.read(syn::parse_file(source).unwrap().items, Path::new("src"), true);
-    let found = library.violations("x::Released::A => x::Old { a } =>");
+    let found = library.violations("x::Released::A => x::Old { a } =>", &[]);
     assert_eq!(found, ["Plain", "ClosedVariant", "Reexported", "Nested"]);
 }

@@ -9,5 +9,6 @@ mod layers;
 mod layout;
 mod links;
 mod manual;
+mod old_names;
 mod source;
 mod tree;

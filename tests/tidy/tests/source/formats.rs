@@ -13,7 +13,8 @@ pub fn of(item: &Item) -> Vec<String> {
         Item::Enum(it) if is_read(&it.attrs) => {
             let mut all = lines(&it.ident.to_string(), &it.attrs, &Fields::Unit);
             for one in &it.variants {
-                all.extend(lines(&format!("{}::{}", it.ident, one.ident), &one.attrs, &one.fields));
+                let name = serialized_name(&one.attrs).unwrap_or_else(|| one.ident.to_string());
+                all.extend(lines(&format!("{}::{name}", it.ident), &one.attrs, &one.fields));
             }
             all
         }
@@ -25,13 +26,26 @@ fn lines(name: &str, attributes: &[Attribute], fields: &Fields) -> Vec<String> {
     let mut lines = vec![format!("{name}{}", said(attributes, "serde"))];
     for (place, field) in fields.iter().enumerate() {
         let own = field.ident.as_ref().map_or(place.to_string(), ToString::to_string);
+        let own = serialized_name(&field.attrs).unwrap_or(own);
         lines.push(format!("{name}.{own}: {}{}", text(&field.ty), said(&field.attrs, "serde")));
     }
     lines
 }
 
+/// The value of an attribute `#[serde(rename = "...")]`. It is listed in place of the Rust name.
+fn serialized_name(attributes: &[Attribute]) -> Option<String> {
+    attributes.iter().find_map(rename_value)
+}
+
+fn rename_value(attribute: &Attribute) -> Option<String> {
+    let meta = attribute.path().is_ident("serde").then(|| text(&attribute.meta))?;
+    let value = meta.strip_prefix("serde(rename = \"")?.strip_suffix("\")")?;
+    (!value.contains('"')).then(|| value.to_owned())
+}
+
 fn said(attributes: &[Attribute], to: &str) -> String {
-    let meant = attributes.iter().filter(|one| one.path().is_ident(to));
+    let meant =
+        attributes.iter().filter(|one| one.path().is_ident(to) && rename_value(one).is_none());
     meant.map(|one| format!("  {}", text(&one.meta))).collect()
 }
 

@@ -17,8 +17,28 @@ pub struct Source {
     pub functions: Vec<(String, usize)>,
     /// Everything it names, as far as it is written out.
     pub paths: Vec<String>,
+    /// Its renaming imports.
+    pub aliases: Vec<Alias>,
     /// Its types that are read from bytes: a line for each, and for each of their variants and fields.
     pub formats: Vec<String>,
+}
+
+/// `use prefix::name as alias`.
+pub struct Alias {
+    /// The path before the name, including the last `::`.
+    pub prefix: String,
+    pub name: String,
+    pub alias: String,
+}
+
+/// The `compat` modules of all crates.
+pub fn compat_sources() -> Vec<Source> {
+    rust_files(&top()).iter().filter(|file| is_compat(file)).map(|file| source(file)).collect()
+}
+
+/// Whether a file belongs to a crate's `compat` module.
+pub fn is_compat(file: &Path) -> bool {
+    file.with_extension("").ancestors().any(|path| path.ends_with("src/compat"))
 }
 
 /// The project's top directory.
@@ -77,7 +97,11 @@ impl Source {
                 self.use_tree(&format!("{before}{}::", path.ident), &path.tree);
             }
             syn::UseTree::Name(name) => self.paths.push(format!("{before}{}", name.ident)),
-            syn::UseTree::Rename(name) => self.paths.push(format!("{before}{}", name.ident)),
+            syn::UseTree::Rename(import) => {
+                self.paths.push(format!("{before}{}", import.ident));
+                let (name, alias) = (import.ident.to_string(), import.rename.to_string());
+                self.aliases.push(Alias { prefix: before.to_owned(), name, alias });
+            }
             syn::UseTree::Glob(_) => self.paths.push(before.trim_end_matches(':').to_owned()),
             syn::UseTree::Group(group) => {
                 group.items.iter().for_each(|tree| self.use_tree(before, tree));
