@@ -1,6 +1,6 @@
 //! Tests of membership choice and grace periods.
 
-use rota_ids::{BootId, Machine, StartId};
+use rota_ids::{BootId, Machine, NodeName, StartId};
 
 use super::*;
 use crate::limits::HEARS_AGAIN;
