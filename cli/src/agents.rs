@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use rota_fencing_devices::metadata::{is_trusted, unfences};
-use rota_fencing_devices::{Kind, Params, Registry};
+use rota_fencing_devices::{ParameterType, Params, Registry};
 use rota_runner::metadata::Metadata;
 
 use crate::edit::{Action, AgentInfo, AgentMetadata, AgentSpec, Parameter};
@@ -13,32 +13,32 @@ use crate::edit::{Action, AgentInfo, AgentMetadata, AgentSpec, Parameter};
 /// Agents below `OCF_ROOT` and the fence agents of the host.
 pub struct HostAgents {
     /// The OCF `resource.d` directory. Resolved lazily, because most commands need no agent.
-    ocf: OnceCell<PathBuf>,
-    root: PathBuf,
+    ocf_dir: OnceCell<PathBuf>,
+    fs_root: PathBuf,
 }
 
 impl Default for HostAgents {
     fn default() -> Self {
-        Self { ocf: OnceCell::new(), root: "/".into() }
+        Self { ocf_dir: OnceCell::new(), fs_root: "/".into() }
     }
 }
 
 impl HostAgents {
-    fn ocf(&self) -> &Path {
-        self.ocf.get_or_init(|| ocf_root().join("resource.d"))
+    fn ocf_dir(&self) -> &Path {
+        self.ocf_dir.get_or_init(|| ocf_root().join("resource.d"))
     }
 }
 
 /// The OCF root: `OCF_ROOT`, else the daemon's setting, else the default.
 pub fn ocf_root() -> PathBuf {
-    let of_daemon = || crate::host::directory(None).settings().ok()?.ocf_root;
+    let from_settings = || crate::host::config_directory(None).settings().ok()?.ocf_root;
     let set = std::env::var_os("OCF_ROOT").map(PathBuf::from);
-    set.or_else(of_daemon).unwrap_or_else(|| "/usr/lib/ocf".into())
+    set.or_else(from_settings).unwrap_or_else(|| "/usr/lib/ocf".into())
 }
 
 impl AgentMetadata for HostAgents {
     fn is_program(&self, path: &str) -> bool {
-        is_program(Path::new(path))
+        is_executable(Path::new(path))
     }
 
     fn all(&self, class: &str) -> Vec<AgentSpec> {
@@ -48,20 +48,20 @@ impl AgentMetadata for HostAgents {
             agent,
         };
         let mut found: Vec<AgentSpec> = match class {
-            "ocf" => names(self.ocf())
+            "ocf" => list_entries(self.ocf_dir())
                 .iter()
                 .flat_map(|provider| {
-                    let agents = programs(&self.ocf().join(provider)).into_iter();
+                    let agents = list_executables(&self.ocf_dir().join(provider)).into_iter();
                     agents.map(|agent| spec(Some(provider), agent)).collect::<Vec<_>>()
                 })
                 .collect(),
-            "lsb" => programs(&self.root.join("etc/init.d"))
+            "lsb" => list_executables(&self.fs_root.join("etc/init.d"))
                 .into_iter()
                 .map(|agent| spec(None, agent))
                 .collect(),
             "systemd" => UNIT_DIRECTORIES
                 .iter()
-                .flat_map(|directory| names(&self.root.join(directory)))
+                .flat_map(|directory| list_entries(&self.fs_root.join(directory)))
                 .filter_map(|unit| Some(unit.strip_suffix(".service")?.to_owned()))
                 // A template unit cannot be started, only its instances.
                 .filter(|unit| !unit.ends_with('@'))
@@ -82,16 +82,16 @@ impl AgentMetadata for HostAgents {
     fn objection(&self, agent: &AgentSpec, parameters: &[(&str, &str)]) -> Option<String> {
         match (agent.class.as_str(), &agent.provider) {
             ("ocf", Some(provider)) => {
-                let program = self.ocf().join(provider).join(&agent.agent);
-                ocf_objection(&program, parameters)
+                let program = self.ocf_dir().join(provider).join(&agent.agent);
+                ocf_validation_error(&program, parameters)
             }
-            ("stonith", _) => fence_objection(&agent.agent, parameters),
+            ("stonith", _) => fence_validation_error(&agent.agent, parameters),
             _ => None,
         }
     }
 
     fn find(&self, agent: &str) -> Vec<AgentSpec> {
-        let Ok(providers) = std::fs::read_dir(self.ocf()) else { return Vec::new() };
+        let Ok(providers) = std::fs::read_dir(self.ocf_dir()) else { return Vec::new() };
         let mut found: Vec<AgentSpec> = providers
             .flatten()
             .filter(|provider| provider.path().join(agent).is_file())
@@ -108,37 +108,41 @@ impl AgentMetadata for HostAgents {
     fn describe(&self, agent: &AgentSpec) -> Option<AgentInfo> {
         match (agent.class.as_str(), &agent.provider) {
             ("ocf", Some(provider)) if provider == "pacemaker" && agent.agent == "remote" => {
-                Some(crate::edit::connection_agent())
+                Some(crate::edit::remote_agent_metadata())
             }
-            ("ocf", Some(provider)) => ocf(&self.ocf().join(provider).join(&agent.agent)),
-            ("stonith", _) => fence_agent(&agent.agent),
+            ("ocf", Some(provider)) => {
+                load_ocf_metadata(&self.ocf_dir().join(provider).join(&agent.agent))
+            }
+            ("stonith", _) => load_fence_metadata(&agent.agent),
             // Like the runner, prefer a systemd unit to an init script.
-            ("systemd" | "service", None) if self.has_unit(&agent.agent) => {
-                Some(AgentInfo { at_boot: self.unit_at_boot(&agent.agent), ..unit() })
-            }
-            ("lsb" | "service", None) if self.has_script(&agent.agent) => {
-                Some(AgentInfo { at_boot: self.script_at_boot(&agent.agent), ..script() })
-            }
+            ("systemd" | "service", None) if self.has_unit(&agent.agent) => Some(AgentInfo {
+                at_boot: self.unit_disable_command(&agent.agent),
+                ..systemd_metadata()
+            }),
+            ("lsb" | "service", None) if self.has_script(&agent.agent) => Some(AgentInfo {
+                at_boot: self.script_disable_command(&agent.agent),
+                ..lsb_metadata()
+            }),
             _ => None,
         }
     }
 }
 
 /// The non-hidden entries of a directory; empty if it cannot be read.
-fn names(directory: &Path) -> Vec<String> {
+fn list_entries(directory: &Path) -> Vec<String> {
     let entries = std::fs::read_dir(directory).into_iter().flatten().flatten();
     let names = entries.map(|entry| entry.file_name().to_string_lossy().into_owned());
     names.filter(|name| !name.starts_with('.')).collect()
 }
 
 /// The executables in a directory.
-fn programs(directory: &Path) -> Vec<String> {
-    let mut names = names(directory);
-    names.retain(|name| is_program(&directory.join(name)));
+fn list_executables(directory: &Path) -> Vec<String> {
+    let mut names = list_entries(directory);
+    names.retain(|name| is_executable(&directory.join(name)));
     names
 }
 
-fn is_program(path: &Path) -> bool {
+fn is_executable(path: &Path) -> bool {
     use std::os::unix::fs::PermissionsExt as _;
     let found = std::fs::metadata(path);
     found.is_ok_and(|found| found.is_file() && found.permissions().mode() & 0o111 != 0)
@@ -159,16 +163,18 @@ fn unit_file(name: &str) -> String {
 }
 
 impl HostAgents {
-    /// Whether a subdirectory of `etc` whose name ends in one of `ends` has an entry that matches `is_it`.
-    fn has_link(&self, etc: &str, ends: &[&str], is_it: impl Fn(&str) -> bool) -> bool {
-        let etc = self.root.join(etc);
-        let mut directories = names(&etc);
-        directories.retain(|name| ends.iter().any(|end| name.ends_with(end)));
-        directories.iter().any(|name| names(&etc.join(name)).iter().any(|link| is_it(link)))
+    /// Whether a subdirectory of `etc` whose name ends in one of `suffixes` has an entry that matches `is_match`.
+    fn has_link(&self, etc: &str, suffixes: &[&str], is_match: impl Fn(&str) -> bool) -> bool {
+        let etc = self.fs_root.join(etc);
+        let mut directories = list_entries(&etc);
+        directories.retain(|name| suffixes.iter().any(|end| name.ends_with(end)));
+        directories
+            .iter()
+            .any(|name| list_entries(&etc.join(name)).iter().any(|link| is_match(link)))
     }
 
     /// The command that disables a unit, if it is enabled at boot (systemd.unit(5)).
-    fn unit_at_boot(&self, name: &str) -> Option<String> {
+    fn unit_disable_command(&self, name: &str) -> Option<String> {
         let file = unit_file(name);
         let is_enabled =
             self.has_link("etc/systemd/system", &[".wants", ".requires"], |link| link == file);
@@ -176,10 +182,10 @@ impl HostAgents {
     }
 
     /// The command that disables an init script, if it has a start link (`S`, two digits and its name).
-    fn script_at_boot(&self, name: &str) -> Option<String> {
+    fn script_disable_command(&self, name: &str) -> Option<String> {
         let levels = ["rc2.d", "rc3.d", "rc4.d", "rc5.d"];
-        let is_it = |link: &str| link.starts_with('S') && link.get(3..) == Some(name);
-        self.has_link("etc", &levels, is_it).then(|| format!("update-rc.d {name} disable"))
+        let is_match = |link: &str| link.starts_with('S') && link.get(3..) == Some(name);
+        self.has_link("etc", &levels, is_match).then(|| format!("update-rc.d {name} disable"))
     }
 
     fn has_unit(&self, name: &str) -> bool {
@@ -191,32 +197,32 @@ impl HostAgents {
         });
         let is_bare = file.rsplit_once('.').is_some_and(|(name, _)| name.ends_with('@'));
         let is_safe = !name.is_empty() && !name.contains('/') && !is_bare;
-        let is_there = |directory: &&str| {
-            let directory = self.root.join(directory);
+        let has_file = |directory: &&str| {
+            let directory = self.fs_root.join(directory);
             let files = [Some(&file), template.as_ref()].into_iter().flatten();
             files.map(|file| directory.join(file)).any(|path| path.exists())
         };
-        is_safe && UNIT_DIRECTORIES.iter().any(is_there)
+        is_safe && UNIT_DIRECTORIES.iter().any(has_file)
     }
 
     fn has_script(&self, name: &str) -> bool {
         let is_safe = !name.is_empty() && !name.contains('/');
-        is_safe && is_program(&self.root.join("etc/init.d").join(name))
+        is_safe && is_executable(&self.fs_root.join("etc/init.d").join(name))
     }
 }
 
 /// Pacemaker's defaults for systemd units, which have no metadata.
-fn unit() -> AgentInfo {
-    with_times("A systemd unit", "100s", "60s")
+fn systemd_metadata() -> AgentInfo {
+    default_metadata("A systemd unit", "100s", "60s")
 }
 
 /// Pacemaker's defaults for init scripts.
-fn script() -> AgentInfo {
-    with_times("An LSB init script", "15s", "15s")
+fn lsb_metadata() -> AgentInfo {
+    default_metadata("An LSB init script", "15s", "15s")
 }
 
-fn with_times(summary: &str, timeout: &str, interval: &str) -> AgentInfo {
-    let own = |name: &str, attributes: &[(&str, &str)]| Action {
+fn default_metadata(summary: &str, timeout: &str, interval: &str) -> AgentInfo {
+    let make_action = |name: &str, attributes: &[(&str, &str)]| Action {
         name: name.to_owned(),
         attributes: attributes
             .iter()
@@ -224,9 +230,9 @@ fn with_times(summary: &str, timeout: &str, interval: &str) -> AgentInfo {
             .collect(),
     };
     let actions = vec![
-        own("start", &[("timeout", timeout)]),
-        own("stop", &[("timeout", timeout)]),
-        own("monitor", &[("timeout", timeout), ("interval", interval)]),
+        make_action("start", &[("timeout", timeout)]),
+        make_action("stop", &[("timeout", timeout)]),
+        make_action("monitor", &[("timeout", timeout), ("interval", interval)]),
     ];
     AgentInfo { summary: summary.to_owned(), actions, ..AgentInfo::default() }
 }
@@ -244,28 +250,28 @@ fn ocf_command(program: &Path, action: &str) -> Command {
 }
 
 /// The prefix of an agent's exit reason (OCF 1.1).
-const EXIT_REASON: &str = "ocf-exit-reason:";
+const EXIT_REASON_PREFIX: &str = "ocf-exit-reason:";
 
-fn ocf_objection(program: &Path, parameters: &[(&str, &str)]) -> Option<String> {
+fn ocf_validation_error(program: &Path, parameters: &[(&str, &str)]) -> Option<String> {
     let parameters = parameters.iter().map(|(name, value)| (format!("OCF_RESKEY_{name}"), value));
-    let said = ocf_command(program, "validate-all")
+    let output = ocf_command(program, "validate-all")
         .env("OCF_RESOURCE_INSTANCE", "new")
         .envs(parameters)
         .output();
-    let said = match said {
-        Ok(said) if said.status.success() => return None,
-        Ok(said) => said,
+    let output = match output {
+        Ok(output) if output.status.success() => return None,
+        Ok(output) => output,
         Err(error) => return Some(error.to_string()),
     };
-    let text = String::from_utf8_lossy(&said.stderr);
-    let reason = text.lines().rev().find_map(|line| line.strip_prefix(EXIT_REASON));
+    let text = String::from_utf8_lossy(&output.stderr);
+    let reason = text.lines().rev().find_map(|line| line.strip_prefix(EXIT_REASON_PREFIX));
     let last = reason.or_else(|| text.lines().last()).unwrap_or_default().trim();
-    let code = said.status.code().unwrap_or_default();
+    let code = output.status.code().unwrap_or_default();
     Some(format!("{last} (exit code {code})").trim().to_owned())
 }
 
-fn fence_objection(agent: &str, parameters: &[(&str, &str)]) -> Option<String> {
-    let runtime = crate::host::runtime::here().ok()?;
+fn fence_validation_error(agent: &str, parameters: &[(&str, &str)]) -> Option<String> {
+    let runtime = crate::host::runtime::current_thread_runtime().ok()?;
     let mut given = Params::default();
     parameters.iter().for_each(|(name, value)| given.set(name, value));
     let found = runtime.block_on(Registry::default().validate(agent, &given));
@@ -278,16 +284,16 @@ fn fence_objection(agent: &str, parameters: &[(&str, &str)]) -> Option<String> {
     }
 }
 
-fn ocf(program: &Path) -> Option<AgentInfo> {
-    let said = ocf_command(program, "meta-data").stderr(Stdio::null()).output().ok()?;
-    let metadata = Metadata::parse(&String::from_utf8_lossy(&said.stdout)).ok()?;
+fn load_ocf_metadata(program: &Path) -> Option<AgentInfo> {
+    let output = ocf_command(program, "meta-data").stderr(Stdio::null()).output().ok()?;
+    let metadata = Metadata::parse(&String::from_utf8_lossy(&output.stdout)).ok()?;
     let parameters = metadata
         .parameters
         .into_iter()
         .map(|p| Parameter {
             name: p.name,
             required: p.required,
-            choices: if p.kind == "boolean" { booleans() } else { p.choices },
+            choices: if p.kind == "boolean" { boolean_choices() } else { p.choices },
             is_deprecated: p.deprecated.is_some(),
             same_as: p.deprecated.and_then(|newer| newer.into_iter().next()),
             default: p.default,
@@ -295,16 +301,16 @@ fn ocf(program: &Path) -> Option<AgentInfo> {
             kind: None,
         })
         .collect();
-    let actions = metadata.actions.into_iter().map(action).collect();
+    let actions = metadata.actions.into_iter().map(convert_action).collect();
     let (summary, description) = (metadata.shortdesc, metadata.longdesc);
     Some(AgentInfo { summary, description, parameters, actions, ..AgentInfo::default() })
 }
 
-fn booleans() -> Vec<String> {
+fn boolean_choices() -> Vec<String> {
     vec!["true".to_owned(), "false".to_owned()]
 }
 
-fn action(spec: rota_runner::metadata::ActionSpec) -> Action {
+fn convert_action(spec: rota_runner::metadata::ActionSpec) -> Action {
     let seconds = |time: std::time::Duration| format!("{}s", time.as_secs());
     let attributes = [
         ("timeout", spec.timeout.map(seconds)),
@@ -319,8 +325,8 @@ fn action(spec: rota_runner::metadata::ActionSpec) -> Action {
     Action { name: spec.name, attributes }
 }
 
-fn fence_agent(name: &str) -> Option<AgentInfo> {
-    let runtime = crate::host::runtime::here().ok()?;
+fn load_fence_metadata(name: &str) -> Option<AgentInfo> {
+    let runtime = crate::host::runtime::current_thread_runtime().ok()?;
     let metadata = runtime.block_on(Registry::default().agent_metadata(name)).ok()?;
     let parameters = metadata
         .parameters
@@ -333,11 +339,13 @@ fn fence_agent(name: &str) -> Option<AgentInfo> {
             same_as: p.obsoletes.clone(),
             default: p.default.clone(),
             meaning: p.shortdesc.clone(),
-            kind: Some(Kind::from_parameter(p)),
-            choices: match Kind::from_parameter(p) {
-                Kind::Boolean => booleans(),
-                Kind::Select(choices) => choices.iter().map(ToString::to_string).collect(),
-                Kind::String | Kind::Integer | Kind::Second => Vec::new(),
+            kind: Some(ParameterType::from_parameter(p)),
+            choices: match ParameterType::from_parameter(p) {
+                ParameterType::Boolean => boolean_choices(),
+                ParameterType::Select(choices) => choices.iter().map(ToString::to_string).collect(),
+                ParameterType::String | ParameterType::Integer | ParameterType::Second => {
+                    Vec::new()
+                }
             },
             is_deprecated: p.deprecated.is_some(),
         })
@@ -367,7 +375,8 @@ mod tests {
         }
         let run = std::fs::Permissions::from_mode(0o755);
         std::fs::set_permissions(scripts.join("haproxy"), run).expect("a program");
-        let agents = HostAgents { ocf: root.path().to_owned().into(), root: root.path().into() };
+        let agents =
+            HostAgents { ocf_dir: root.path().to_owned().into(), fs_root: root.path().into() };
         let start = |class: &str, agent: &str| {
             let (class, agent) = (class.to_owned(), agent.to_owned());
             let known = agents.describe(&AgentSpec { class, provider: None, agent })?;
@@ -406,11 +415,15 @@ mod tests {
         symlink("/lib/systemd/system/web.service", wants.join("web.service")).expect("a link");
         symlink("../init.d/haproxy", level.join("S01haproxy")).expect("a link");
         symlink("../init.d/redis", level.join("K01redis")).expect("a link");
-        let agents = HostAgents { ocf: root.path().to_owned().into(), root: root.path().into() };
-        assert_eq!(agents.unit_at_boot("web").as_deref(), Some("systemctl disable web.service"));
-        assert_eq!(agents.unit_at_boot("db@main"), None);
-        let script = agents.script_at_boot("haproxy");
+        let agents =
+            HostAgents { ocf_dir: root.path().to_owned().into(), fs_root: root.path().into() };
+        assert_eq!(
+            agents.unit_disable_command("web").as_deref(),
+            Some("systemctl disable web.service")
+        );
+        assert_eq!(agents.unit_disable_command("db@main"), None);
+        let script = agents.script_disable_command("haproxy");
         assert_eq!(script.as_deref(), Some("update-rc.d haproxy disable"));
-        assert_eq!(agents.script_at_boot("redis"), None);
+        assert_eq!(agents.script_disable_command("redis"), None);
     }
 }

@@ -1,12 +1,12 @@
 //! The `rota` command line and the Pacemaker-compatible tools.
 //!
 //! The library exists for the program and its tests, and is not a stable API. Each module imports only modules that
-//! are declared above it; `tests/layers.rs` checks that.
+//! are declared above it; `tests/module_layers.rs` checks that.
 
 #[macro_use]
 mod output;
 
-mod emulated;
+mod emulated_versions;
 pub mod error;
 
 pub mod args;
@@ -15,16 +15,18 @@ mod host;
 mod client;
 mod document;
 pub mod edit;
-mod view;
+mod status_view;
 
 mod agents;
 mod report;
 pub mod transaction;
 
-mod compat;
+mod crm_tools;
 
 pub mod commands;
 mod sandbox;
 mod tui;
 
 pub mod app;
+
+mod compat;

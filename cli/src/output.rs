@@ -12,30 +12,30 @@ pub use rota_ids::shell::quote;
 
 /// Prints a line.
 macro_rules! out {
-    () => { $crate::output::line(format_args!("")) };
-    ($($arg:tt)*) => { $crate::output::line(format_args!($($arg)*)) };
+    () => { $crate::output::print_line(format_args!("")) };
+    ($($arg:tt)*) => { $crate::output::print_line(format_args!($($arg)*)) };
 }
 
 /// Prints without adding a newline.
 macro_rules! out_part {
-    ($($arg:tt)*) => { $crate::output::part(format_args!($($arg)*)) };
+    ($($arg:tt)*) => { $crate::output::print_fragment(format_args!($($arg)*)) };
 }
 
 static IS_MUTED: AtomicBool = AtomicBool::new(false);
 
 /// Discards text output, or stops doing so. A tool that answers in XML must print nothing else.
-pub fn mute(is_muted: bool) {
+pub fn set_muted(is_muted: bool) {
     IS_MUTED.store(is_muted, Ordering::Relaxed);
 }
 
 static WRITE_ERROR: OnceLock<std::io::Error> = OnceLock::new();
 
 /// Why the output is incomplete, if it is. `cibadmin -Q >FILE` must not succeed on a full disk.
-pub fn write_error() -> Option<&'static std::io::Error> {
+pub fn first_write_error() -> Option<&'static std::io::Error> {
     WRITE_ERROR.get()
 }
 
-fn print(text: &str) {
+fn write_stdout(text: &str) {
     if !IS_MUTED.load(Ordering::Relaxed)
         && let Err(error) = std::io::stdout().write_all(text.as_bytes())
         && error.kind() != std::io::ErrorKind::BrokenPipe
@@ -45,29 +45,29 @@ fn print(text: &str) {
 }
 
 /// See `out!`.
-pub fn line(text: Arguments<'_>) {
-    print(&shown(&format!("{text}\n")));
+pub fn print_line(text: Arguments<'_>) {
+    write_stdout(&escape_control_chars(&format!("{text}\n")));
 }
 
 /// See `out_part!`.
-pub fn part(text: Arguments<'_>) {
-    print(&shown(&text.to_string()));
+pub fn print_fragment(text: Arguments<'_>) {
+    write_stdout(&escape_control_chars(&text.to_string()));
 }
 
 /// Redraws the whole terminal with `text`.
 ///
 /// # Errors
 /// When the output is closed.
-pub fn screen(text: &StyledText) -> std::io::Result<()> {
+pub fn redraw_screen(text: &StyledText) -> std::io::Result<()> {
     let mut terminal = std::io::stdout().lock();
     // Move home and erase below, which avoids the flicker of a separate clear.
-    write!(terminal, "\u{1b}[H\u{1b}[J{}", painted(text))?;
+    write!(terminal, "\u{1b}[H\u{1b}[J{}", colourize(text))?;
     terminal.flush()
 }
 
 /// Prints lines, in colour on a terminal unless `NO_COLOR` is set (<https://no-color.org>).
-pub fn lines(text: &StyledText) {
-    print(&painted(text));
+pub fn print_coloured(text: &StyledText) {
+    write_stdout(&colourize(text));
 }
 
 /// A highlight colour. The text always carries the same information.
@@ -125,18 +125,20 @@ impl std::fmt::Write for StyledText {
 }
 
 /// Whether colours are wanted.
-pub fn has_colours() -> bool {
+pub fn colours_enabled() -> bool {
     std::env::var_os("NO_COLOR").is_none_or(|set| set.is_empty())
 }
 
-fn painted(text: &StyledText) -> String {
-    if !has_colours() || !std::io::stdout().is_terminal() {
-        return shown(&text.plain).into_owned();
+fn colourize(text: &StyledText) -> String {
+    if !colours_enabled() || !std::io::stdout().is_terminal() {
+        return escape_control_chars(&text.plain).into_owned();
     }
-    text.styled_lines().map(|(line, colour)| in_colour(&shown(line), colour)).collect()
+    text.styled_lines()
+        .map(|(line, colour)| colour_line(&escape_control_chars(line), colour))
+        .collect()
 }
 
-fn in_colour(line: &str, colour: Option<Colour>) -> String {
+fn colour_line(line: &str, colour: Option<Colour>) -> String {
     let (text, end) = line.strip_suffix('\n').map_or((line, ""), |text| (text, "\n"));
     // ECMA-48, "select graphic rendition".
     match colour {
@@ -149,39 +151,40 @@ fn in_colour(line: &str, colour: Option<Colour>) -> String {
 
 /// Escapes control characters in JSON's notation, so that JSON keeps its value. XML and shell commands arrive
 /// escaped by their own writers.
-fn shown(text: &str) -> Cow<'_, str> {
+fn escape_control_chars(text: &str) -> Cow<'_, str> {
     // Without an early exit the loop is vectorised, which matters for megabytes of output.
     let is_plain = |byte: u8| matches!(byte, b' '..=b'~' | b'\n' | b'\t');
     if text.bytes().fold(true, |all, byte| all & is_plain(byte)) {
         return text.into();
     }
-    let is_odd = |c: &char| c.is_control() && !matches!(c, '\n' | '\t');
-    let mut shown = String::with_capacity(text.len());
+    let needs_escape = |c: &char| c.is_control() && !matches!(c, '\n' | '\t');
+    let mut escaped = String::with_capacity(text.len());
     for c in text.chars() {
-        match Some(c).filter(is_odd) {
-            Some(odd) => shown.push_str(&format!("\\u{:04x}", u32::from(odd))),
-            None => shown.push(c),
+        match Some(c).filter(needs_escape) {
+            Some(control) => escaped.push_str(&format!("\\u{:04x}", u32::from(control))),
+            None => escaped.push(c),
         }
     }
-    shown.into()
+    escaped.into()
 }
 
 /// Prints a text as whole lines, unless it is empty.
-pub fn say(text: &str) {
+pub fn print_block(text: &str) {
     if !text.is_empty() {
         out!("{}", text.trim_end());
     }
 }
 
 /// Prints a single value: verbatim for a script, escaped on a terminal.
-pub fn value(text: &str) {
-    let text = if std::io::stdout().is_terminal() { shown(text) } else { text.into() };
-    print(&format!("{text}\n"));
+pub fn print_value(text: &str) {
+    let text =
+        if std::io::stdout().is_terminal() { escape_control_chars(text) } else { text.into() };
+    write_stdout(&format!("{text}\n"));
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{Colour, StyledText, in_colour, shown};
+    use super::{Colour, StyledText, colour_line, escape_control_chars};
 
     #[test]
     fn a_colour_applies_to_one_line_whatever_the_text_says() {
@@ -193,13 +196,13 @@ mod tests {
 
     #[test]
     fn a_colour_ends_with_its_line() {
-        assert_eq!(in_colour("bad\n", Some(Colour::Red)), "\u{1b}[31mbad\u{1b}[0m\n");
-        assert_eq!(in_colour("good\n", None), "good\n");
+        assert_eq!(colour_line("bad\n", Some(Colour::Red)), "\u{1b}[31mbad\u{1b}[0m\n");
+        assert_eq!(colour_line("good\n", None), "good\n");
     }
 
     #[test]
     fn control_characters_are_escaped() {
-        let steered = "\u{1b}]0;gone\u{7}red\u{9b}2J\n\tok ä";
-        assert_eq!(shown(steered), "\\u001b]0;gone\\u0007red\\u009b2J\n\tok ä");
+        let hostile = "\u{1b}]0;gone\u{7}red\u{9b}2J\n\tok ä";
+        assert_eq!(escape_control_chars(hostile), "\\u001b]0;gone\\u0007red\\u009b2J\n\tok ä");
     }
 }

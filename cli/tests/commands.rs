@@ -1,28 +1,28 @@
 //! The command grammar, driven as the program drives it.
 
 mod agents;
-mod apart;
-mod book;
-mod complete;
-mod counting;
-mod empty;
-mod equivalence;
-mod everyday;
-mod excerpt;
-mod golden;
+mod cib_excerpts;
+mod command_export;
+mod command_reference;
+mod common_pcs_commands;
+mod completion;
+mod deletion;
+mod edit_equivalence;
+mod empty_selectors;
+mod fence_devices;
 mod grammar;
-mod idle;
-mod lost;
-mod meant;
-mod moved_role;
-mod parting;
-mod random;
-mod replay;
+mod ignored_options;
+mod lost_nodes;
+mod meta_precedence;
+mod pending_operations;
+mod promoted_moves;
+mod random_commands;
+mod recorded_pcs;
+mod resource_scope;
 mod stories;
-mod under_way;
 
 use rota_cli::app::{self, Invocation};
-use rota_cli::edit::{Context, Needs, Outcome, Request};
+use rota_cli::edit::{CibScope, Context, EditRequest, Outcome};
 use rota_cli::error::UserError;
 
 /// Parses a command line as the program does, and evaluates it if it is a command on the CIB.
@@ -34,16 +34,16 @@ pub fn run(args: &[String], context: &Context<'_>) -> Result<Outcome, UserError>
     }
 }
 
-fn needs(args: &[String]) -> Needs {
-    Request::parse(args).map_or(Needs::NoCluster, |request| request.needs())
+fn cib_needs(args: &[String]) -> CibScope {
+    EditRequest::parse(args).map_or(CibScope::NoCluster, |request| request.required_cib_scope())
 }
 
-fn about(args: &[String]) -> Option<Vec<String>> {
-    Request::parse(args).ok()?.about()
+fn affected_resources(args: &[String]) -> Option<Vec<String>> {
+    EditRequest::parse(args).ok()?.excerpt_resource_ids()
 }
 
 /// The context of a command on a file, with the mock agents.
-pub fn on_file(cib: &rota_cib::Cib) -> Context<'_> {
-    let (agents, now) = (&agents::ByHeart, rota_ids::WallTime(0));
+pub fn file_context(cib: &rota_cib::Cib) -> Context<'_> {
+    let (agents, now) = (&agents::MockAgents, rota_ids::WallTime(0));
     Context { cib, agents, local_node: None, now, restraint: None }
 }

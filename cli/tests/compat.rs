@@ -1,28 +1,33 @@
 //! The compat tools answer as the real ones do.
 
-mod files;
-mod shown;
-mod stories;
-mod tried;
+mod file_edits;
+mod manual_agent_runs;
+mod tool_output;
+mod transcripts;
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 const ROTA: &str = env!("CARGO_BIN_EXE_rota");
 
-fn stories() -> PathBuf {
+fn fixtures_dir() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/compat")
 }
 
 /// Runs a tool, and formats its result as in a story file.
-fn run(words: &[String], environment: &[(&str, &str)], cib: &Path, real: bool) -> String {
-    let mut command = if real {
-        let mut command = Command::new(&words[0]);
-        command.args(&words[1..]);
+fn run_tool(
+    args: &[String],
+    environment: &[(&str, &str)],
+    cib: &Path,
+    use_pacemaker: bool,
+) -> String {
+    let mut command = if use_pacemaker {
+        let mut command = Command::new(&args[0]);
+        command.args(&args[1..]);
         command
     } else {
         let mut command = Command::new(ROTA);
-        command.arg("compat").args(words);
+        command.arg("compat").args(args);
         command
     };
     command.env("CIB_shadow_dir", cib.parent().unwrap());
@@ -39,11 +44,11 @@ fn run(words: &[String], environment: &[(&str, &str)], cib: &Path, real: bool) -
         }
     }
     text.push_str(&format!("  rc={}\n", output.status.code().unwrap_or(-1)));
-    steady(&text)
+    strip_timestamps(&text)
 }
 
 /// Replaces what differs from run to run: the time of the display and the tool's own change.
-fn steady(text: &str) -> String {
+fn strip_timestamps(text: &str) -> String {
     let mut steady = String::new();
     for line in text.lines() {
         let cut = |mark: &str| line.find(mark).map(|at| &line[..at + mark.len()]);
@@ -55,8 +60,8 @@ fn steady(text: &str) -> String {
 }
 
 /// Splits a command line at blanks; quotes hold words together.
-fn words(line: &str) -> Vec<String> {
-    let mut words = vec![String::new()];
+fn split_args(line: &str) -> Vec<String> {
+    let mut args = vec![String::new()];
     let mut quote = None;
     let mut is_word = false;
     for c in line.chars() {
@@ -64,15 +69,15 @@ fn words(line: &str) -> Vec<String> {
             (Some(end), c) if c == end => quote = None,
             (None, '\'' | '"') => (quote, is_word) = (Some(c), true),
             (None, ' ') => {
-                if is_word || !words[words.len() - 1].is_empty() {
-                    words.push(String::new());
+                if is_word || !args[args.len() - 1].is_empty() {
+                    args.push(String::new());
                 }
                 is_word = false;
             }
-            (_, c) => words.last_mut().unwrap().push(c),
+            (_, c) => args.last_mut().unwrap().push(c),
         }
     }
-    words
+    args
 }
 
 #[test]
@@ -92,9 +97,9 @@ fn links_are_made_once_and_never_over_foreign_files() {
     std::fs::remove_file(&foreign).unwrap();
     std::fs::remove_file(directory.path().join("crm_node")).unwrap();
     std::fs::write(&foreign, "mine").unwrap();
-    let (code, words) = install();
-    assert_eq!(code, Some(108), "{words}");
-    assert!(words.contains("crm_mon"), "{words}");
+    let (code, args) = install();
+    assert_eq!(code, Some(108), "{args}");
+    assert!(args.contains("crm_mon"), "{args}");
     assert_eq!(std::fs::read(&foreign).unwrap(), b"mine");
     assert!(!directory.path().join("crm_node").exists(), "nothing was changed");
 }
@@ -118,7 +123,7 @@ fn without_a_daemon_every_tool_says_not_connected() {
 fn pacemakerd_shutdown_is_refused_with_advice() {
     let directory = tempfile::tempdir().unwrap();
     for line in ["pacemakerd -S", "pacemakerd --shutdown"] {
-        let shown = run(&words(line), &[], &directory.path().join("none"), false);
+        let shown = run_tool(&split_args(line), &[], &directory.path().join("none"), false);
         assert!(
             shown.ends_with("rc=64\n") && shown.contains("rota cluster stop"),
             "{line}: {shown}"
@@ -138,7 +143,7 @@ fn an_empty_selector_changes_nothing() {
         "cibadmin --delete-all --force -o '' -X <primitive/>",
         "cibadmin --delete-all --force --xpath ''",
     ] {
-        let shown = run(&words(line), &[], file.path(), false);
+        let shown = run_tool(&split_args(line), &[], file.path(), false);
         assert!(
             shown.contains("must not be empty") && shown.ends_with("rc=64\n"),
             "{line}: {shown}"

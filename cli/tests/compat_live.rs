@@ -40,8 +40,8 @@ fn tools_that_agents_call_work_on_a_live_cluster() {
     {
         check(&format!("crm_attribute {scope} -n times -v 4"), 0, "");
         check(&format!("crm_attribute {scope} -n times -v value++"), 0, "");
-        let shown = format!("scope={section}  name=times value=5\n");
-        check(&format!("crm_attribute {scope} -n times -G"), 0, &shown);
+        let output = format!("scope={section}  name=times value=5\n");
+        check(&format!("crm_attribute {scope} -n times -G"), 0, &output);
     }
     check("crm_master -Q -l reboot -v 6", 0, "");
     check("crm_attribute --promotion -G -q", 0, "6\n");
@@ -101,7 +101,7 @@ fn pcs_mode_prints_what_scripts_expect() {
     let pcs = cluster.path("pcs");
     std::os::unix::fs::symlink(ROTA, &pcs).unwrap();
     let pcs = pcs.display();
-    for (line, words) in [
+    for (line, args) in [
         ("status", "Cluster name: "),
         ("status", "- partition with quorum\n"),
         ("status --full", "Node n1 (1): online"),
@@ -116,23 +116,24 @@ fn pcs_mode_prints_what_scripts_expect() {
         // Rota-only arguments keep Rota's output.
         ("status n1", "Cluster rota seen from n1"),
     ] {
-        let (code, said) = cluster.run_as_agent(&format!("{pcs} {line}"));
-        assert!(code == 0 && said.contains(words), "pcs {line}: {code}: {said}");
+        let (code, output) = cluster.run_as_agent(&format!("{pcs} {line}"));
+        assert!(code == 0 && output.contains(args), "pcs {line}: {code}: {output}");
     }
     // Use a private state file: other tests run the same agent.
     let state = cluster.path("d.state");
     let make = format!("resource create d ocf:pacemaker:Dummy state={}", state.display());
-    let (code, said) = cluster.run_as_agent(&format!("{pcs} {make} --disabled --force --wait=60"));
-    assert_eq!(code, 0, "{said}");
-    let (_, said) = cluster.run_as_agent(&format!("{pcs} resource"));
-    assert_eq!(said, "  * d\t(ocf:pacemaker:Dummy):\t Stopped (disabled)\n");
-    assert_eq!(cluster.run_as_agent(&format!("{pcs} resource status d")), (0, said));
-    let (code, said) = cluster.run_as_agent(&format!("{pcs} resource status x 2>&1"));
-    assert!(code != 0 && said.contains("'x' does not exist"), "{code}: {said}");
+    let (code, output) =
+        cluster.run_as_agent(&format!("{pcs} {make} --disabled --force --wait=60"));
+    assert_eq!(code, 0, "{output}");
+    let (_, output) = cluster.run_as_agent(&format!("{pcs} resource"));
+    assert_eq!(output, "  * d\t(ocf:pacemaker:Dummy):\t Stopped (disabled)\n");
+    assert_eq!(cluster.run_as_agent(&format!("{pcs} resource status d")), (0, output));
+    let (code, output) = cluster.run_as_agent(&format!("{pcs} resource status x 2>&1"));
+    assert!(code != 0 && output.contains("'x' does not exist"), "{code}: {output}");
 }
 
 /// Common `pcs` and `crmsh` commands, each with part of its expected output.
-const CLIENTS: &[(&str, &str)] = &[
+const CLIENT_COMMANDS: &[(&str, &str)] = &[
     ("pcs property set stonith-enabled=false", ""),
     ("pcs resource create walk1 ocf:pacemaker:Dummy --wait=60", "is running on node 'n1'"),
     ("pcs resource create walk2 ocf:pacemaker:Dummy fake=x op monitor interval=20s", ""),
@@ -187,10 +188,10 @@ fn slow_pcs_and_crmsh_read_and_edit() {
         run = run.display(),
     );
     std::fs::write(&script, text).unwrap();
-    for (line, expected) in CLIENTS {
-        let (code, said) =
+    for (line, expected) in CLIENT_COMMANDS {
+        let (code, output) =
             cluster.run_as_agent(&format!("unshare -m bash {} {line}", script.display()));
-        assert!(code == 0 && said.contains(expected), "{line}: rc {code}\n{said}");
+        assert!(code == 0 && output.contains(expected), "{line}: rc {code}\n{output}");
     }
 }
 
@@ -247,10 +248,10 @@ fn crm_resource_restarts_and_fails_a_resource() {
     let second = started();
     assert!(second > first, "{second} is not after {first}");
     // A restart on a named node keeps the resource there, and keeps its constraints.
-    let wish = "<rsc_location id=\"cli-prefer-d\" rsc=\"d\" node=\"n1\" score=\"INFINITY\"/>";
-    cluster.assert_as_agent(&format!("cibadmin -C -o constraints -X '{wish}'"), 0, "");
+    let preference = "<rsc_location id=\"cli-prefer-d\" rsc=\"d\" node=\"n1\" score=\"INFINITY\"/>";
+    cluster.assert_as_agent(&format!("cibadmin -C -o constraints -X '{preference}'"), 0, "");
     cluster.assert_as_agent("crm_resource --restart -r d -N n1", 0, waits);
-    let kept = format!("<constraints>\n  {wish}\n</constraints>\n");
+    let kept = format!("<constraints>\n  {preference}\n</constraints>\n");
     cluster.assert_as_agent("cibadmin -Q -o constraints", 0, &kept);
     let second = started();
     cluster.assert_as_agent("crm_resource -r d -m -g target-role", 0, "");

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
-use rota_test_programs::{own_port, rotad_beside, write_program};
+use rota_test_programs::{reserve_port, rotad_beside, write_program};
 
 pub const ROTA: &str = env!("CARGO_BIN_EXE_rota");
 
@@ -49,7 +49,7 @@ fn code_and_output(process: Output) -> (i32, String) {
 impl Cluster {
     fn new(host_count: usize) -> Option<Self> {
         let rotad = rotad_beside(ROTA)?;
-        let ports = (0..host_count).map(|_| own_port()).collect();
+        let ports = (0..host_count).map(|_| reserve_port()).collect();
         Some(Self { directory: tempfile::tempdir().unwrap(), rotad, ports, daemon: None })
     }
 

@@ -2,9 +2,9 @@
 
 mod links;
 mod reload;
+mod status_reporting;
 mod timing;
 mod two_nodes;
-mod views;
 
 use std::path::Path;
 use std::process::Command;
@@ -32,13 +32,13 @@ fn slow_cluster_is_created_stopped_and_started_from_one_host() {
     // Two of three nodes have quorum; one does not.
     hosts.run_ok_on("n1", "cluster stop n3");
     assert!(hosts.run_ok_on("n1", "status nodes").contains("Offline: n3"));
-    let (code, said) = hosts.run_on("n1", "cluster stop n2");
-    assert!(code != 0 && said.contains("--all"), "{said}");
+    let (code, output) = hosts.run_on("n1", "cluster stop n2");
+    assert!(code != 0 && output.contains("--all"), "{output}");
     hosts.run_ok_on("n2", "cluster start n3 --wait=60");
 
     hosts.run_ok_on("n1", "node attribute n3 rack=a");
-    let said = hosts.run_ok_on("n1", "cluster node remove n3");
-    assert!(said.contains("rota node attribute n3 rack=a"), "{said}");
+    let output = hosts.run_ok_on("n1", "cluster node remove n3");
+    assert!(output.contains("rota node attribute n3 rack=a"), "{output}");
     assert!(!hosts.run_ok_on("n1", "status nodes").contains("n3"));
     let status = hosts.run_ok_on("n1", "status --output-format json");
     assert!(status.contains(r#""keys":{"number":1,"is_changing":false"#), "the way in is shut");
@@ -51,11 +51,11 @@ fn slow_cluster_is_created_stopped_and_started_from_one_host() {
     assert!(hosts.run_ok_on("n1", "status nodes").contains("Online: n1 n2"));
     hosts.run_ok_on("n1", &format!("cluster node add n3 addr=127.0.0.1:{c} --wait=60"));
 
-    a_lost_host_stays_to_be_fenced(&hosts);
+    assert_undo_keeps_fencing(&hosts);
 
-    let said = hosts.run_ok_on("n2", "cluster stop --all");
+    let output = hosts.run_ok_on("n2", "cluster stop --all");
     for other in ["n1", "n3"] {
-        assert!(said.contains(&format!("{other} has left and its daemon has ended")), "{said}");
+        assert!(output.contains(&format!("{other} has left and its daemon has ended")), "{output}");
     }
     for again in ["cluster stop", "cluster stop --all"] {
         assert!(hosts.run_ok_on("n2", again).contains("has already left"), "{again}");
@@ -64,8 +64,8 @@ fn slow_cluster_is_created_stopped_and_started_from_one_host() {
 
     // Without `--force`, destroy fails while any daemon is running.
     hosts.run_ok_on("n1", "cluster stop --force");
-    let (code, said) = hosts.run_on("n1", "cluster destroy --all --yes");
-    assert!(code != 0 && said.contains("the daemon is running"), "{said}");
+    let (code, output) = hosts.run_on("n1", "cluster destroy --all --yes");
+    assert!(code != 0 && output.contains("the daemon is running"), "{output}");
     assert!(hosts.path("n1/rotad.toml").exists(), "it could not be repeated");
     hosts.run_ok_on("n2", "cluster destroy --all --force");
     for host in ["n1", "n2", "n3"] {
@@ -77,14 +77,14 @@ fn slow_cluster_is_created_stopped_and_started_from_one_host() {
 fn slow_one_of_two_concurrent_stops_is_refused() {
     let Some(hosts) = Cluster::unconfigured_hosts() else { return };
     hosts.set_up_three_nodes();
-    let said = std::thread::scope(|scope| {
+    let output = std::thread::scope(|scope| {
         let stop = |host| (host, hosts.run_on(host, "cluster stop"));
         ["n2", "n3"].map(|host| scope.spawn(move || stop(host))).map(|one| one.join().unwrap())
     });
     let refused =
-        said.iter().filter(|(_, (code, said))| *code != 0 && said.contains("not a majority"));
-    assert!(refused.count() >= 1, "{said:?}");
-    assert!(!hosts.run_ok_on("n1", "status").contains("no quorum"), "{said:?}");
+        output.iter().filter(|(_, (code, output))| *code != 0 && output.contains("not a majority"));
+    assert!(refused.count() >= 1, "{output:?}");
+    assert!(!hosts.run_ok_on("n1", "status").contains("no quorum"), "{output:?}");
 }
 
 #[test]
@@ -116,20 +116,20 @@ fn slow_renaming_a_node_and_the_cluster_keeps_all_settings() {
         ("cluster node rename-cib nn3 m3", "does not refer to nn3"),
         ("cluster rename a/b", "not a valid"),
     ] {
-        let (code, said) = hosts.run_on("n1", line);
-        assert!(code != 0 && said.contains(why), "{line}: {said}");
+        let (code, output) = hosts.run_on("n1", line);
+        assert!(code != 0 && output.contains(why), "{line}: {output}");
     }
 
     // A current node cannot join again under another name.
     hosts.run_ok_on("n1", "cluster stop n3");
     let line = hosts.run_ok_on("n1", "cluster token");
     let line = line.split_whitespace().last().unwrap();
-    let (code, said) = hosts.run_on("n3", &format!("cluster join {line} --anew --node m3"));
-    assert!(code != 0 && said.contains("still a node"), "{said}");
+    let (code, output) = hosts.run_on("n3", &format!("cluster join {line} --anew --node m3"));
+    assert!(code != 0 && output.contains("still a node"), "{output}");
     hosts.run_ok_on("n1", "cluster start n3 --wait=60");
 
     hosts.run_ok_on("n2", "cluster rename store");
-    hosts.wait_for_output("n1", "cluster config", |said| said.contains("Cluster Name: store"));
+    hosts.wait_for_output("n1", "cluster config", |output| output.contains("Cluster Name: store"));
     assert!(hosts.run_ok_on("n1", "property config").contains("store"));
     hosts.run_ok_on("n1", "cluster node rename n3 m3 --force");
     assert!(hosts.run_ok_on("n1", "status nodes").contains("Standby: m3"));
@@ -154,31 +154,31 @@ fn slow_unanswered_change_is_applied_later_only_if_the_error_says_so() {
         others.for_each(|pid| kill(pid, signal).unwrap());
     };
     signal(Signal::SIGSTOP);
-    let (code, said) = hosts.run_on("n1", "property set batch-limit=77");
+    let (code, output) = hosts.run_on("n1", "property set batch-limit=77");
     signal(Signal::SIGCONT);
-    assert_ne!(code, 0, "{said}");
-    hosts.wait_for_output("n1", "status", |said| said.contains("3 of 3 nodes online"));
+    assert_ne!(code, 0, "{output}");
+    hosts.wait_for_output("n1", "status", |output| output.contains("3 of 3 nodes online"));
     hosts.run_ok_on("n1", "property set migration-limit=3");
     let is_made = hosts.run_ok_on("n1", "property config").contains("77");
-    assert!(!is_made || said.contains("may still be made"), "{said}");
+    assert!(!is_made || output.contains("may still be made"), "{output}");
 }
 
 /// An undo must not cancel the fencing of a lost node as a side effect.
-fn a_lost_host_stays_to_be_fenced(hosts: &Cluster) {
+fn assert_undo_keeps_fencing(hosts: &Cluster) {
     hosts.run_ok_on("n1", "property set stonith-enabled=false");
     hosts.run_ok_on("n1", "property set stonith-enabled=true");
     let changes = hosts.run_ok_on("n1", "history --changes");
     let number = changes.lines().last().and_then(|line| line.split_whitespace().next());
     let undo = format!("history undo {} --yes", number.unwrap());
     hosts.power_cut("n3");
-    hosts.wait_for_output("n1", "status nodes", |said| said.contains("Unclean: n3"));
+    hosts.wait_for_output("n1", "status nodes", |output| output.contains("Unclean: n3"));
     // The Raft log records the loss shortly after heartbeats stop.
-    hosts.wait_for_output("n1", "compat cibadmin -Q", |said| {
-        let mut lines = said.lines().filter(|line| line.contains("<node_state"));
+    hosts.wait_for_output("n1", "compat cibadmin -Q", |output| {
+        let mut lines = output.lines().filter(|line| line.contains("<node_state"));
         lines.any(|line| line.contains("uname=\"n3\"") && line.contains("in_ccm=\"false\""))
     });
-    let (code, said) = hosts.run_on("n1", &undo);
-    assert!(code != 0 && said.contains("n3 may still be running resources"), "{said}");
+    let (code, output) = hosts.run_on("n1", &undo);
+    assert!(code != 0 && output.contains("n3 may still be running resources"), "{output}");
     hosts.run_ok_on("n1", &format!("{undo} --force"));
     hosts.run_ok_on("n3", "cluster start --wait=60");
 }
@@ -191,46 +191,48 @@ fn slow_recovered_cluster_prevents_the_old_one_from_restarting() {
     hosts.run_ok_on("n1", "node attribute n2 host-role=compute");
     hosts.power_cut("n1");
     // Confirm its fencing, so that the others do not wait for it.
-    hosts.wait_for_output("n2", "status nodes", |said| said.contains("Unclean: n1"));
+    hosts.wait_for_output("n2", "status nodes", |output| output.contains("Unclean: n1"));
     // Retry, because the loss may not be committed yet.
-    hosts.wait_for_output("n2", "stonith confirm n1 --force", |said| said.contains("is confirmed"));
-    hosts.wait_for_output("n2", "status nodes", |said| said.contains("Offline: n1"));
-    let (code, said) = hosts.run_on("n1", "cluster recover --yes");
-    assert!(code != 0 && said.contains("rotad answers on n2, n3"), "{said}");
+    hosts.wait_for_output("n2", "stonith confirm n1 --force", |output| {
+        output.contains("is confirmed")
+    });
+    hosts.wait_for_output("n2", "status nodes", |output| output.contains("Offline: n1"));
+    let (code, output) = hosts.run_on("n1", "cluster recover --yes");
+    assert!(code != 0 && output.contains("rotad answers on n2, n3"), "{output}");
     hosts.power_cut("n2");
     hosts.power_cut("n3");
 
-    let said = hosts.run_ok_on("n1", "cluster recover --yes");
-    assert!(said.contains("rota node attribute n2 host-role=compute"), "{said}");
+    let output = hosts.run_ok_on("n1", "cluster recover --yes");
+    assert!(output.contains("rota node attribute n2 host-role=compute"), "{output}");
     hosts.run_ok_on("n1", "cluster start");
-    let (code, said) = hosts.run_on("n2", "cluster recover --yes");
-    assert!(code != 0 && said.contains("rotad answers on n1"), "{said}");
+    let (code, output) = hosts.run_on("n2", "cluster recover --yes");
+    assert!(code != 0 && output.contains("rotad answers on n1"), "{output}");
 
     // Power returns.
     for host in ["n2", "n3"] {
         hosts.run_ok_on(host, "cluster start");
     }
-    let told = "n1 reports that this host was removed from the cluster";
+    let expected = "n1 reports that this host was removed from the cluster";
     for host in ["n2", "n3"] {
-        hosts.wait_for_output(host, "status", |said| said.contains(told));
+        hosts.wait_for_output(host, "status", |output| output.contains(expected));
     }
     let both = "still running: n2, n3";
-    hosts.wait_for_output("n1", "status", |said| said.contains(both));
-    stays_out(&hosts, "n2");
+    hosts.wait_for_output("n1", "status", |output| output.contains(both));
+    assert_stays_inquorate(&hosts, "n2");
     // They stay out even when n1 is offline.
     hosts.run_ok_on("n1", "cluster stop --force");
     for host in ["n2", "n3"] {
         hosts.power_cut(host);
         hosts.run_ok_on(host, "cluster start");
     }
-    stays_out(&hosts, "n2");
+    assert_stays_inquorate(&hosts, "n2");
 }
 
-fn stays_out(hosts: &Cluster, host: &str) {
+fn assert_stays_inquorate(hosts: &Cluster, host: &str) {
     let began = Instant::now();
     while began.elapsed() < Duration::from_secs(6) {
-        let said = hosts.run_ok_on(host, "status");
-        assert!(said.contains("no quorum") && !said.contains("cluster recover"), "{said}");
+        let output = hosts.run_ok_on(host, "status");
+        assert!(output.contains("no quorum") && !output.contains("cluster recover"), "{output}");
         std::thread::sleep(Duration::from_millis(200));
     }
 }
@@ -252,10 +254,10 @@ fn slow_old_cluster_does_not_restart_after_key_rotation() {
         hosts.run_ok_on(host, "cluster start");
     }
     for host in ["n2", "n3"] {
-        let told = "n1 reports that this host was removed from the cluster";
-        hosts.wait_for_output(host, "status", |said| said.contains(told));
+        let expected = "n1 reports that this host was removed from the cluster";
+        hosts.wait_for_output(host, "status", |output| output.contains(expected));
     }
-    stays_out(&hosts, "n3");
+    assert_stays_inquorate(&hosts, "n3");
 }
 
 /// A mistaken recovery on one host must not keep others out of the running cluster.
@@ -266,14 +268,14 @@ fn slow_running_cluster_ignores_a_wrongly_recovered_host() {
     hosts.power_cut("n1");
     hosts.run_ok_on("n1", "cluster recover --yes --force");
     hosts.run_ok_on("n1", "cluster start");
-    hosts.wait_for_output("n2", "status nodes", |said| said.contains("Unclean: n1"));
+    hosts.wait_for_output("n2", "status nodes", |output| output.contains("Unclean: n1"));
     // n2 needs the vote of n3 for quorum.
     hosts.power_cut("n3");
-    hosts.wait_for_output("n2", "status", |said| said.contains("no quorum"));
+    hosts.wait_for_output("n2", "status", |output| output.contains("no quorum"));
     hosts.run_ok_on("n3", "cluster start");
     for host in ["n2", "n3"] {
-        hosts.wait_for_output(host, "status nodes", |said| said.contains("Online: n2 n3"));
-        hosts.wait_for_output(host, "status", |said| !said.contains("no quorum"));
+        hosts.wait_for_output(host, "status nodes", |output| output.contains("Online: n2 n3"));
+        hosts.wait_for_output(host, "status", |output| !output.contains("no quorum"));
     }
 }
 
@@ -286,17 +288,17 @@ fn slow_status_reports_that_the_majority_lost_their_raft_logs() {
         hosts.power_cut(host);
     }
     for host in ["n1", "n2"] {
-        std::fs::remove_dir_all(hosts.path(&format!("{host}/state/log"))).unwrap();
+        std::fs::remove_dir_all(hosts.path(&format!("{host}/state/fixture"))).unwrap();
     }
     for host in ["n1", "n2", "n3"] {
         hosts.run_ok_on(host, "cluster start");
     }
-    hosts.wait_for_output("n3", "status", |said| {
-        said.contains("n1 and n2 have lost their Raft logs")
+    hosts.wait_for_output("n3", "status", |output| {
+        output.contains("n1 and n2 have lost their Raft logs")
     });
-    hosts.wait_for_output("n1", "status", |said| said.contains("this node has no Raft log"));
-    let (_, said) = hosts.run_on("n1", "status");
-    assert!(!said.contains("fence device"), "{said}");
+    hosts.wait_for_output("n1", "status", |output| output.contains("this node has no Raft log"));
+    let (_, output) = hosts.run_on("n1", "status");
+    assert!(!output.contains("fence device"), "{output}");
 }
 
 #[test]
@@ -315,9 +317,9 @@ fn slow_a_host_whose_disk_fills_up_keeps_voting() {
          exec {rotad} --config {etc}"
     );
     let mut daemon = Command::new("unshare").args(["-rm", "sh", "-c", &script]).spawn().unwrap();
-    hosts.wait_for_output("n1", "status nodes", |said| said.contains("Online: n1 n2 n3"));
+    hosts.wait_for_output("n1", "status nodes", |output| output.contains("Online: n1 n2 n3"));
     std::fs::write(hosts.path("n3/fill"), "").unwrap();
-    hosts.wait_for_output("n3", "status", |said| said.contains(": 0 MB are left on the disk"));
+    hosts.wait_for_output("n3", "status", |output| output.contains(": 0 MB are left on the disk"));
     // From here on, every commit needs the full disk.
     hosts.run_ok_on("n2", "cluster stop");
     hosts.run_ok_on("n3", &format!("node attribute n3 large={}", "x".repeat(50_000)));
@@ -347,17 +349,17 @@ fn slow_agent_updates_without_quorum_only_warn() {
         "crm_master -l reboot -v 5",
         "attrd_updater -n a -U 5",
     ] {
-        let (code, said) = hosts.run_tool(line, Some("db"));
-        assert!(code == 0 && said.contains(none), "{line}: {code}: {said}");
+        let (code, output) = hosts.run_tool(line, Some("db"));
+        assert!(code == 0 && output.contains(none), "{line}: {code}: {output}");
     }
     for line in ["crm_attribute -N n1 -l reboot -n a -v 5", "attrd_updater -p -n a -U 5"] {
-        let (code, said) = hosts.run_tool(line, None);
-        assert!(code == 106 && said.contains(none), "{line}: {code}: {said}");
+        let (code, output) = hosts.run_tool(line, None);
+        assert!(code == 106 && output.contains(none), "{line}: {code}: {output}");
     }
-    let (code, said) = hosts.run_tool("attrd_updater -p -n a -U 5", Some("db"));
+    let (code, output) = hosts.run_tool("attrd_updater -p -n a -U 5", Some("db"));
     assert!(
-        code == 106 && said.contains(none),
-        "who tells others must know that they do not hear it: {said}"
+        code == 106 && output.contains(none),
+        "who tells others must know that they do not hear it: {output}"
     );
 }
 
@@ -369,19 +371,19 @@ fn ssh_falls_back_to_the_address_of_an_unresolvable_host() {
     let ssh = "#!/bin/sh\n[ \"$1 $2\" = '-o HostName=10.0.0.2' ] && shift 2 && echo \"$*\" && exit\n\
                echo \"ssh: Could not resolve hostname $1: Name or service not known\" >&2; exit 255\n";
     write_program(&at("ssh"), ssh);
-    let run = |words: &str| {
+    let run = |args: &str| {
         let mut rota = Command::new(ROTA);
-        rota.args(words.split(' ')).env("ROTA_CONFIG", at("etc")).env("ROTA_RSH", at("ssh"));
-        let done = rota.env("ROTA_SOCKET", at("none")).output().unwrap();
-        let said = [done.stdout, done.stderr].concat();
-        (done.status.success(), String::from_utf8_lossy(&said).into_owned())
+        rota.args(args.split(' ')).env("ROTA_CONFIG", at("etc")).env("ROTA_RSH", at("ssh"));
+        let result = rota.env("ROTA_SOCKET", at("none")).output().unwrap();
+        let output = [result.stdout, result.stderr].concat();
+        (result.status.success(), String::from_utf8_lossy(&output).into_owned())
     };
     assert_eq!(run("host auth n2 addr=10.0.0.2"), (true, "n2: n2 rota --version\n".to_owned()));
-    let (done, said) = run("host auth n2");
-    assert!(!done && said.contains("Could not resolve"), "{said}");
+    let (result, output) = run("host auth n2");
+    assert!(!result && output.contains("Could not resolve"), "{output}");
     // Nothing may be created, or setup could not be repeated.
-    let (done, said) = run("cluster setup lab n1 addr=127.0.0.1:7 n2 addr=10.0.0.3 --node n1");
-    assert!(!done && said.contains("the cluster was not created"), "{said}");
+    let (result, output) = run("cluster setup lab n1 addr=127.0.0.1:7 n2 addr=10.0.0.3 --node n1");
+    assert!(!result && output.contains("the cluster was not created"), "{output}");
     assert!(!at("etc/rotad.toml").exists());
     // A roster like a member's.
     std::fs::create_dir(at("etc")).unwrap();
@@ -393,22 +395,22 @@ fn ssh_falls_back_to_the_address_of_an_unresolvable_host() {
 #[test]
 fn destroy_keeps_foreign_files() {
     let directory = tempfile::tempdir().unwrap();
-    let run = |words: &[&str]| {
-        let done = Command::new(ROTA)
-            .args(words)
+    let run = |args: &[&str]| {
+        let result = Command::new(ROTA)
+            .args(args)
             .env("ROTA_CONFIG", directory.path())
             .env("ROTA_SOCKET", directory.path().join("none"))
             .output()
             .unwrap();
-        (done.status.success(), String::from_utf8_lossy(&done.stderr).into_owned())
+        (result.status.success(), String::from_utf8_lossy(&result.stderr).into_owned())
     };
     std::fs::write(directory.path().join("letter"), "dear").unwrap();
     // Both commands are idempotent.
     assert_eq!(run(&["cluster", "stop"]), (true, String::new()));
     assert_eq!(run(&["cluster", "destroy", "--yes"]), (true, String::new()));
-    let (done, said) =
+    let (result, output) =
         run(&["cluster", "init", "--node", "n1", "--link", "127.0.0.1:7", "--no-start"]);
-    assert!(done, "{said}");
+    assert!(result, "{output}");
     // Stale runtime state would block the next cluster.
     std::fs::create_dir_all(directory.path().join("run")).unwrap();
     std::fs::write(directory.path().join("run/memory"), "").unwrap();
@@ -423,14 +425,14 @@ fn destroy_keeps_foreign_files() {
 fn init_refuses_an_address_of_another_host() {
     let directory = tempfile::tempdir().unwrap();
     // A documentation address (RFC 5737).
-    let done = Command::new(ROTA)
+    let result = Command::new(ROTA)
         .args(["cluster", "init", "--node", "n1", "--link", "192.0.2.7", "--no-start"])
         .env("ROTA_CONFIG", directory.path())
         .env("ROTA_SOCKET", directory.path().join("none"))
         .output()
         .unwrap();
-    let said = String::from_utf8_lossy(&done.stderr);
-    assert!(!done.status.success() && said.contains("no such address"), "{said}");
+    let output = String::from_utf8_lossy(&result.stderr);
+    assert!(!result.status.success() && output.contains("no such address"), "{output}");
 }
 
 /// Otherwise `ssh -t HOST rota cluster start` would get the host fenced.
@@ -443,7 +445,7 @@ fn a_daemon_outlives_the_terminal_in_which_it_was_started() {
     let terminal = Command::new("script").args(["-qec", &start, "/dev/null"]).output().unwrap();
     assert!(terminal.status.success(), "{terminal:?}");
     let daemons = hosts.daemon_pids("n1", "--config");
-    hosts.wait_for_output("n1", "status", |said| said.contains("has quorum"));
+    hosts.wait_for_output("n1", "status", |output| output.contains("has quorum"));
     assert!(daemons.len() >= 2 && daemons.iter().all(|pid| kill(*pid, None).is_ok()));
 }
 
@@ -468,18 +470,18 @@ fn slow_previews_account_for_resources_left_running_by_a_node() {
         hosts.run_ok_on("n1", line);
     }
     for line in ["cluster node remove n3", "cluster node rename n3 m3"] {
-        let (code, said) = hosts.run_on("n1", line);
-        assert!(code != 0 && said.contains("u runs on n3"), "{said}");
+        let (code, output) = hosts.run_on("n1", line);
+        assert!(code != 0 && output.contains("u runs on n3"), "{output}");
     }
     assert!(hosts.run_ok_on("n1", "status").contains("3 of 3 nodes online"));
     hosts.run_ok_on("n1", "cluster stop n3");
     for line in ["status", "resource why u"] {
-        hosts.wait_for_output("n2", line, |said| {
-            said.contains("n3 left the cluster without stopping it")
+        hosts.wait_for_output("n2", line, |output| {
+            output.contains("n3 left the cluster without stopping it")
         });
     }
-    let foretold = hosts.run_ok_on("n2", "resource manage u --dry-run");
-    assert!(foretold.contains("Fence") && foretold.contains("n3"), "{foretold}");
+    let preview = hosts.run_ok_on("n2", "resource manage u --dry-run");
+    assert!(preview.contains("Fence") && preview.contains("n3"), "{preview}");
 }
 
 /// Heartbeats still work, so only the warning reveals the problem.
@@ -493,8 +495,8 @@ fn slow_a_host_whose_port_is_taken_says_so_and_joins_when_it_is_free() {
     let other = std::net::TcpListener::bind(("127.0.0.1", port)).unwrap();
     hosts.run_ok_on("n2", "cluster start");
     let warning = format!("n2: another program has TCP port {port} of 127.0.0.1");
-    hosts.wait_for_output("n2", "status", |said| said.contains(&warning));
+    hosts.wait_for_output("n2", "status", |output| output.contains(&warning));
     drop(other);
-    hosts.wait_for_output("n1", "status nodes", |said| said.contains("Online: n1 n2 n3"));
+    hosts.wait_for_output("n1", "status nodes", |output| output.contains("Online: n1 n2 n3"));
     assert!(!hosts.run_ok_on("n2", "status").contains("another program"));
 }

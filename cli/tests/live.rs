@@ -1,17 +1,17 @@
 //! `rota` against a real daemon in a one-node cluster.
 
 mod access;
-mod ailing;
+mod alerts_and_warnings;
 mod arguments;
 mod backup;
+mod concurrent_writes;
 mod deletion;
-mod equivalence;
+mod edit_equivalence;
+mod error_advice;
+mod history;
 mod import;
-mod mistakes;
 mod node_names;
-mod overtaken;
-mod past;
-mod priority;
+mod thread_priority;
 mod waits;
 mod watchdog;
 
@@ -49,9 +49,9 @@ fn stale_document_does_not_overwrite_newer_changes() {
     }
     cluster.assert_fails("cluster cib-push part.xml scope=crm_config", "would be lost");
     cluster.run_ok("cluster cib-push mine.xml diff-against=original.xml --wait=30");
-    let said = cluster.run_ok("property");
+    let output = cluster.run_ok("property");
     for kept in ["cluster-recheck-interval=5min", "batch-limit=9", "cluster-delay=61s"] {
-        assert!(said.contains(kept), "no {kept} in {said}");
+        assert!(output.contains(kept), "no {kept} in {output}");
     }
     // Conflicting changes are refused.
     cluster.run_ok("property set batch-limit=11");
@@ -65,7 +65,7 @@ fn stale_document_does_not_overwrite_newer_changes() {
 fn invalid_arguments_are_refused_without_effect() {
     let Some(cluster) = Cluster::start() else { return };
     cluster.assert_fails("cluster stop n2", "no node 'n2'");
-    for (words, why) in [
+    for (args, expected_error) in [
         ("status nodez", "rota status nodes"),
         ("status wait 10 x", "'x'"),
         ("status query resource a is-state started", "resource 'a'"),
@@ -74,7 +74,7 @@ fn invalid_arguments_are_refused_without_effect() {
         ("cluster setup c n1 n2", "not among the listed hosts (n1, n2)"),
         ("-f F stonith fence n1", "not a file"),
     ] {
-        cluster.assert_fails(words, why);
+        cluster.assert_fails(args, expected_error);
     }
     cluster.run_ok("status wait 10");
     assert!(cluster.run_ok("status").contains("has quorum"), "nobody was stopped");
@@ -85,8 +85,8 @@ fn empty_document_does_not_silently_delete_resources() {
     let Some(cluster) = Cluster::start() else { return };
     cluster.run_ok("resource create a ocf:pacemaker:Dummy --disabled --force");
     std::fs::write(cluster.path("empty.xml"), "<cib/>").unwrap();
-    for words in ["cib replace empty.xml", "cib replace empty.xml --force"] {
-        cluster.assert_fails(words, "contains no configuration");
+    for args in ["cib replace empty.xml", "cib replace empty.xml --force"] {
+        cluster.assert_fails(args, "contains no configuration");
     }
     cluster.run_ok("cluster cib bare.xml");
     cluster.run_ok("-f bare.xml resource delete a");
@@ -100,7 +100,7 @@ fn empty_document_does_not_silently_delete_resources() {
 #[test]
 fn pcs_queries_work_on_a_live_cluster() {
     let Some(cluster) = Cluster::start() else { return };
-    for (words, answer) in [
+    for (args, answer) in [
         ("resource", "No resources"),
         ("stonith", "No fence devices"),
         ("status", "n1"),
@@ -132,8 +132,8 @@ fn pcs_queries_work_on_a_live_cluster() {
         ("help resource move", "rota resource move"),
         ("resource --help", "Create a resource"),
     ] {
-        let said = cluster.run_ok(words);
-        assert!(said.contains(answer), "rota {words}: {said}");
+        let output = cluster.run_ok(args);
+        assert!(output.contains(answer), "rota {args}: {output}");
     }
     cluster.assert_fails("cluster report all --config etc", "--overwrite");
     let listed = Command::new("tar").arg("-tzf").arg(cluster.path("all.tar.gz")).output().unwrap();
@@ -166,9 +166,9 @@ fn editing_one_resource_keeps_the_others_and_resolves_their_names() {
     cluster.run_ok("resource meta b priority=7");
     cluster.run_ok("resource unmanage both");
     cluster.assert_fails("resource disable bb", "'b'");
-    let said = cluster.run_ok("config");
+    let output = cluster.run_ok("config");
     for (text, times) in [("priority=7", 1), ("is-managed=false", 2), ("'a' then start", 1)] {
-        assert_eq!(said.matches(text).count(), times, "{text} in {said}");
+        assert_eq!(output.matches(text).count(), times, "{text} in {output}");
     }
 }
 
@@ -183,7 +183,7 @@ fn a_report_has_the_end_of_the_journal_beside_an_old_log() {
     let journal = "#!/bin/sh\n[ \"$1 $5\" = '--unit=rotad --since=@1767607200' ] && echo 'it was the \
                    cable'\n";
     rota_test_programs::write_program(&tools.join("journalctl"), journal);
-    let done = Command::new(ROTA)
+    let result = Command::new(ROTA)
         .args(["cluster", "report", "--from", "2026-1-5 10:00:00"])
         .arg(&archive)
         .arg("--config")
@@ -193,7 +193,7 @@ fn a_report_has_the_end_of_the_journal_beside_an_old_log() {
         .env("ROTA_SOCKET", directory.path().join("no-such-socket"))
         .output()
         .unwrap();
-    assert!(done.status.success(), "{}", String::from_utf8_lossy(&done.stderr));
+    assert!(result.status.success(), "{}", String::from_utf8_lossy(&result.stderr));
     let archive = archive.with_extension("tar.gz");
     let parts = [("./journal.log", "it was the cable\n"), ("./rotad.log", "all was well\n")];
     for (part, text) in parts {
@@ -206,18 +206,18 @@ fn a_report_has_the_end_of_the_journal_beside_an_old_log() {
 #[test]
 fn closed_output_pipe_is_not_an_error() {
     let Some(cluster) = Cluster::start() else { return };
-    for words in ["status", "help"] {
+    for args in ["status", "help"] {
         let (reader, writer) = std::io::pipe().unwrap();
         drop(reader);
-        let done = Command::new(ROTA)
-            .arg(words)
+        let result = Command::new(ROTA)
+            .arg(args)
             .env("ROTA_SOCKET", cluster.path("etc/run/rota.sock"))
             .env_remove("CIB_file")
             .stdout(writer)
             .output()
             .unwrap();
-        let said = String::from_utf8_lossy(&done.stderr);
-        assert!(done.status.success() && !said.contains("panicked"), "rota {words}: {said}");
+        let output = String::from_utf8_lossy(&result.stderr);
+        assert!(result.status.success() && !output.contains("panicked"), "rota {args}: {output}");
     }
 }
 
@@ -240,14 +240,14 @@ fn slow_status_times_out_on_a_frozen_daemon() {
     let Some(cluster) = Cluster::start() else { return };
     let daemon = cluster.daemon_pid();
     nix::sys::signal::kill(daemon, nix::sys::signal::Signal::SIGSTOP).unwrap();
-    let done = Command::new("timeout")
+    let result = Command::new("timeout")
         .args(["30", ROTA, "status"])
         .env("ROTA_SOCKET", cluster.path("etc/run/rota.sock"))
         .env_remove("CIB_file")
         .output()
         .unwrap();
-    let said = String::from_utf8_lossy(&done.stderr);
-    assert!(said.contains("has been unresponsive for 10 s"), "{:?}: {said}", done.status);
+    let output = String::from_utf8_lossy(&result.stderr);
+    assert!(output.contains("has been unresponsive for 10 s"), "{:?}: {output}", result.status);
 }
 
 #[test]
@@ -269,7 +269,7 @@ fn failures_are_deleted_with_their_resource() {
 }
 
 /// A cluster of one node that runs `a`, `b` and a group; none without the agent for that.
-fn shop() -> Option<Cluster> {
+fn sample_cluster() -> Option<Cluster> {
     if !Path::new("/usr/lib/ocf/resource.d/pacemaker/Dummy").exists() {
         skip::missing("there is no ocf:pacemaker:Dummy");
         return None;

@@ -8,7 +8,7 @@ use rota_cib::{Config, xml};
 use rota_test_programs::skip;
 
 /// A small cluster with something of each kind.
-const SHOP: &str = r#"<cib crm_feature_set="3.16.1" validate-with="pacemaker-3.9" epoch="5" num_updates="0" admin_epoch="0"><configuration>
+const SAMPLE_CIB: &str = r#"<cib crm_feature_set="3.16.1" validate-with="pacemaker-3.9" epoch="5" num_updates="0" admin_epoch="0"><configuration>
 <crm_config><cluster_property_set id="cib-bootstrap-options"><nvpair id="cib-bootstrap-options-stonith-enabled" name="stonith-enabled" value="true"/></cluster_property_set></crm_config>
 <nodes><node id="1" uname="n1"/><node id="2" uname="n2"/><node id="3" uname="n3"/></nodes>
 <resources>
@@ -32,7 +32,7 @@ const SHOP: &str = r#"<cib crm_feature_set="3.16.1" validate-with="pacemaker-3.9
 </configuration><status/></cib>"#;
 
 /// Primitives and bundles.
-const RESOURCES: &str = "\
+const RESOURCE_COMMANDS: &str = "\
 resource create x ocf:heartbeat:Dummy
 resource bundle create x container podman image=i replicas=3 network ip-range-start=10.0.0.5 port-map port=80 internal-port=8080 port-map range=90-95 storage-map source-dir=/a target-dir=/b storage-map source-dir-root=/c target-dir=/d meta priority=1 --disabled
 resource create x ocf:heartbeat:IPaddr2 ip=10.0.0.8 cidr_netmask=24 op monitor interval=30s timeout=9s meta priority=2
@@ -60,7 +60,7 @@ resource create x ocf:heartbeat:Dummy op monitor interval=5s interval=6s
 resource update vip ip=10.0.0.7 nic=eth0 op monitor interval=10s timeout=30s meta is-managed=false";
 
 /// Operations, groups, clones and defaults.
-const STRUCTURE: &str = "\
+const GROUP_AND_CLONE_COMMANDS: &str = "\
 resource op add a monitor interval=60s OCF_CHECK_LEVEL=10
 resource op add a start timeout=33s
 resource op remove vip-monitor-interval-10s
@@ -81,7 +81,7 @@ resource unclone c
 resource op remove a monitor interval=10s timeout=20s";
 
 /// Constraints.
-const CONSTRAINTS: &str = "\
+const CONSTRAINT_COMMANDS: &str = "\
 constraint location vip prefers n1
 constraint location vip prefers n1=100 n2=50
 constraint location vip avoids n3
@@ -109,7 +109,7 @@ constraint location add mine vip n2 9
 constraint location add mine a n1 9";
 
 /// Fence devices, properties, nodes and tags.
-const OTHERS: &str = "\
+const OTHER_COMMANDS: &str = "\
 stonith create f2 fence_ipmilan ip=10.9.0.2 username=u password=p pcmk_host_list=n2
 stonith create f2 fence_scsi pcmk_host_list=n1 devices=/dev/sdb
 stonith update f1 ip=10.9.0.3
@@ -136,7 +136,7 @@ tag update both add g1 --before b remove a
 tag delete both";
 
 /// Alerts.
-const ALERTS: &str = "\
+const ALERT_COMMANDS: &str = "\
 alert create path=/bin/x
 alert create path=/bin/x id=x description=y options a=1 b=2 meta timeout=15s
 alert update mail options a= c=4 meta timeout=9s timestamp-format=%s
@@ -150,7 +150,7 @@ alert recipient delete mail-recipient
 alert recipient remove mail-recipient";
 
 /// ACLs.
-const ACCESS: &str = "\
+const ACL_COMMANDS: &str = "\
 acl enable
 acl disable
 acl role create x
@@ -214,17 +214,17 @@ fn normalise(config: &mut Config) {
     }
 }
 
-/// The configuration after `program` has run a command on `SHOP`, or its error.
-fn after(program: &str, words: &str, file: &Path) -> Result<Config, String> {
-    std::fs::write(file, SHOP).unwrap();
-    let done = Command::new(program)
+/// The configuration after `program` has run a command on `SAMPLE_CIB`, or its error.
+fn config_after(program: &str, args: &str, file: &Path) -> Result<Config, String> {
+    std::fs::write(file, SAMPLE_CIB).unwrap();
+    let result = Command::new(program)
         .arg("-f")
         .arg(file)
-        .args(words.split_whitespace())
+        .args(args.split_whitespace())
         .output()
         .map_err(|error| error.to_string())?;
-    if !done.status.success() {
-        return Err(String::from_utf8_lossy(&done.stderr).into_owned());
+    if !result.status.success() {
+        return Err(String::from_utf8_lossy(&result.stderr).into_owned());
     }
     let mut config = xml::read(&std::fs::read(file).unwrap()).unwrap().config;
     normalise(&mut config);
@@ -232,44 +232,44 @@ fn after(program: &str, words: &str, file: &Path) -> Result<Config, String> {
 }
 
 /// Lines of one that the other does not have.
-fn lines(of: &Config, without: &Config) -> String {
-    let (of, without) = (xml::write_config(of), xml::write_config(without));
-    let without: Vec<&str> = without.lines().collect();
-    of.lines().filter(|line| !without.contains(line)).map(|line| format!("{line}\n")).collect()
+fn lines_only_in(config: &Config, other: &Config) -> String {
+    let (config, other) = (xml::write_config(config), xml::write_config(other));
+    let other: Vec<&str> = other.lines().collect();
+    config.lines().filter(|line| !other.contains(line)).map(|line| format!("{line}\n")).collect()
 }
 
 #[test]
 fn slow_resources_match_pcs() {
-    compare("resources", RESOURCES);
+    assert_matches_pcs("resources", RESOURCE_COMMANDS);
 }
 
 #[test]
 fn slow_groups_clones_and_defaults_match_pcs() {
-    compare("structure", STRUCTURE);
+    assert_matches_pcs("structure", GROUP_AND_CLONE_COMMANDS);
 }
 
 #[test]
 fn slow_constraints_match_pcs() {
-    compare("constraints", CONSTRAINTS);
+    assert_matches_pcs("constraints", CONSTRAINT_COMMANDS);
 }
 
 #[test]
 fn slow_alerts_match_pcs() {
-    compare("alerts", ALERTS);
+    assert_matches_pcs("alerts", ALERT_COMMANDS);
 }
 
 #[test]
 fn slow_acls_match_pcs() {
-    compare("access", ACCESS);
+    assert_matches_pcs("access", ACL_COMMANDS);
 }
 
 #[test]
 fn slow_fence_devices_properties_nodes_and_tags_match_pcs() {
-    compare("others", OTHERS);
+    assert_matches_pcs("others", OTHER_COMMANDS);
 }
 
 #[track_caller]
-fn compare(name: &str, commands: &str) {
+fn assert_matches_pcs(name: &str, commands: &str) {
     if Command::new("pcs").arg("--version").output().is_err() {
         skip::missing("pcs is not installed");
         return;
@@ -277,19 +277,19 @@ fn compare(name: &str, commands: &str) {
     let directory = tempfile::tempdir().unwrap();
     let file = directory.path().join(name);
     let mut wrong = Vec::new();
-    for words in commands.lines() {
-        let ours = after(env!("CARGO_BIN_EXE_rota"), words, &file);
-        match (after("pcs", words, &file), ours) {
+    for args in commands.lines() {
+        let ours = config_after(env!("CARGO_BIN_EXE_rota"), args, &file);
+        match (config_after("pcs", args, &file), ours) {
             (Ok(theirs), Ok(ours)) if theirs == ours => {}
             // Both refuse, each in its own words.
             (Err(_), Err(_)) => {}
             (Ok(theirs), Ok(ours)) => wrong.push(format!(
-                "{words}\n  pcs:\n{}  rota:\n{}",
-                lines(&theirs, &ours),
-                lines(&ours, &theirs)
+                "{args}\n  pcs:\n{}  rota:\n{}",
+                lines_only_in(&theirs, &ours),
+                lines_only_in(&ours, &theirs)
             )),
             (theirs, ours) => {
-                wrong.push(format!("{words}\n  pcs: {:?}\n  rota: {:?}", theirs.err(), ours.err()))
+                wrong.push(format!("{args}\n  pcs: {:?}\n  rota: {:?}", theirs.err(), ours.err()))
             }
         }
     }

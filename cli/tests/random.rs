@@ -1,7 +1,7 @@
 //! Seeded random input.
 
 /// The number in an environment variable, or the default.
-pub fn count(variable: &str, default: u64) -> u64 {
+pub fn count_from_env(variable: &str, default: u64) -> u64 {
     std::env::var(variable).map_or(default, |text| text.parse().unwrap())
 }
 
@@ -55,13 +55,13 @@ impl Random {
         const IDS: [&str; 8] = ["a", "b", "c", "d", "g", "t", "a-clone", "g-clone"];
         let edit = |step| {
             let template = self.pick(if step < 5 { &EDITS } else { &EDITS[..3] });
-            let words = template.split(' ').map(|word| match word {
+            let args = template.split(' ').map(|word| match word {
                 "$R" => self.pick(&IDS[..4]),
                 "$T" => self.pick(&IDS),
                 "$AGENT" => agent,
                 word => word,
             });
-            Vec::from_iter(words).join(" ")
+            Vec::from_iter(args).join(" ")
         };
         (0..6).map(edit).collect()
     }

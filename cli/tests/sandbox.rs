@@ -13,10 +13,10 @@ use std::time::{Duration, Instant};
 use rota_test_programs::write_program;
 
 /// The timeout for waits, long enough for a busy machine.
-const PATIENCE: Duration = Duration::from_secs(60);
+const WAIT_TIMEOUT: Duration = Duration::from_secs(60);
 
 struct Sandbox {
-    programs: PathBuf,
+    bin_dir: PathBuf,
     dir: PathBuf,
     /// The user to run as, if not the current one.
     user: Option<u32>,
@@ -27,70 +27,70 @@ impl Sandbox {
     fn new() -> Self {
         let parent = tempfile::Builder::new().prefix("rota").tempdir_in("/tmp").unwrap();
         let dir = parent.path().join("sandbox");
-        Self { programs: programs(), dir, user: None, _parent: parent }
+        Self { bin_dir: find_bin_dir(), dir, user: None, _parent: parent }
     }
 
     /// A sandbox for a non-root user, who may have no access to the build directory.
-    fn of(user: u32) -> Self {
+    fn for_user(user: u32) -> Self {
         let mut sandbox = Self::new();
         let home = sandbox._parent.path();
         let programs = home.join("bin");
         std::fs::create_dir(&programs).unwrap();
         for name in ["rota", "rotad", "rota-keeper", "rota-bmc"] {
-            let (from, to) = (sandbox.programs.join(name), programs.join(name));
+            let (from, to) = (sandbox.bin_dir.join(name), programs.join(name));
             // Hard links do not work across file systems.
             std::fs::hard_link(&from, &to)
                 .or_else(|_| std::fs::copy(&from, &to).map(drop))
                 .unwrap();
         }
         std::os::unix::fs::chown(home, Some(user), Some(user)).unwrap();
-        (sandbox.programs, sandbox.user) = (programs, Some(user));
+        (sandbox.bin_dir, sandbox.user) = (programs, Some(user));
         sandbox
     }
 
-    fn run(&self, words: &[&str]) -> Output {
-        let mut command = Command::new(self.programs.join("rota"));
+    fn run(&self, args: &[&str]) -> Output {
+        let mut command = Command::new(self.bin_dir.join("rota"));
         if let Some(user) = self.user {
-            command.uid(user).gid(user).env("ROTA_BIN_DIR", &self.programs);
+            command.uid(user).gid(user).env("ROTA_BIN_DIR", &self.bin_dir);
         }
-        command.arg("sandbox").args(words).env("ROTA_SANDBOX", &self.dir).output().unwrap()
+        command.arg("sandbox").args(args).env("ROTA_SANDBOX", &self.dir).output().unwrap()
     }
 
     /// Runs a command that must succeed, and returns its output.
     #[track_caller]
-    fn say(&self, words: &[&str]) -> String {
-        let done = self.run(words);
-        let said = String::from_utf8_lossy(&done.stdout).into_owned();
-        let errors = String::from_utf8_lossy(&done.stderr);
-        if !done.status.success() {
+    fn run_ok(&self, args: &[&str]) -> String {
+        let result = self.run(args);
+        let output = String::from_utf8_lossy(&result.stdout).into_owned();
+        let errors = String::from_utf8_lossy(&result.stderr);
+        if !result.status.success() {
             let logs = self.run(&["log"]).stdout;
             eprintln!("{}", String::from_utf8_lossy(&logs));
-            panic!("rota sandbox {words:?}: {said}{errors}");
+            panic!("rota sandbox {args:?}: {output}{errors}");
         }
-        said
+        output
     }
 
     /// The service's reply, such as `n1 answers (process 123)`.
-    fn answer(&self) -> String {
-        let status = self.say(&["status"]);
+    fn service_reply(&self) -> String {
+        let status = self.run_ok(&["status"]);
         let line = status.lines().find(|line| line.trim_start().starts_with("http://")).unwrap();
         line.split_once(": ").unwrap().1.to_owned()
     }
 
     #[track_caller]
-    fn until(&self, what: &str, is_so: impl Fn(&str) -> bool) {
-        let deadline = Instant::now() + PATIENCE;
-        while !is_so(&self.answer()) {
-            assert!(Instant::now() < deadline, "{what}: {}", self.say(&["log"]));
+    fn wait_for_reply(&self, description: &str, predicate: impl Fn(&str) -> bool) {
+        let deadline = Instant::now() + WAIT_TIMEOUT;
+        while !predicate(&self.service_reply()) {
+            assert!(Instant::now() < deadline, "{description}: {}", self.run_ok(&["log"]));
             std::thread::sleep(Duration::from_millis(100));
         }
     }
 
     #[track_caller]
-    fn until_all_are_back(&self) {
-        let deadline = Instant::now() + PATIENCE;
+    fn wait_all_online(&self) {
+        let deadline = Instant::now() + WAIT_TIMEOUT;
         loop {
-            let status = self.say(&["status"]);
+            let status = self.run_ok(&["status"]);
             if status.lines().filter(|line| line.ends_with(" online")).count() == 3 {
                 return;
             }
@@ -120,7 +120,7 @@ impl Drop for Sandbox {
     }
 }
 
-fn programs() -> PathBuf {
+fn find_bin_dir() -> PathBuf {
     if let Some(dir) = std::env::var_os("ROTA_BIN_DIR") {
         return std::path::absolute(dir).unwrap();
     }
@@ -150,60 +150,60 @@ fn programs() -> PathBuf {
 #[test]
 fn slow_a_host_without_power_is_fenced_and_its_service_moves() {
     let sandbox = Sandbox::new();
-    let said = sandbox.say(&["up"]);
-    assert!(said.contains("What to try next"), "{said}");
-    let before = sandbox.answer();
+    let output = sandbox.run_ok(&["up"]);
+    assert!(output.contains("What to try next"), "{output}");
+    let before = sandbox.service_reply();
 
     // A second "up" changes nothing.
-    assert!(sandbox.say(&["up"]).contains("is up already"));
+    assert!(sandbox.run_ok(&["up"]).contains("is up already"));
 
     // A daemon crash does not affect the service.
     let host = before.split_whitespace().next().unwrap().to_owned();
-    sandbox.say(&["crash", &host]);
-    assert_eq!(sandbox.answer(), before);
+    sandbox.run_ok(&["crash", &host]);
+    assert_eq!(sandbox.service_reply(), before);
 
-    let told = sandbox.say(&["kill", &host]);
+    let told = sandbox.run_ok(&["kill", &host]);
     assert!(told.contains(&format!("{host} is off: ")), "no proof is told: {told}");
-    let after = sandbox.answer();
+    let after = sandbox.service_reply();
     assert!(!after.starts_with(&host), "{host} is off, but {after}");
 
     // The BMC switched it on again: it comes back, and the service stays where it is.
-    sandbox.until_all_are_back();
-    assert_eq!(sandbox.answer(), after);
+    sandbox.wait_all_online();
+    assert_eq!(sandbox.service_reply(), after);
 
     // Manual fencing reports its confirmation, even though the host is on again.
-    let asking = after.split_whitespace().next().unwrap();
-    let told = sandbox.say(&["exec", asking, "stonith", "fence", &host]);
+    let requester = after.split_whitespace().next().unwrap();
+    let told = sandbox.run_ok(&["exec", requester, "stonith", "fence", &host]);
     assert!(told.contains(&format!("{host}: fenced: ")), "{told}");
-    sandbox.until_all_are_back();
-    sandbox.say(&["exec", asking, "stonith", "fence", &host, "--off"]);
-    let told = sandbox.say(&["exec", asking, "compat", "stonith_admin", "-H", &host]);
+    sandbox.wait_all_online();
+    sandbox.run_ok(&["exec", requester, "stonith", "fence", &host, "--off"]);
+    let told = sandbox.run_ok(&["exec", requester, "compat", "stonith_admin", "-H", &host]);
     assert!(told.contains(&format!("was able to turn off node {host}")), "{told}");
-    sandbox.say(&["power", &host, "on"]);
-    sandbox.until_all_are_back();
+    sandbox.run_ok(&["power", &host, "on"]);
+    sandbox.wait_all_online();
 
     // Repeating a cut is harmless. A host that has not rejoined is not fenced again.
-    sandbox.say(&["cut", &host]);
-    sandbox.say(&["cut", &host]);
-    let told = sandbox.say(&["kill", &host]);
+    sandbox.run_ok(&["cut", &host]);
+    sandbox.run_ok(&["cut", &host]);
+    let told = sandbox.run_ok(&["kill", &host]);
     assert!(told.contains("is not fenced"), "{told}");
-    sandbox.say(&["power", &host, "on"]);
-    sandbox.say(&["mend"]);
-    sandbox.until_all_are_back();
+    sandbox.run_ok(&["power", &host, "on"]);
+    sandbox.run_ok(&["mend"]);
+    sandbox.wait_all_online();
 
     // Alone, without quorum, a host stops what it runs; with quorum it is started again.
     let host = after.split_whitespace().next().unwrap().to_owned();
     let others = ["n1", "n2", "n3"].into_iter().filter(|other| *other != host);
     for other in others.clone() {
-        sandbox.say(&["power", other, "off"]);
+        sandbox.run_ok(&["power", other, "off"]);
     }
-    sandbox.until("a minority stops", |answer| answer == "no response");
+    sandbox.wait_for_reply("a minority stops", |answer| answer == "no response");
     for other in others {
-        sandbox.say(&["power", other, "on"]);
+        sandbox.run_ok(&["power", other, "on"]);
     }
-    sandbox.until("with quorum it runs again", |answer| answer != "no response");
+    sandbox.wait_for_reply("with quorum it runs again", |answer| answer != "no response");
 
-    sandbox.say(&["down"]);
+    sandbox.run_ok(&["down"]);
     assert_eq!(sandbox.processes(), Vec::<String>::new());
     assert!(!sandbox.dir.exists());
     let refused = sandbox.run(&["status"]);
@@ -217,21 +217,21 @@ fn slow_sandbox_works_without_root() {
     if !nix::unistd::geteuid().is_root() {
         return println!("the other tests show it");
     }
-    let sandbox = Sandbox::of(NOBODY);
-    sandbox.say(&["up"]);
-    let before = sandbox.answer();
+    let sandbox = Sandbox::for_user(NOBODY);
+    sandbox.run_ok(&["up"]);
+    let before = sandbox.service_reply();
     let host = before.split_whitespace().next().unwrap().to_owned();
-    sandbox.say(&["crash", &host]);
-    assert_eq!(sandbox.answer(), before);
-    sandbox.say(&["kill", &host]);
-    let after = sandbox.answer();
+    sandbox.run_ok(&["crash", &host]);
+    assert_eq!(sandbox.service_reply(), before);
+    sandbox.run_ok(&["kill", &host]);
+    let after = sandbox.service_reply();
     assert!(after.contains(" answers") && !after.starts_with(&host), "{host} is off, but {after}");
-    sandbox.say(&["down"]);
+    sandbox.run_ok(&["down"]);
     assert_eq!(sandbox.processes(), Vec::<String>::new());
 }
 
 /// An agent that logs its actions and notification variables.
-const TELL: &str = r#"#!/bin/sh
+const NOTIFY_LOGGING_AGENT: &str = r#"#!/bin/sh
 base=$OCF_RESKEY_dir/$OCF_RESKEY_CRM_meta_on_node
 if [ "$1" = monitor ]; then [ -e "$base.on" ] || exit 7; exit 0; fi
 {
@@ -248,13 +248,13 @@ exit 0
 #[test]
 fn slow_clones_get_notifications_and_action_requests_log_their_reason() {
     let sandbox = Sandbox::new();
-    sandbox.say(&["up"]);
+    sandbox.run_ok(&["up"]);
     let agent = sandbox.dir.join("ocf/resource.d/rota-sandbox/tell");
-    write_program(&agent, TELL);
-    let told = sandbox.dir.join("told");
-    std::fs::create_dir(&told).unwrap();
-    let dir = format!("dir={}", told.display());
-    let on_n1 = |words: &[&str]| sandbox.say(&[&["exec", "n1"], words].concat());
+    write_program(&agent, NOTIFY_LOGGING_AGENT);
+    let log_dir = sandbox.dir.join("told");
+    std::fs::create_dir(&log_dir).unwrap();
+    let dir = format!("dir={}", log_dir.display());
+    let on_n1 = |args: &[&str]| sandbox.run_ok(&[&["exec", "n1"], args].concat());
     let create = ["resource", "create", "told", "ocf:rota-sandbox:tell", &dir, "clone"];
     on_n1(&[&create[..], &["notify=true", "--force", "--wait"]].concat());
 
@@ -264,7 +264,7 @@ fn slow_clones_get_notifications_and_action_requests_log_their_reason() {
         names.sort();
         names
     };
-    let log = std::fs::read_to_string(told.join("n2.log")).unwrap();
+    let log = std::fs::read_to_string(log_dir.join("n2.log")).unwrap();
     let lines: Vec<&str> = log.lines().collect();
     assert_eq!(lines[0].trim_end(), "start", "{log}");
     assert_eq!(sorted(lines[1]), ["n1", "n2", "n3"], "{log}");
@@ -273,7 +273,7 @@ fn slow_clones_get_notifications_and_action_requests_log_their_reason() {
     assert_eq!(lines[5], "notify post start", "{log}");
 
     on_n1(&["resource", "disable", "told-clone", "--wait"]);
-    let log = std::fs::read_to_string(told.join("n2.log")).unwrap();
+    let log = std::fs::read_to_string(log_dir.join("n2.log")).unwrap();
     let lines: Vec<&str> = log.lines().skip_while(|l| *l != "notify pre stop").collect();
     assert_eq!(sorted(lines[2]), ["n1", "n2", "n3"], "{log}");
     assert_eq!(sorted(lines[3]), ["n1", "n2", "n3"], "{log}");
@@ -284,13 +284,13 @@ fn slow_clones_get_notifications_and_action_requests_log_their_reason() {
     assert!(plan.contains("What will change:\n  nothing"), "{plan}");
     assert!(plan.contains("told:0: it is disabled"), "{plan}");
     on_n1(&["resource", "ban", "web", "--wait"]);
-    let orders = sandbox.say(&["log"]);
+    let daemon_log = sandbox.run_ok(&["log"]);
     for reason in [
         ": told:1 stops on",
         "it is disabled (target-role=Stopped of told-clone)",
         "location cli-ban-web-on-n",
     ] {
-        assert!(orders.contains(reason), "no order says '{reason}':\n{orders}");
+        assert!(daemon_log.contains(reason), "no order says '{reason}':\n{daemon_log}");
     }
 }
 
@@ -298,30 +298,35 @@ fn slow_clones_get_notifications_and_action_requests_log_their_reason() {
 #[test]
 fn slow_lost_witness_blocks_nothing_and_its_vote_counts() {
     let sandbox = Sandbox::new();
-    sandbox.say(&["--hosts", "2+1"]);
-    let status = || sandbox.say(&["exec", "n1", "status"]);
-    let said = status();
-    assert!(said.contains("n3               witness\n") && !said.contains("attention"), "{said}");
-    assert!(sandbox.say(&["exec", "n1", "compat", "crm_mon", "-1"]).contains("n3: standby"));
+    sandbox.run_ok(&["--hosts", "2+1"]);
+    let status = || sandbox.run_ok(&["exec", "n1", "status"]);
+    let output = status();
+    assert!(
+        output.contains("n3               witness\n") && !output.contains("attention"),
+        "{output}"
+    );
+    assert!(sandbox.run_ok(&["exec", "n1", "compat", "crm_mon", "-1"]).contains("n3: standby"));
 
-    sandbox.say(&["kill", "n3"]);
-    let deadline = Instant::now() + PATIENCE;
+    sandbox.run_ok(&["kill", "n3"]);
+    let deadline = Instant::now() + WAIT_TIMEOUT;
     while !status().contains("the witness n3 is offline") {
         assert!(Instant::now() < deadline, "{}", status());
         std::thread::sleep(Duration::from_millis(100));
     }
-    let before = sandbox.answer();
+    let before = sandbox.service_reply();
     let (at, other) = if before.starts_with("n1") { ("n1", "n2") } else { ("n2", "n1") };
-    sandbox.say(&["exec", other, "resource", "move", "front", other, "--wait=30"]);
-    sandbox.until("it moves without a proof", |said| said.starts_with(other));
+    sandbox.run_ok(&["exec", other, "resource", "move", "front", other, "--wait=30"]);
+    sandbox.wait_for_reply("it moves without a proof", |output| output.starts_with(other));
 
-    sandbox.say(&["power", "n3", "on"]);
+    sandbox.run_ok(&["power", "n3", "on"]);
     while !status().contains("n3               witness\n") {
         assert!(Instant::now() < deadline, "{}", status());
         std::thread::sleep(Duration::from_millis(100));
     }
-    sandbox.say(&["kill", other]);
-    sandbox.until("the other one and the witness are a majority", |said| said.starts_with(at));
+    sandbox.run_ok(&["kill", other]);
+    sandbox.wait_for_reply("the other one and the witness are a majority", |output| {
+        output.starts_with(at)
+    });
 }
 
 #[test]
@@ -336,10 +341,10 @@ fn a_directory_that_is_no_sandbox_is_not_deleted() {
 
 #[test]
 fn slow_changes_that_are_made_at_the_same_time_are_all_kept() {
-    const EACH: usize = 15;
+    const WRITES_PER_WRITER: usize = 15;
     let sandbox = Sandbox::new();
-    sandbox.say(&["up"]);
-    let on = |node: &str, words: &[&str]| sandbox.run(&[&["exec", node], words].concat());
+    sandbox.run_ok(&["up"]);
+    let on = |node: &str, args: &[&str]| sandbox.run(&[&["exec", node], args].concat());
     let modify = |value: &str| {
         format!(
             r#"<cluster_property_set id="cib-bootstrap-options"><nvpair id="cib-bootstrap-options-c"
@@ -352,25 +357,26 @@ fn slow_changes_that_are_made_at_the_same_time_are_all_kept() {
         "b" => on("n2", &["compat", "crm_attribute", "-t", "crm_config", "-n", "b", "-v", value]),
         "c" => {
             let text = modify(value);
-            let words = ["compat", "cibadmin", "--modify", "--allow-create", "--scope"];
-            on("n3", &[&words[..], &["crm_config", "--xml-text", &text]].concat())
+            let args = ["compat", "cibadmin", "--modify", "--allow-create", "--scope"];
+            on("n3", &[&args[..], &["crm_config", "--xml-text", &text]].concat())
         }
         _ => on("n2", &["property", "set", "--force", &format!("d={value}")]),
     };
     std::thread::scope(|scope| {
         for writer in ["a", "b", "c", "d"] {
             scope.spawn(move || {
-                for round in 1..=EACH {
+                for round in 1..=WRITES_PER_WRITER {
                     // A writer that loses too many races fails, and retries.
-                    let done = (0..20).any(|_| write(writer, &round.to_string()).status.success());
-                    assert!(done, "{writer}={round}");
+                    let result =
+                        (0..20).any(|_| write(writer, &round.to_string()).status.success());
+                    assert!(result, "{writer}={round}");
                 }
             });
         }
     });
-    let config = sandbox.say(&["exec", "n1", "property", "config"]);
+    let config = sandbox.run_ok(&["exec", "n1", "property", "config"]);
     for writer in ["a", "b", "c", "d"] {
-        assert!(config.contains(&format!("  {writer}={EACH}\n")), "{config}");
+        assert!(config.contains(&format!("  {writer}={WRITES_PER_WRITER}\n")), "{config}");
     }
 }
 
@@ -378,14 +384,14 @@ fn slow_changes_that_are_made_at_the_same_time_are_all_kept() {
 #[test]
 fn slow_lagging_node_does_not_confirm_a_no_op() {
     let sandbox = Sandbox::new();
-    sandbox.say(&["up"]);
+    sandbox.run_ok(&["up"]);
     let on = |node: &str, line: &str| {
         sandbox.run(&[vec!["exec", node], line.split(' ').collect()].concat())
     };
     for line in ["property set stonith-enabled=false --force", "node standby n3 --wait=60"] {
         assert!(on("n3", line).status.success(), "{line}");
     }
-    sandbox.say(&["cut", "n3"]);
+    sandbox.run_ok(&["cut", "n3"]);
     assert!(on("n1", "node unstandby n3").status.success());
     assert!(on("n1", "resource create new ocf:test:None --force --disabled").status.success());
     let folder = tempfile::tempdir().unwrap();
@@ -396,8 +402,8 @@ fn slow_lagging_node_does_not_confirm_a_no_op() {
     std::thread::scope(|scope| {
         for line in ["node standby n3", "resource cleanup new", &push] {
             scope.spawn(move || {
-                let said = String::from_utf8(on("n3", line).stderr).unwrap();
-                assert!(said.contains("quorum"), "{line}: {said}");
+                let output = String::from_utf8(on("n3", line).stderr).unwrap();
+                assert!(output.contains("quorum"), "{line}: {output}");
             });
         }
     });
@@ -405,7 +411,7 @@ fn slow_lagging_node_does_not_confirm_a_no_op() {
 }
 
 /// An agent whose start waits for a file that makes it succeed or fail.
-const GATE: &str = r#"#!/bin/sh
+const BLOCKING_START_AGENT: &str = r#"#!/bin/sh
 if [ "$1" = monitor ]; then [ -e "$OCF_RESKEY_dir/on" ] || exit 7; exit 0; fi
 if [ "$1" = start ]; then
     until [ -e "$OCF_RESKEY_dir/go" ] || [ -e "$OCF_RESKEY_dir/fail" ]; do sleep 0.1; done
@@ -419,16 +425,16 @@ exit 0
 #[test]
 fn slow_all_nodes_show_pending_actions_and_wait_reports_the_result() {
     let sandbox = Sandbox::new();
-    sandbox.say(&["up"]);
+    sandbox.run_ok(&["up"]);
     let agent = sandbox.dir.join("ocf/resource.d/rota-sandbox/gate");
-    write_program(&agent, GATE);
+    write_program(&agent, BLOCKING_START_AGENT);
     let gate = sandbox.dir.join("gate");
     std::fs::create_dir(&gate).unwrap();
     let dir = format!("dir={}", gate.display());
-    let on = |node: &str, words: &[&str]| sandbox.run(&[&["exec", node], words].concat());
-    let said = |done: &Output| String::from_utf8_lossy(&done.stdout).into_owned();
+    let on = |node: &str, args: &[&str]| sandbox.run(&[&["exec", node], args].concat());
+    let output = |result: &Output| String::from_utf8_lossy(&result.stdout).into_owned();
 
-    sandbox.say(&[
+    sandbox.run_ok(&[
         "exec",
         "n1",
         "resource",
@@ -443,29 +449,29 @@ fn slow_all_nodes_show_pending_actions_and_wait_reports_the_result() {
     // The start outlasts `failure-timeout`.
     std::thread::sleep(Duration::from_secs(2));
     for node in ["n1", "n2", "n3"] {
-        let deadline = Instant::now() + PATIENCE;
-        while !said(&on(node, &["compat", "crm_mon", "-1"])).contains("Starting") {
+        let deadline = Instant::now() + WAIT_TIMEOUT;
+        while !output(&on(node, &["compat", "crm_mon", "-1"])).contains("Starting") {
             assert!(Instant::now() < deadline, "{node} does not show what is under way");
         }
-        assert!(said(&on(node, &["status"])).contains("g_start_0 on n"), "{node}");
-        assert!(said(&on(node, &["cib", "query"])).contains(r#"op-status="-1""#), "{node}");
+        assert!(output(&on(node, &["status"])).contains("g_start_0 on n"), "{node}");
+        assert!(output(&on(node, &["cib", "query"])).contains(r#"op-status="-1""#), "{node}");
         let started = on(node, &["status", "query", "resource", "g", "is-state", "started"]);
-        assert_eq!(said(&started).trim(), "False", "{node}");
-        let why = said(&on(node, &["resource", "why", "g"]));
+        assert_eq!(output(&started).trim(), "False", "{node}");
+        let why = output(&on(node, &["resource", "why", "g"]));
         assert!(why.starts_with("g is starting on n"), "{why}");
     }
-    sandbox.say(&["exec", "n1", "resource", "meta", "g", "failure-timeout="]);
+    sandbox.run_ok(&["exec", "n1", "resource", "meta", "g", "failure-timeout="]);
     std::fs::write(gate.join("fail"), "").unwrap();
     let failed = on("n2", &["resource", "enable", "g", "--wait"]);
     let why = String::from_utf8_lossy(&failed.stderr);
     assert!(!failed.status.success() && why.contains("g does not run"), "{why}");
 
     std::fs::write(gate.join("go"), "").unwrap();
-    sandbox.say(&["exec", "n2", "resource", "cleanup", "g"]);
-    let runs = said(&on("n2", &["resource", "enable", "g", "--wait"]));
+    sandbox.run_ok(&["exec", "n2", "resource", "cleanup", "g"]);
+    let runs = output(&on("n2", &["resource", "enable", "g", "--wait"]));
     assert!(runs.contains("g runs on n"), "{runs}");
     for node in ["n1", "n2", "n3"] {
-        assert!(!said(&on(node, &["status"])).contains("Pending actions"), "{node}");
+        assert!(!output(&on(node, &["status"])).contains("Pending actions"), "{node}");
     }
 }
 
@@ -473,8 +479,8 @@ fn slow_all_nodes_show_pending_actions_and_wait_reports_the_result() {
 #[test]
 fn node_with_an_outdated_disk_resynchronises() {
     let sandbox = Sandbox::new();
-    sandbox.say(&["up"]);
-    let set = |option: &str| drop(sandbox.say(&["exec", "n1", "property", "set", option]));
+    sandbox.run_ok(&["up"]);
+    let set = |option: &str| drop(sandbox.run_ok(&["exec", "n1", "property", "set", option]));
     // Else the others would switch it on at once.
     set("stonith-action=off");
     let (log, old) = (sandbox.dir.join("n3/state/log"), sandbox.dir.join("old"));
@@ -484,21 +490,21 @@ fn node_with_an_outdated_disk_resynchronises() {
     copy(&log, &old);
     (1..=10).for_each(|seconds| set(&format!("stonith-timeout={seconds}0s")));
     let n3_is = |state: &str| {
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + WAIT_TIMEOUT;
         let line = format!("n3 {state}");
-        let is_so = |said: String| {
-            said.lines().any(|one| one.split_whitespace().collect::<Vec<_>>().join(" ") == line)
+        let predicate = |output: String| {
+            output.lines().any(|one| one.split_whitespace().collect::<Vec<_>>().join(" ") == line)
         };
-        while !is_so(sandbox.say(&["exec", "n1", "status"])) {
-            assert!(Instant::now() < deadline, "{line}: {}", sandbox.say(&["log"]));
+        while !predicate(sandbox.run_ok(&["exec", "n1", "status"])) {
+            assert!(Instant::now() < deadline, "{line}: {}", sandbox.run_ok(&["log"]));
             std::thread::sleep(Duration::from_millis(100));
         }
     };
-    sandbox.say(&["power", "n3", "off"]);
+    sandbox.run_ok(&["power", "n3", "off"]);
     n3_is("offline");
     std::fs::remove_dir_all(&log).unwrap();
     copy(&old, &log);
-    sandbox.say(&["power", "n3", "on"]);
+    sandbox.run_ok(&["power", "n3", "on"]);
     n3_is("online");
     assert!(log.with_file_name("log.damaged-1").exists(), "the old Raft log is kept");
 }
@@ -506,45 +512,48 @@ fn node_with_an_outdated_disk_resynchronises() {
 #[test]
 fn cluster_is_recovered_from_one_of_three_disks() {
     let sandbox = Sandbox::new();
-    sandbox.say(&["up"]);
+    sandbox.run_ok(&["up"]);
     for option in ["stonith-action=off", "stonith-timeout=77s"] {
-        sandbox.say(&["exec", "n3", "property", "set", option]);
+        sandbox.run_ok(&["exec", "n3", "property", "set", option]);
     }
-    ["n1", "n2", "n3"].iter().for_each(|host| drop(sandbox.say(&["power", host, "off"])));
+    ["n1", "n2", "n3"].iter().for_each(|host| drop(sandbox.run_ok(&["power", host, "off"])));
     let recover = |sure: &[&str]| {
-        let mut command = Command::new(sandbox.programs.join("rotad"));
+        let mut command = Command::new(sandbox.bin_dir.join("rotad"));
         command.arg("--config").arg(sandbox.dir.join("n3")).arg("recover").args(sure);
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + WAIT_TIMEOUT;
         loop {
-            let done = command.output().unwrap();
-            let said = String::from_utf8_lossy(&[done.stdout, done.stderr].concat()).into_owned();
+            let result = command.output().unwrap();
+            let output =
+                String::from_utf8_lossy(&[result.stdout, result.stderr].concat()).into_owned();
             // On a busy machine, the relay of a powered-off host closes late and looks like a daemon.
-            if !said.contains("the cluster is still running") || Instant::now() > deadline {
-                return (done.status.success(), said);
+            if !output.contains("the cluster is still running") || Instant::now() > deadline {
+                return (result.status.success(), output);
             }
         }
     };
-    let (done, said) = recover(&[]);
-    assert!(!done && said.contains("Nodes to be removed: n1, n2."), "{said}");
-    let (done, said) = recover(&["--yes"]);
-    assert!(done, "{said}");
+    let (result, output) = recover(&[]);
+    assert!(!result && output.contains("Nodes to be removed: n1, n2."), "{output}");
+    let (result, output) = recover(&["--yes"]);
+    assert!(result, "{output}");
 
-    sandbox.say(&["power", "n3", "on"]);
-    let deadline = Instant::now() + PATIENCE;
+    sandbox.run_ok(&["power", "n3", "on"]);
+    let deadline = Instant::now() + WAIT_TIMEOUT;
     // The daemon takes a moment to begin.
     let status = || String::from_utf8(sandbox.run(&["exec", "n3", "status"]).stdout).unwrap();
-    let is_whole = |said: String| said.contains("has quorum") && !said.contains("\n  n1 ");
+    let is_whole = |output: String| output.contains("has quorum") && !output.contains("\n  n1 ");
     while !is_whole(status()) {
-        assert!(Instant::now() < deadline, "{}", sandbox.say(&["log"]));
+        assert!(Instant::now() < deadline, "{}", sandbox.run_ok(&["log"]));
         std::thread::sleep(Duration::from_millis(100));
     }
-    let options = sandbox.say(&["exec", "n3", "property", "config"]);
+    let options = sandbox.run_ok(&["exec", "n3", "property", "config"]);
     assert!(options.contains("77s"), "{options}");
-    sandbox.until("the service runs on the host that is left", |said| said.starts_with("n3"));
+    sandbox.wait_for_reply("the service runs on the host that is left", |output| {
+        output.starts_with("n3")
+    });
 
     // The history continues after the recovery.
-    sandbox.say(&["exec", "n3", "property", "set", "stonith-timeout=78s"]);
-    let past = || sandbox.say(&["exec", "n3", "history", "--changes"]);
+    sandbox.run_ok(&["exec", "n3", "property", "set", "stonith-timeout=78s"]);
+    let past = || sandbox.run_ok(&["exec", "n3", "history", "--changes"]);
     while !past().contains("stonith-timeout=78s") {
         assert!(Instant::now() < deadline, "{}", past());
         std::thread::sleep(Duration::from_millis(100));
@@ -555,10 +564,10 @@ fn cluster_is_recovered_from_one_of_three_disks() {
 #[test]
 fn slow_forced_stop_completes_although_it_ends_quorum() {
     let sandbox = Sandbox::new();
-    sandbox.say(&["up"]);
-    sandbox.say(&["exec", "n1", "cluster", "stop", "n3"]);
-    let said = sandbox.say(&["exec", "n1", "cluster", "stop", "n2", "--force"]);
-    assert!(said.contains("n2 has left"), "{said}");
+    sandbox.run_ok(&["up"]);
+    sandbox.run_ok(&["exec", "n1", "cluster", "stop", "n3"]);
+    let output = sandbox.run_ok(&["exec", "n1", "cluster", "stop", "n2", "--force"]);
+    assert!(output.contains("n2 has left"), "{output}");
     let status = sandbox.run(&["exec", "n1", "status"]).stdout;
     let status = String::from_utf8_lossy(&status);
     // Reasons may end with that word, too.

@@ -8,38 +8,38 @@ use rota_test_programs::skip;
 
 const TOPOLOGIES: [&str; 3] = ["collapsed", "mixed", "segregated"];
 
-fn page(name: &str) -> String {
+fn doc_page(name: &str) -> String {
     let pages = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/topologies");
     fs::read_to_string(pages.join(format!("{name}.md"))).expect("it is there")
 }
 
-fn spec(name: &str) -> String {
-    let page = page(name);
+fn documented_spec(name: &str) -> String {
+    let page = doc_page(name);
     let (_, rest) = page.split_once("```toml\n").expect("a spec");
     rest.split_once("```").expect("its end").0.to_owned()
 }
 
 /// Runs a command that must succeed, and returns its output.
-fn say(program: &str, words: &[&str]) -> String {
-    let said = Command::new(program).args(words).output().expect("it is there");
+fn run_ok(program: &str, args: &[&str]) -> String {
+    let output = Command::new(program).args(args).output().expect("it is there");
     let (out, errors) =
-        (String::from_utf8_lossy(&said.stdout), String::from_utf8_lossy(&said.stderr));
-    assert!(said.status.success(), "{program} {}\n{out}{errors}", words.join(" "));
+        (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
+    assert!(output.status.success(), "{program} {}\n{out}{errors}", args.join(" "));
     out.into_owned()
 }
 
-fn rota(words: &[&str]) -> String {
-    say(env!("CARGO_BIN_EXE_rota"), words)
+fn run_rota(args: &[&str]) -> String {
+    run_ok(env!("CARGO_BIN_EXE_rota"), args)
 }
 
 fn write_spec(directory: &Path, name: &str) -> String {
     let path = directory.join("spec.toml");
-    fs::write(&path, spec(name)).expect("a spec");
+    fs::write(&path, documented_spec(name)).expect("a spec");
     path.display().to_string()
 }
 
 /// A file with a cluster of these members, all there and nothing configured.
-fn cluster(directory: &Path, members: &str) -> String {
+fn write_empty_cib(directory: &Path, members: &str) -> String {
     let (mut nodes, mut states) = (String::new(), String::new());
     for (at, name) in members.split(' ').enumerate() {
         let id = at + 1;
@@ -62,13 +62,13 @@ fn cluster(directory: &Path, members: &str) -> String {
 #[test]
 fn the_pages_show_what_example_prints() {
     for name in TOPOLOGIES {
-        assert_eq!(rota(&["topology", "example", name]), spec(name));
+        assert_eq!(run_rota(&["topology", "example", name]), documented_spec(name));
     }
 }
 
 /// Applies a spec to a CIB file. It is forced, because most services are not installed here.
 fn apply(name: &str, spec: &str, cib: &str) -> String {
-    rota(&["-f", cib, "topology", "generate", name, "--spec", spec, "--apply", "--force"])
+    run_rota(&["-f", cib, "topology", "generate", name, "--spec", spec, "--apply", "--force"])
 }
 
 #[test]
@@ -76,14 +76,14 @@ fn each_spec_is_applied_once_and_placed_as_by_pacemaker() {
     let directory = tempfile::tempdir().unwrap();
     for name in TOPOLOGIES {
         let path = write_spec(directory.path(), name);
-        let plan = rota(&["topology", "generate", name, "--spec", &path]);
+        let plan = run_rota(&["topology", "generate", name, "--spec", &path]);
         let headings = plan.lines().filter_map(|line| line.strip_prefix("# The cluster "));
         let members: Vec<&str> = headings.map(|line| line.split_once(": ").unwrap().1).collect();
         assert_eq!(members.len(), if name == "segregated" { 5 } else { 1 });
         for members in members {
-            let cib = cluster(directory.path(), members);
+            let cib = write_empty_cib(directory.path(), members);
             assert!(apply(name, &path, &cib).contains("new: topology"));
-            pacemaker_places_everything_where_we_do(&cib);
+            assert_placement_matches_pacemaker(&cib);
             assert!(apply(name, &path, &cib).contains("nothing to change"));
         }
     }
@@ -93,15 +93,15 @@ fn each_spec_is_applied_once_and_placed_as_by_pacemaker() {
 fn reapplying_keeps_user_changes() {
     let directory = tempfile::tempdir().unwrap();
     let path = write_spec(directory.path(), "collapsed");
-    let cib = cluster(directory.path(), "ctl1 ctl2 ctl3");
+    let cib = write_empty_cib(directory.path(), "ctl1 ctl2 ctl3");
     apply("collapsed", &path, &cib);
-    rota(&["-f", &cib, "resource", "disable", "topology"]);
-    rota(&["-f", &cib, "resource", "create", "mine", "ocf:heartbeat:Dummy", "--force"]);
-    rota(&["-f", &cib, "resource", "meta", "vip-public", "priority=5"]);
-    rota(&["-f", &cib, "resource", "update", "galera", "check_user=monitor", "--force"]);
+    run_rota(&["-f", &cib, "resource", "disable", "topology"]);
+    run_rota(&["-f", &cib, "resource", "create", "mine", "ocf:heartbeat:Dummy", "--force"]);
+    run_rota(&["-f", &cib, "resource", "meta", "vip-public", "priority=5"]);
+    run_rota(&["-f", &cib, "resource", "update", "galera", "check_user=monitor", "--force"]);
     let before = fs::read_to_string(&cib).unwrap();
-    let said = apply("collapsed", &path, &cib);
-    assert!(said.contains("nothing to change"), "{said}");
+    let output = apply("collapsed", &path, &cib);
+    assert!(output.contains("nothing to change"), "{output}");
     assert_eq!(fs::read_to_string(&cib).unwrap(), before);
 }
 
@@ -109,16 +109,16 @@ fn reapplying_keeps_user_changes() {
 fn a_dry_run_says_what_would_change_and_writes_nothing() {
     let directory = tempfile::tempdir().unwrap();
     let path = write_spec(directory.path(), "collapsed");
-    let cib = cluster(directory.path(), "ctl1 ctl2 ctl3");
+    let cib = write_empty_cib(directory.path(), "ctl1 ctl2 ctl3");
     apply("collapsed", &path, &cib);
     let before = fs::read_to_string(&cib).unwrap();
-    fs::write(&path, spec("collapsed").replace("10.3.2.100", "10.3.2.109")).unwrap();
+    fs::write(&path, documented_spec("collapsed").replace("10.3.2.100", "10.3.2.109")).unwrap();
     let output = directory.path().join("files");
-    let words = format!(
+    let args = format!(
         "-f {cib} topology generate collapsed --spec {path} --apply --force --dry-run --output {}",
         output.display()
     );
-    let said = rota(&words.split(' ').collect::<Vec<_>>());
+    let said = run_rota(&args.split(' ').collect::<Vec<_>>());
     for part in ["would write", "changed: vip-public", "10.3.2.100", "10.3.2.109"] {
         assert!(said.contains(part), "{part}: {said}");
     }
@@ -130,19 +130,22 @@ fn a_dry_run_says_what_would_change_and_writes_nothing() {
 fn reapplying_keeps_members_added_to_a_generated_group() {
     let directory = tempfile::tempdir().unwrap();
     let path = write_spec(directory.path(), "collapsed");
-    let shared = spec("collapsed")
+    let shared = documented_spec("collapsed")
         .replace("kind = \"galera\"", "kind = \"shared\"\ndevice = \"/dev/first\"")
         .replace("sst = \"mariabackup\"", "")
         .replace("[vips]", "[vips]\ndatabase = \"10.3.1.101\"");
     fs::write(&path, &shared).unwrap();
-    let cib = cluster(directory.path(), "ctl1 ctl2 ctl3");
+    let cib = write_empty_cib(directory.path(), "ctl1 ctl2 ctl3");
     apply("collapsed", &path, &cib);
-    rota(&["-f", &cib, "resource", "create", "mine", "ocf:heartbeat:Dummy", "--force"]);
+    run_rota(&["-f", &cib, "resource", "create", "mine", "ocf:heartbeat:Dummy", "--force"]);
     let add = ["resource", "group", "add", "database", "mine", "--after", "database-disk"];
-    rota(&[&["-f", &cib], &add[..]].concat());
+    run_rota(&[&["-f", &cib], &add[..]].concat());
     let before = fs::read_to_string(&cib).unwrap();
-    let said = apply("collapsed", &path, &cib);
-    assert!(said.contains("mine in database") && said.contains("nothing to change"), "{said}");
+    let output = apply("collapsed", &path, &cib);
+    assert!(
+        output.contains("mine in database") && output.contains("nothing to change"),
+        "{output}"
+    );
     assert_eq!(fs::read_to_string(&cib).unwrap(), before);
     fs::write(&path, shared.replace("/dev/first", "/dev/second")).unwrap();
     assert!(apply("collapsed", &path, &cib).contains("changed: database"));
@@ -154,7 +157,7 @@ fn reapplying_keeps_members_added_to_a_generated_group() {
 fn host_lists_in_another_order_are_kept() {
     let directory = tempfile::tempdir().unwrap();
     let path = write_spec(directory.path(), "collapsed");
-    let cib = cluster(directory.path(), "ctl1 ctl2 ctl3");
+    let cib = write_empty_cib(directory.path(), "ctl1 ctl2 ctl3");
     apply("collapsed", &path, &cib);
     // As an earlier release wrote it for a spec in this order.
     let unsorted = fs::read_to_string(&cib).unwrap().replace("ctl1,ctl2,ctl3", "ctl3,ctl1,ctl2");
@@ -167,21 +170,25 @@ fn host_lists_in_another_order_are_kept() {
 fn a_new_host_gets_its_fence_device_before_it_joins_and_a_dry_run_shows_restarts() {
     let directory = tempfile::tempdir().unwrap();
     let path = write_spec(directory.path(), "collapsed");
-    let cib = cluster(directory.path(), "ctl1 ctl2 ctl3");
+    let cib = write_empty_cib(directory.path(), "ctl1 ctl2 ctl3");
     apply("collapsed", &path, &cib);
     let running = directory.path().join("running.xml").display().to_string();
-    rota(&["compat", "crm_simulate", "-S", "-x", &cib, "-O", &running]);
-    let grown = spec("collapsed").replace("[1-3]", "[1-4]").replace("[11-13]", "[11-14]");
+    run_rota(&["compat", "crm_simulate", "-S", "-x", &cib, "-O", &running]);
+    let grown =
+        documented_spec("collapsed").replace("[1-3]", "[1-4]").replace("[11-13]", "[11-14]");
     fs::write(&path, grown.replace("10.3.2.100", "10.3.2.109")).unwrap();
-    let words =
+    let args =
         format!("-f {running} topology generate collapsed --spec {path} --apply --force --dry-run");
-    let said = rota(&words.split(' ').collect::<Vec<_>>());
+    let output = run_rota(&args.split(' ').collect::<Vec<_>>());
     assert!(
-        said.lines().any(|line| line.contains("Restart") && line.contains("vip-public")),
-        "{said}"
+        output.lines().any(|line| line.contains("Restart") && line.contains("vip-public")),
+        "{output}"
     );
-    let said = apply("collapsed", &path, &running);
-    assert!(said.contains("not joined yet: ctl4") && said.contains("new: bmc-ctl4"), "{said}");
+    let output = apply("collapsed", &path, &running);
+    assert!(
+        output.contains("not joined yet: ctl4") && output.contains("new: bmc-ctl4"),
+        "{output}"
+    );
     assert!(!fs::read_to_string(&running).unwrap().contains("uname=\"ctl4\""));
     write_spec(directory.path(), "collapsed");
     assert!(apply("collapsed", &path, &running).contains("rota stonith delete bmc-ctl4"));
@@ -191,32 +198,36 @@ fn a_new_host_gets_its_fence_device_before_it_joins_and_a_dry_run_shows_restarts
 fn disabled_stops_only_new_openstack_services() {
     let directory = tempfile::tempdir().unwrap();
     let path = write_spec(directory.path(), "collapsed");
-    let cib = cluster(directory.path(), "ctl1 ctl2 ctl3");
-    let words =
+    let cib = write_empty_cib(directory.path(), "ctl1 ctl2 ctl3");
+    let args =
         format!("-f {cib} topology generate collapsed --spec {path} --apply --force --disabled");
     let stopped_after_apply = || {
-        rota(&words.split(' ').collect::<Vec<_>>());
+        run_rota(&args.split(' ').collect::<Vec<_>>());
         fs::read_to_string(&cib).unwrap().matches("value=\"Stopped\"").count()
     };
     assert_eq!(stopped_after_apply(), 20);
-    rota(&["-f", &cib, "resource", "enable", "topology-openstack"]);
+    run_rota(&["-f", &cib, "resource", "enable", "topology-openstack"]);
     assert_eq!(stopped_after_apply(), 0);
-    fs::write(&path, spec("collapsed") + "[services.barbican-api]\nrole = \"control\"\n").unwrap();
+    fs::write(
+        &path,
+        documented_spec("collapsed") + "[services.barbican-api]\nrole = \"control\"\n",
+    )
+    .unwrap();
     assert_eq!(stopped_after_apply(), 1);
 }
 
-fn pacemaker_places_everything_where_we_do(cib: &str) {
+fn assert_placement_matches_pacemaker(cib: &str) {
     if let Err(error) = Command::new("crm_simulate").arg("--version").output() {
         skip::missing(&format!("could not run crm_simulate: {error}"));
         return;
     }
-    let words = ["-S", "-x", cib];
-    let ours = rota(&[&["compat", "crm_simulate"], &words[..]].concat());
-    assert_eq!(places(&ours), places(&say("crm_simulate", &words)));
-    assert!(places(&ours).contains("Started"), "{ours}");
+    let args = ["-S", "-x", cib];
+    let ours = run_rota(&[&["compat", "crm_simulate"], &args[..]].concat());
+    assert_eq!(final_placement(&ours), final_placement(&run_ok("crm_simulate", &args)));
+    assert!(final_placement(&ours).contains("Started"), "{ours}");
 }
 
 /// The last state that a simulation prints: what runs where.
-fn places(simulation: &str) -> &str {
+fn final_placement(simulation: &str) -> &str {
     simulation.split_once("Revised Cluster Status:").expect("an end").1
 }

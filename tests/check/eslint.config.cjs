@@ -2,7 +2,7 @@
 const js = require("@eslint/js");
 const globals = require("globals");
 
-const webUi = ["crmd/lookout/src/web/**"];
+const webUi = ["crmd/monitoring/src/web/**"];
 
 module.exports = [
   js.configs.recommended,

@@ -184,11 +184,11 @@ suite_seeds() { nextest --ignore-default-filter -E 'package(rota-sim) & test(/^s
 suite_ansible() { lab_module ansible; }
 suite_tutorial() { lab_module tutorial; }
 suite_recover() { lab_module recover; }
-suite_pairs() { lab_module pairs; }
-suite_fleet() { lab_module fleet; }
+suite_pairs() { lab_module two_nodes; }
+suite_fleet() { lab_module many_remote_nodes; }
 suite_bundles() { require_packages podman crun mariadb-server galera-4 rsync && lab_module bundles; }
-suite_nine() { lab_module nine; }
-suite_siege() { lab_module siege; }
+suite_nine() { lab_module nine_nodes; }
+suite_siege() { lab_module unauthorised_clients; }
 
 suite_packages() {
     require_packages lintian:lintian rpm:rpmbuild rpm2cpio:rpm2cpio cpio:cpio

@@ -1,10 +1,12 @@
 //! Help and the manual page.
 
 use super::syntaxes;
-use crate::args::{self, Command, Groups, Syntax, Target};
+use crate::args::{self, Command, CommandTarget, GroupDescriptions, Syntax};
 use crate::error::{Error, UserError, codes};
 
-const GROUPS: &Groups = &[
+pub use crate::compat::app_help_aliases::*;
+
+const GROUPS: &GroupDescriptions = &[
     ("cluster", "Create and manage the cluster, its nodes and its links"),
     ("cluster node", "Add, remove and rename nodes"),
     ("cluster link", "Manage the cluster networks"),
@@ -43,14 +45,15 @@ const GROUPS: &Groups = &[
 
 pub(super) const COMMANDS: &[Command] =
     &[Command::new("man", "", "Print the manual page in roff format", |_| {
-        let page = args::manual(tree()).map_err(|error| Error::File(error.to_string()))?;
+        let page = args::render_man_page(command_tree())
+            .map_err(|error| Error::File(error.to_string()))?;
         out_part!("{page}");
         Ok(())
     })
-    .on(Target::Local)];
+    .with_target(CommandTarget::Local)];
 
 /// The documented commands, sorted by their first word.
-pub fn visible() -> Vec<&'static Syntax> {
+pub fn visible_commands() -> Vec<&'static Syntax> {
     let mut all = syntaxes();
     all.retain(|syntax| syntax.is_visible());
     all.sort_by_key(|syntax| syntax.path().next());
@@ -58,20 +61,20 @@ pub fn visible() -> Vec<&'static Syntax> {
 }
 
 /// The tree of the documented commands.
-pub fn tree() -> clap::Command {
-    args::tree(&visible(), GROUPS)
+pub fn command_tree() -> clap::Command {
+    args::build_tree(&visible_commands(), GROUPS)
 }
 
 /// The help for the command that `topic` begins with.
 pub(super) fn render(topic: &[&str]) -> Result<String, UserError> {
     if topic == ["errors"] {
-        return Ok(codes::help());
+        return Ok(codes::render_help());
     }
-    let mut tree = tree();
+    let mut tree = command_tree();
     tree.build();
-    let (command, depth) = args::descend(&tree, topic);
+    let (command, depth) = args::deepest_subcommand(&tree, topic);
     if depth < topic.len()
-        && let Err(unknown) = args::find(&visible(), topic)
+        && let Err(unknown) = args::find_command(&visible_commands(), topic)
     {
         // A command of pcs or crmsh has better advice.
         let line: Vec<String> = topic.iter().map(|word| (*word).to_owned()).collect();

@@ -6,15 +6,15 @@ pub mod help;
 use std::process::ExitCode;
 
 use crate::args::{self, Arguments, Command, Syntax};
-use crate::commands::{self, pcs};
-use crate::compat::{self, Tool};
-use crate::edit::{self, Request};
-use crate::emulated::PCS;
+use crate::commands::{self, pcs_output};
+use crate::crm_tools::{self, Tool};
+use crate::edit::{self, EditRequest};
+use crate::emulated_versions::PCS_PROGRAM;
 use crate::error::{Error, UserError};
 use crate::{host, output, report, sandbox, transaction, tui};
 
 /// The commands in which `password=-` and `password_file=PATH` read a password.
-const READ_PASSWORDS: [&str; 4] =
+const PASSWORD_COMMANDS: [&str; 4] =
     ["stonith create", "stonith update", "resource create", "resource update"];
 
 /// What a command line asks for.
@@ -22,28 +22,28 @@ pub enum Invocation {
     /// This help text.
     Help(String),
     /// A query or edit of the CIB.
-    Edit(Request),
+    Edit(EditRequest),
     /// Any other command.
     Command(&'static Command, Arguments),
 }
 
-fn commands() -> impl Iterator<Item = &'static Command> {
+fn all_commands() -> impl Iterator<Item = &'static Command> {
     let others = [
         report::COMMANDS,
         tui::COMMANDS,
         sandbox::COMMANDS,
-        compat::COMMANDS,
+        crm_tools::COMMANDS,
         completion::COMMANDS,
         help::COMMANDS,
     ];
-    commands::ALL.iter().copied().chain(others).flatten()
+    commands::COMMAND_GROUPS.iter().copied().chain(others).flatten()
 }
 
 /// The syntax of every command.
 pub fn syntaxes() -> Vec<&'static Syntax> {
-    edit::verbs()
+    edit::cib_commands()
         .map(|verb| &verb.syntax)
-        .chain(commands().map(|command| &command.syntax))
+        .chain(all_commands().map(|command| &command.syntax))
         .collect()
 }
 
@@ -54,10 +54,10 @@ pub fn parse(args: &[String]) -> Result<Invocation, UserError> {
         return help::render(&topic).map(Invocation::Help);
     }
     let (index, arguments) = args::parse(&syntaxes, args)?;
-    Ok(match edit::verbs().nth(index) {
-        Some(verb) => Invocation::Edit(Request { verb, arguments }),
+    Ok(match edit::cib_commands().nth(index) {
+        Some(verb) => Invocation::Edit(EditRequest { verb, arguments }),
         None => Invocation::Command(
-            Vec::from_iter(commands())[index - edit::verbs().count()],
+            Vec::from_iter(all_commands())[index - edit::cib_commands().count()],
             arguments,
         ),
     })
@@ -65,7 +65,7 @@ pub fn parse(args: &[String]) -> Result<Invocation, UserError> {
 
 /// Runs the program under the name that it was called by.
 pub fn main() -> ExitCode {
-    let check_output = |code| match output::write_error() {
+    let check_output = |code| match output::first_write_error() {
         Some(error) => Err(Error::File(format!("could not write to standard output: {error}"))),
         None => Ok(code),
     };
@@ -86,16 +86,18 @@ fn run() -> Result<ExitCode, Error> {
     if let Some(tool) = Tool::by_name(name) {
         return Ok(tool.run(args));
     }
-    if let Some(code) = completion::answer(args) {
+    if let Some(code) = completion::complete_if_requested(args) {
         return Ok(code);
     }
     match args.first().map(String::as_str) {
-        Some("--version") if name == PCS => pcs::version(args.iter().any(|arg| arg == "--full")),
+        Some("--version") if name == PCS_PROGRAM => {
+            pcs_output::print_version(args.iter().any(|arg| arg == "--full"))
+        }
         Some("--version" | "-V") => out!("rota {}", rota_version::current()),
         Some(word) if Tool::by_name(word).is_some() => {
             return Err(Error::Usage(format!("write: rota compat {}", args.join(" "))));
         }
-        _ => return dispatch(parse(args)?, name == PCS),
+        _ => return dispatch(parse(args)?, name == PCS_PROGRAM),
     }
     Ok(ExitCode::SUCCESS)
 }
@@ -104,27 +106,27 @@ fn dispatch(invocation: Invocation, is_pcs: bool) -> Result<ExitCode, Error> {
     let prepare = |arguments: &mut Arguments| {
         arguments.is_pcs = is_pcs;
         if let Some(path) = arguments.directory.take() {
-            host::choose_directory(path);
+            host::override_config_dir(path);
         }
         if let Some(timeout) = arguments.request_timeout {
-            commands::cluster::remote::answer_within(timeout);
+            commands::cluster::ssh::set_connect_timeout(timeout);
         }
     };
     match invocation {
         Invocation::Help(text) => {
-            output::say(&text);
+            output::print_block(&text);
             Ok(ExitCode::SUCCESS)
         }
         Invocation::Edit(mut request) => {
             prepare(&mut request.arguments);
-            if READ_PASSWORDS.contains(&request.verb.syntax.name) {
-                host::secrets::take_in(&mut request.arguments.tail)?;
+            if PASSWORD_COMMANDS.contains(&request.verb.syntax.name) {
+                host::secrets::resolve_passwords(&mut request.arguments.tail)?;
             }
-            pcs::resources(&request).unwrap_or_else(|| transaction::run(&request))
+            pcs_output::run_resource_status(&request).unwrap_or_else(|| transaction::run(&request))
         }
         Invocation::Command(command, mut arguments) => {
             prepare(&mut arguments);
-            command.run(&arguments.words())
+            command.run(&arguments.view())
         }
     }
 }

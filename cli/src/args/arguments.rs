@@ -26,40 +26,40 @@ pub struct Arguments {
 
 impl Arguments {
     /// The view that handlers get.
-    pub fn words(&self) -> Words<'_> {
-        Words {
-            tail: self.tail.iter().map(String::as_str).collect(),
+    pub fn view(&self) -> CommandArgs<'_> {
+        CommandArgs {
+            positionals: self.tail.iter().map(String::as_str).collect(),
             arguments: self,
-            queried: RefCell::default(),
+            queried_options: RefCell::default(),
         }
     }
 }
 
 /// A handler's view of its arguments. It records which options the handler reads.
-pub struct Words<'a> {
+pub struct CommandArgs<'a> {
     arguments: &'a Arguments,
-    tail: Vec<&'a str>,
-    queried: RefCell<Vec<&'static str>>,
+    positionals: Vec<&'a str>,
+    queried_options: RefCell<Vec<&'static str>>,
 }
 
-impl<'a> Words<'a> {
+impl<'a> CommandArgs<'a> {
     /// The time limit of `--wait` without a value.
-    pub const LONGEST_WAIT: Duration = Duration::from_secs(24 * 3600);
+    pub const DEFAULT_WAIT_TIMEOUT: Duration = Duration::from_secs(24 * 3600);
 
     /// The positional arguments.
-    pub fn words(&self) -> &[&'a str] {
-        &self.tail
+    pub fn positionals(&self) -> &[&'a str] {
+        &self.positionals
     }
 
     /// The positional arguments as they are stored.
-    pub fn owned(&self) -> &'a [String] {
+    pub fn positional_strings(&self) -> &'a [String] {
         &self.arguments.tail
     }
 
     /// Whether an option was given.
-    pub fn has(&self, name: &str) -> bool {
+    pub fn has_option(&self, name: &str) -> bool {
         let found = self.arguments.options.iter().find(|(known, _)| *known == name);
-        self.queried.borrow_mut().extend(found.map(|(known, _)| known));
+        self.queried_options.borrow_mut().extend(found.map(|(known, _)| known));
         found.is_some()
     }
 
@@ -70,17 +70,17 @@ impl<'a> Words<'a> {
 
     /// The values of an option that may be repeated.
     pub fn values(&self, name: &str) -> Vec<&'a str> {
-        self.has(name);
+        self.has_option(name);
         let given = self.arguments.options.iter().filter(|(known, _)| *known == name);
         given.filter_map(|(_, value)| value.as_deref()).collect()
     }
 
     /// The time limit of `--wait`, if it was given.
-    pub fn wait(&self) -> Result<Option<Duration>, Error> {
+    pub fn wait_timeout(&self) -> Result<Option<Duration>, Error> {
         let Some(text) = self.value("--wait") else {
-            return Ok(self.has("--wait").then_some(Self::LONGEST_WAIT));
+            return Ok(self.has_option("--wait").then_some(Self::DEFAULT_WAIT_TIMEOUT));
         };
-        parse_duration(text).map(Some).ok_or_else(|| Error::duration(text))
+        parse_duration(text).map(Some).ok_or_else(|| Error::invalid_duration(text))
     }
 
     /// The value of `-f`.
@@ -89,7 +89,7 @@ impl<'a> Words<'a> {
     }
 
     /// The CIB file to use instead of the cluster: `-f`, or else `CIB_file`.
-    pub fn file(&self) -> Option<String> {
+    pub fn cib_file(&self) -> Option<String> {
         self.arguments
             .file
             .clone()
@@ -102,8 +102,8 @@ impl<'a> Words<'a> {
     }
 
     /// Refuses options that the handler did not read, since they would have no effect.
-    pub fn refuse_unread(&self) -> Result<(), UserError> {
-        let queried = self.queried.borrow();
+    pub fn reject_unused_options(&self) -> Result<(), UserError> {
+        let queried = self.queried_options.borrow();
         let is_read = |name| ["--force", "--wait"].contains(name) || queried.contains(name);
         match self.arguments.options.iter().find(|(name, _)| !is_read(name)) {
             None => Ok(()),

@@ -2,7 +2,7 @@
 
 use std::process::ExitCode;
 
-use super::{Style, Syntax, Words};
+use super::{CommandArgs, ParseStyle, Syntax};
 use crate::error::{Error, UserError};
 
 /// A command's syntax and handler.
@@ -10,13 +10,13 @@ pub struct Command {
     /// Its name and arguments.
     pub syntax: Syntax,
     /// What it works on.
-    pub target: Target,
+    pub target: CommandTarget,
     handler: Handler,
 }
 
 /// What a command works on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Target {
+pub enum CommandTarget {
     /// The running cluster. It is refused with `-f` or `CIB_file`, whose user expects the cluster to stay untouched.
     Cluster,
     /// The cluster or a file.
@@ -27,95 +27,99 @@ pub enum Target {
 
 #[derive(Clone, Copy)]
 enum Handler {
-    Plain(fn(&Words<'_>) -> Result<(), Error>),
-    WithCode(fn(&Words<'_>) -> Result<ExitCode, Error>),
+    Plain(fn(&CommandArgs<'_>) -> Result<(), Error>),
+    WithExitCode(fn(&CommandArgs<'_>) -> Result<ExitCode, Error>),
     /// Prints the description.
-    None,
+    PrintDescription,
 }
 
 impl Command {
     /// A command on the running cluster.
     pub const fn new(
         name: &'static str,
-        takes: &'static str,
-        does: &'static str,
-        run: fn(&Words<'_>) -> Result<(), Error>,
+        usage: &'static str,
+        description: &'static str,
+        run: fn(&CommandArgs<'_>) -> Result<(), Error>,
     ) -> Self {
         Self {
-            syntax: Syntax::new(name, takes, does, Style::Plain),
-            target: Target::Cluster,
+            syntax: Syntax::new(name, usage, description, ParseStyle::Plain),
+            target: CommandTarget::Cluster,
             handler: Handler::Plain(run),
         }
     }
 
     /// As [`Command::new`], for a handler that chooses its exit code.
-    pub const fn with_code(
+    pub const fn with_exit_code(
         name: &'static str,
-        takes: &'static str,
-        does: &'static str,
-        run: fn(&Words<'_>) -> Result<ExitCode, Error>,
+        usage: &'static str,
+        description: &'static str,
+        run: fn(&CommandArgs<'_>) -> Result<ExitCode, Error>,
     ) -> Self {
         Self {
-            syntax: Syntax::new(name, takes, does, Style::Plain),
-            target: Target::Cluster,
-            handler: Handler::WithCode(run),
+            syntax: Syntax::new(name, usage, description, ParseStyle::Plain),
+            target: CommandTarget::Cluster,
+            handler: Handler::WithExitCode(run),
         }
     }
 
-    /// A pcs command that is unnecessary with Rota. It prints `why` and succeeds.
-    pub const fn unnecessary(name: &'static str, why: &'static str) -> Self {
-        Self::foreign(name, why, Style::Hidden)
+    /// A pcs command that is unnecessary with Rota. It prints `reason` and succeeds.
+    pub const fn no_op(name: &'static str, reason: &'static str) -> Self {
+        Self::without_handler(name, reason, ParseStyle::Hidden)
     }
 
     /// A command of another tool that is refused with advice.
     pub const fn unsupported(name: &'static str, advice: &'static str) -> Self {
-        Self::foreign(name, "", Style::Unsupported(advice))
+        Self::without_handler(name, "", ParseStyle::Unsupported(advice))
     }
 
     /// A command of another tool that has a different name in Rota.
-    pub const fn renamed(name: &'static str, new: &'static str) -> Self {
-        Self::foreign(name, "", Style::Renamed(new))
+    pub const fn renamed(name: &'static str, new_name: &'static str) -> Self {
+        Self::without_handler(name, "", ParseStyle::Renamed(new_name))
     }
 
-    const fn foreign(name: &'static str, does: &'static str, style: Style) -> Self {
+    const fn without_handler(
+        name: &'static str,
+        description: &'static str,
+        style: ParseStyle,
+    ) -> Self {
         Self {
-            syntax: Syntax::new(name, "[ARGUMENT…]", does, style),
-            target: Target::Any,
-            handler: Handler::None,
+            syntax: Syntax::new(name, "[ARGUMENT…]", description, style),
+            target: CommandTarget::Any,
+            handler: Handler::PrintDescription,
         }
     }
 
     /// Sets the target.
-    pub const fn on(self, target: Target) -> Self {
+    pub const fn with_target(self, target: CommandTarget) -> Self {
         Self { target, ..self }
     }
 
     /// Passes the arguments to the handler verbatim.
-    pub const fn raw(mut self) -> Self {
-        self.syntax.style = Style::Raw;
-        self.on(Target::Local)
+    pub const fn with_raw_args(mut self) -> Self {
+        self.syntax.style = ParseStyle::Raw;
+        self.with_target(CommandTarget::Local)
     }
 
     /// Omits the command from help.
     pub const fn hidden(mut self) -> Self {
-        self.syntax.style = Style::Hidden;
+        self.syntax.style = ParseStyle::Hidden;
         self
     }
 
     /// Sets [`Syntax::implied`].
-    pub const fn implying(mut self, flags: &'static [&'static str]) -> Self {
+    pub const fn with_implied_flags(mut self, flags: &'static [&'static str]) -> Self {
         self.syntax.implied = flags;
         self
     }
 
     /// Runs the handler, unless a CIB file was named that it would ignore.
-    pub fn run(&self, words: &Words<'_>) -> Result<ExitCode, Error> {
+    pub fn run(&self, args: &CommandArgs<'_>) -> Result<ExitCode, Error> {
         let name = || self.syntax.path().collect::<Vec<_>>().join(" ");
-        match (self.target, words.file_option()) {
-            (Target::Cluster, _) if words.file().is_some() => {
+        match (self.target, args.file_option()) {
+            (CommandTarget::Cluster, _) if args.cib_file().is_some() => {
                 return Err(UserError::OnlyLive(name()).into());
             }
-            (Target::Local, Some(file)) => {
+            (CommandTarget::Local, Some(file)) => {
                 return Err(Error::Usage(format!(
                     "option -f does not apply to 'rota {}'. To run a Pacemaker-compatible tool \
                      ('rota compat') on a file, set the environment variable CIB_file={file}",
@@ -125,9 +129,9 @@ impl Command {
             _ => {}
         }
         match self.handler {
-            Handler::Plain(run) => run(words)?,
-            Handler::WithCode(run) => return run(words),
-            Handler::None => out!("{}", self.syntax.does),
+            Handler::Plain(run) => run(args)?,
+            Handler::WithExitCode(run) => return run(args),
+            Handler::PrintDescription => out!("{}", self.syntax.does),
         }
         Ok(ExitCode::SUCCESS)
     }

@@ -24,7 +24,7 @@ const EXIT_STATUS: [(&str, &str); 8] = [
 ];
 
 /// One page for the whole tree, in roff.
-pub fn manual(mut tree: Command) -> std::io::Result<String> {
+pub fn render_man_page(mut tree: Command) -> std::io::Result<String> {
     tree.build();
     let (man, mut page) = (Man::new(tree.clone()).section("8"), Vec::new());
     man.render_title(&mut page)?;
@@ -34,16 +34,16 @@ pub fn manual(mut tree: Command) -> std::io::Result<String> {
     let mut roff = Roff::new();
     for area in tree.get_subcommands() {
         roff.control("SH", [area.get_name().to_uppercase().as_str()]);
-        describe(area, &mut roff);
+        write_command(area, &mut roff);
     }
     for (title, entries) in [("ENVIRONMENT", &ENVIRONMENT[..]), ("EXIT STATUS", &EXIT_STATUS)] {
         roff.control("SH", [title]);
-        entries.iter().for_each(|(term, text)| define(term, text, &mut roff));
+        entries.iter().for_each(|(term, text)| write_definition(term, text, &mut roff));
     }
     Ok(String::from_utf8_lossy(&page).into_owned() + &roff.to_roff().replace('…', "..."))
 }
 
-fn describe(command: &Command, roff: &mut Roff) {
+fn write_command(command: &Command, roff: &mut Roff) {
     let usage = command.clone().render_usage().to_string();
     for (at, form) in usage.trim_start_matches("Usage:").lines().enumerate() {
         roff.control(if at == 0 { "TP" } else { "TQ" }, []).text([bold(form.trim())]);
@@ -55,16 +55,16 @@ fn describe(command: &Command, roff: &mut Roff) {
     roff.control("RS", []);
     for option in command.get_arguments().filter(|arg| !arg.is_hide_set() && arg.get_id() != "help")
     {
-        define(
+        write_definition(
             &option.to_string(),
             &option.get_help().map(ToString::to_string).unwrap_or_default(),
             roff,
         );
     }
     roff.control("RE", []);
-    command.get_subcommands().for_each(|inner| describe(inner, roff));
+    command.get_subcommands().for_each(|inner| write_command(inner, roff));
 }
 
-fn define(term: &str, text: &str, roff: &mut Roff) {
+fn write_definition(term: &str, text: &str, roff: &mut Roff) {
     roff.control("TP", []).text([bold(term)]).text([roman(text)]);
 }

@@ -1,20 +1,21 @@
 //! Command-line parsing with clap. This module knows no command.
 //!
-//! Each command declares a [`Syntax`] beside its handler. From these, `tree` builds the clap commands that parse
+//! Each command declares a [`Syntax`] beside its handler. From these, `build_tree` builds the clap commands that parse
 //! options and provide help, the manual page and completion. Handlers parse pcs's positional tails themselves.
 
 mod arguments;
 mod command;
-mod forms;
 mod man;
-mod options;
+mod option_help;
 mod parse;
 mod syntax;
 mod tree;
+mod usage;
 
-pub use arguments::{Arguments, Words};
-pub use command::{Command, Target};
-pub use man::manual;
-pub use parse::{find, help_topic, parse};
-pub use syntax::{Style, Syntax};
-pub use tree::{Groups, descend, tree};
+pub use crate::compat::args_aliases::*;
+pub use arguments::{Arguments, CommandArgs};
+pub use command::{Command, CommandTarget};
+pub use man::render_man_page;
+pub use parse::{find_command, help_topic, parse};
+pub use syntax::{ParseStyle, Syntax};
+pub use tree::{GroupDescriptions, build_tree, deepest_subcommand};

@@ -8,42 +8,49 @@ use std::path::Path;
 
 use clap::ArgMatches;
 use clap::error::{ContextKind, ErrorKind};
-use rota_cib::near::nearest;
+use rota_cib::suggest::closest_match;
 use rota_cib::value::parse_duration;
 
 use super::Arguments;
-use super::syntax::{OptionSpec, Style, Syntax, Takes};
-use super::tree::{DEBUG, DIRECTORY, FILE, TAIL, TIMEOUT, descend, tree};
+use super::syntax::{OptionSpec, OptionValue, ParseStyle, Syntax};
+use super::tree::{
+    CONFIG_DIR_OPTION, DEBUG_OPTION, FILE_OPTION, POSITIONALS_ID, TIMEOUT_OPTION, build_tree,
+    deepest_subcommand,
+};
 use crate::error::UserError;
 
 /// Parses a command line. Returns the index of its command, and the arguments.
 pub fn parse(commands: &[&Syntax], args: &[String]) -> Result<(usize, Arguments), UserError> {
-    let (places, words) = positionals(commands, args);
-    let (index, length) = find(commands, &words)?;
-    let (syntax, name_at) = (commands[index], &places[..length]);
+    let (positions, words) = positionals(commands, args);
+    let (index, length) = find_command(commands, &words)?;
+    let (syntax, name_at) = (commands[index], &positions[..length]);
     let rest = args.iter().enumerate().filter(|(at, _)| !name_at.contains(at));
     let mut rest: Vec<&str> = rest.map(|(_, arg)| arg.as_str()).collect();
     let refuse = |advice| Err(UserError::NotHere { name: words[..length].join(" "), advice });
     let verbatim = match syntax.style {
-        Style::Unsupported(advice) => return refuse(advice.to_owned()),
-        Style::Renamed(new) => {
+        ParseStyle::Unsupported(advice) => return refuse(advice.to_owned()),
+        ParseStyle::Renamed(new) => {
             return refuse([&["write: rota", new], &rest[..]].concat().join(" "));
         }
-        Style::Raw => rest.split_off(name_at[0]),
-        Style::Plain | Style::Edit | Style::Hidden => Vec::new(),
+        ParseStyle::Raw => rest.split_off(name_at[0]),
+        ParseStyle::Plain | ParseStyle::Edit | ParseStyle::Hidden => Vec::new(),
     };
     let options = syntax.options();
-    let line =
-        sorted(syntax, &options, &rest).into_iter().chain(verbatim.into_iter().map(str::to_owned));
-    let matches = tree(&[syntax], &[])
+    let line = reorder_for_clap(syntax, &options, &rest)
+        .into_iter()
+        .chain(verbatim.into_iter().map(str::to_owned));
+    let matches = build_tree(&[syntax], &[])
         .try_get_matches_from(line)
-        .map_err(|error| translate(&error, syntax))?;
-    let arguments = extract(&matches, &options)?;
-    if syntax.style == Style::Raw {
+        .map_err(|error| convert_clap_error(&error, syntax))?;
+    let arguments = extract_arguments(&matches, &options)?;
+    if syntax.style == ParseStyle::Raw {
         // The handler reads only the tail, so options before the name would be lost.
-        arguments.options.first().map_or(Ok(()), |_| Err(UserError::Usage(syntax.forms())))?;
-    } else if let Some(extra) = syntax.words_max().and_then(|max| arguments.tail.get(max)) {
-        return Err(UserError::TooMany { word: extra.clone(), form: syntax.forms() });
+        arguments
+            .options
+            .first()
+            .map_or(Ok(()), |_| Err(UserError::Usage(syntax.usage_lines())))?;
+    } else if let Some(extra) = syntax.max_positionals().and_then(|max| arguments.tail.get(max)) {
+        return Err(UserError::TooMany { word: extra.clone(), form: syntax.usage_lines() });
     }
     Ok((index, arguments))
 }
@@ -52,15 +59,15 @@ pub fn parse(commands: &[&Syntax], args: &[String]) -> Result<(usize, Arguments)
 pub fn help_topic<'a>(commands: &[&Syntax], args: &'a [String]) -> Option<Vec<&'a str>> {
     let flag =
         args.iter().take_while(|arg| *arg != "--").position(|arg| arg == "--help" || arg == "-h");
-    let (places, mut words) = positionals(commands, args);
+    let (positions, mut words) = positionals(commands, args);
     let keyword = words.iter().take(2).position(|word| *word == "help");
-    let Some(at) = keyword.map(|at| places[at]).or(flag) else {
+    let Some(at) = keyword.map(|at| positions[at]).or(flag) else {
         return args.is_empty().then(Vec::new);
     };
     // A later help flag is meant for the tool that a raw command runs.
-    if let Ok((index, length)) = find(commands, &words)
-        && commands[index].style == Style::Raw
-        && at > places[length - 1] + 1
+    if let Ok((index, length)) = find_command(commands, &words)
+        && commands[index].style == ParseStyle::Raw
+        && at > positions[length - 1] + 1
     {
         return None;
     }
@@ -71,23 +78,21 @@ pub fn help_topic<'a>(commands: &[&Syntax], args: &'a [String]) -> Option<Vec<&'
     Some(words)
 }
 
-/// The index of the command with the longest name that `words` begin with, and the length of that name.
-pub fn find(commands: &[&Syntax], words: &[&str]) -> Result<(usize, usize), UserError> {
-    let named =
-        commands.iter().enumerate().filter_map(|(at, syntax)| Some((at, syntax.named_by(words)?)));
+/// The index of the command with the longest name that `args` begin with, and the length of that name.
+pub fn find_command(commands: &[&Syntax], args: &[&str]) -> Result<(usize, usize), UserError> {
+    let named = commands
+        .iter()
+        .enumerate()
+        .filter_map(|(at, syntax)| Some((at, syntax.matched_name_len(args)?)));
     // Reversed, so that the first of equally long names wins.
     named.rev().max_by_key(|(_, length)| *length).ok_or_else(|| {
         let visible: Vec<&Syntax> =
             commands.iter().copied().filter(|syntax| syntax.is_visible()).collect();
-        let tree = tree(&visible, &[]);
-        let (parent, depth) = descend(&tree, words);
+        let tree = build_tree(&visible, &[]);
+        let (parent, depth) = deepest_subcommand(&tree, args);
         let known: Vec<Vec<&str>> =
             parent.get_subcommands().map(clap::Command::get_name_and_visible_aliases).collect();
-        UserError::unknown_command(
-            &words[..depth].join(" "),
-            words.get(depth).unwrap_or(&""),
-            &known,
-        )
+        UserError::unknown_command(&args[..depth].join(" "), args.get(depth).unwrap_or(&""), &known)
     })
 }
 
@@ -113,16 +118,18 @@ fn positionals<'a>(commands: &[&Syntax], args: &'a [String]) -> (Vec<usize>, Vec
 }
 
 fn is_option(arg: &str) -> bool {
-    arg.starts_with("--") || arg == FILE
+    arg.starts_with("--") || arg == FILE_OPTION
 }
 
 fn has_value(options: &[OptionSpec], name: &str) -> bool {
-    [FILE, DIRECTORY, TIMEOUT].contains(&name)
-        || options.iter().any(|spec| spec.name == name && matches!(spec.takes, Takes::Value(_)))
+    [FILE_OPTION, CONFIG_DIR_OPTION, TIMEOUT_OPTION].contains(&name)
+        || options
+            .iter()
+            .any(|spec| spec.name == name && matches!(spec.value, OptionValue::Required(_)))
 }
 
 /// The line in the order that clap expects. `args` lacks the command's name.
-fn sorted(syntax: &Syntax, options: &[OptionSpec], args: &[&str]) -> Vec<String> {
+fn reorder_for_clap(syntax: &Syntax, options: &[OptionSpec], args: &[&str]) -> Vec<String> {
     let mut general = vec!["rota".to_owned()];
     let mut own: Vec<String> = syntax.path().map(str::to_owned).collect();
     let mut tail = vec!["--"];
@@ -147,14 +154,16 @@ fn sorted(syntax: &Syntax, options: &[OptionSpec], args: &[&str]) -> Vec<String>
                 || value.is_some()
                 || args.peek().is_some_and(|next| Path::new(next).is_dir()))
         {
-            name = DIRECTORY;
+            name = CONFIG_DIR_OPTION;
         }
         let value =
             value.or_else(|| args.next_if(|next| *next != "--" && has_value(options, name)));
-        let is_general = [FILE, DIRECTORY, TIMEOUT, DEBUG].contains(&name) && !is_declared(name);
+        let is_general = [FILE_OPTION, CONFIG_DIR_OPTION, TIMEOUT_OPTION, DEBUG_OPTION]
+            .contains(&name)
+            && !is_declared(name);
         let list = if is_general { &mut general } else { &mut own };
         list.push(value.map_or_else(|| name.to_owned(), |value| format!("{name}={value}")));
-        if is_general && value.is_none() && name != DEBUG {
+        if is_general && value.is_none() && name != DEBUG_OPTION {
             // clap is to report the missing value, and not take the command's name for it.
             return general;
         }
@@ -162,60 +171,60 @@ fn sorted(syntax: &Syntax, options: &[OptionSpec], args: &[&str]) -> Vec<String>
     general.into_iter().chain(own).chain(tail.into_iter().map(str::to_owned)).collect()
 }
 
-fn extract(root: &ArgMatches, specs: &[OptionSpec]) -> Result<Arguments, UserError> {
+fn extract_arguments(root: &ArgMatches, specs: &[OptionSpec]) -> Result<Arguments, UserError> {
     let leaf = std::iter::successors(Some(root), |matches| Some(matches.subcommand()?.1))
         .last()
         .unwrap_or(root);
     let mut options = Vec::new();
-    for &OptionSpec { name, takes, may_repeat } in specs {
-        if takes == Takes::Nothing {
+    for &OptionSpec { name, value, may_repeat } in specs {
+        if value == OptionValue::None {
             options.extend(leaf.get_flag(name).then_some((name, None)));
             continue;
         }
         let given = leaf.get_occurrences::<String>(name).into_iter().flatten();
         let values: Vec<Option<String>> = given.map(|mut values| values.next().cloned()).collect();
         if !may_repeat && values.iter().any(|value| *value != values[0]) {
-            return Err(given_twice(name));
+            return Err(duplicate_option_error(name));
         }
         options.extend(values.into_iter().map(|value| (name, value)));
     }
-    let timeout = root.get_one::<String>(TIMEOUT).map(|text| {
+    let timeout = root.get_one::<String>(TIMEOUT_OPTION).map(|text| {
         parse_duration(text).ok_or_else(|| {
             UserError::refused(
                 format!("'{text}' is not a valid duration"),
-                format!("write {TIMEOUT}=30"),
+                format!("write {TIMEOUT_OPTION}=30"),
             )
         })
     });
     Ok(Arguments {
-        tail: leaf.get_many::<String>(TAIL).into_iter().flatten().cloned().collect(),
+        tail: leaf.get_many::<String>(POSITIONALS_ID).into_iter().flatten().cloned().collect(),
         options,
-        file: root.get_one(FILE).cloned(),
-        directory: root.get_one(DIRECTORY).cloned(),
+        file: root.get_one(FILE_OPTION).cloned(),
+        directory: root.get_one(CONFIG_DIR_OPTION).cloned(),
         request_timeout: timeout.transpose()?,
         is_pcs: false,
     })
 }
 
-fn given_twice(name: &str) -> UserError {
+fn duplicate_option_error(name: &str) -> UserError {
     UserError::refused(format!("'{name}' is given twice"), "give it once")
 }
 
 /// Gives clap's error its stable error code.
-fn translate(error: &clap::Error, syntax: &Syntax) -> UserError {
+fn convert_clap_error(error: &clap::Error, syntax: &Syntax) -> UserError {
     let arg = error.get(ContextKind::InvalidArg).map(ToString::to_string).unwrap_or_default();
     let name = arg.split([' ', '=']).next().unwrap_or_default();
     match error.kind() {
-        _ if name == FILE => UserError::Usage("rota -f FILE COMMAND".to_owned()),
+        _ if name == FILE_OPTION => UserError::Usage("rota -f FILE COMMAND".to_owned()),
         ErrorKind::UnknownArgument => unknown_option(name, syntax),
-        ErrorKind::ArgumentConflict => given_twice(name),
+        ErrorKind::ArgumentConflict => duplicate_option_error(name),
         ErrorKind::InvalidValue => {
             UserError::refused(format!("'{name}' needs a value"), format!("write {name} VALUE"))
         }
         ErrorKind::TooManyValues => {
             UserError::refused(format!("'{name}' takes no value"), format!("write {name}"))
         }
-        _ => UserError::Usage(syntax.forms()),
+        _ => UserError::Usage(syntax.usage_lines()),
     }
 }
 
@@ -232,8 +241,9 @@ fn unknown_option(name: &str, syntax: &Syntax) -> UserError {
         _ => {
             let known: Vec<String> =
                 syntax.options().iter().map(|spec| spec.name.to_owned()).collect();
-            let near = nearest(name, known.iter().map(String::as_str)).map(str::to_owned);
-            return UserError::UnknownFlag { given: name.to_owned(), near, known };
+            let suggestion =
+                closest_match(name, known.iter().map(String::as_str)).map(str::to_owned);
+            return UserError::UnknownFlag { given: name.to_owned(), near: suggestion, known };
         }
     };
     UserError::refused(format!("this command has no option '{name}'"), advice)

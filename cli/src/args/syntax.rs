@@ -1,6 +1,6 @@
 //! The declaration of a command's name and arguments.
 
-use super::forms::next;
+use super::usage::next_tokens;
 
 /// The syntax of one command.
 #[derive(Debug)]
@@ -12,14 +12,14 @@ pub struct Syntax {
     /// A summary, optionally followed by a blank line and details.
     pub does: &'static str,
     /// How the arguments are parsed.
-    pub style: Style,
+    pub style: ParseStyle,
     /// pcs flags that ask for what Rota does anyway. Help omits them.
     pub implied: &'static [&'static str],
 }
 
 /// How a command's arguments are parsed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Style {
+pub enum ParseStyle {
     /// By its usage.
     Plain,
     /// By its usage, plus `--force`, `--wait` and `--dry-run`.
@@ -39,16 +39,16 @@ pub enum Style {
 pub(super) struct OptionSpec {
     /// The name, with its dashes.
     pub name: &'static str,
-    pub takes: Takes,
+    pub value: OptionValue,
     pub may_repeat: bool,
 }
 
 /// An option's value, with its placeholder.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Takes {
-    Nothing,
+pub(super) enum OptionValue {
+    None,
     /// `--name VALUE` or `--name=VALUE`.
-    Value(&'static str),
+    Required(&'static str),
     /// `--name` or `--name=VALUE`.
     Optional(&'static str),
 }
@@ -57,48 +57,50 @@ impl Syntax {
     /// Declares a command.
     pub const fn new(
         name: &'static str,
-        takes: &'static str,
-        does: &'static str,
-        style: Style,
+        usage: &'static str,
+        description: &'static str,
+        style: ParseStyle,
     ) -> Self {
-        Self { name, takes, does, style, implied: &[] }
+        Self { name, takes: usage, does: description, style, implied: &[] }
     }
 
     /// Whether help shows the command.
     pub const fn is_visible(&self) -> bool {
-        matches!(self.style, Style::Plain | Style::Edit | Style::Raw)
+        matches!(self.style, ParseStyle::Plain | ParseStyle::Edit | ParseStyle::Raw)
     }
 
     /// The words of the command's name, without aliases.
     pub fn path(&self) -> impl Iterator<Item = &'static str> {
-        self.parts().map(Part::name)
+        self.name_segments().map(NameSegment::name)
     }
 
     /// The usage lines.
-    pub fn forms(&self) -> String {
-        let shown = |part: Part| {
+    pub fn usage_lines(&self) -> String {
+        let shown = |part: NameSegment| {
             if part.is_default { format!("[{}]", part.name()) } else { part.name().to_owned() }
         };
-        let name = self.parts().map(shown).collect::<Vec<_>>().join(" ");
-        let lines =
-            self.takes.split('\n').map(|form| format!("rota {name} {form}").trim_end().to_owned());
+        let name = self.name_segments().map(shown).collect::<Vec<_>>().join(" ");
+        let lines = self
+            .takes
+            .split('\n')
+            .map(|usage_line| format!("rota {name} {usage_line}").trim_end().to_owned());
         lines.collect::<Vec<_>>().join("\n")
     }
 
     /// The keywords and placeholders that may follow these positional arguments.
-    pub fn next(&self, given: &[&str]) -> Vec<&'static str> {
-        self.takes.lines().flat_map(|form| next(form, given)).collect()
+    pub fn next_tokens(&self, args: &[&str]) -> Vec<&'static str> {
+        self.takes.lines().flat_map(|usage_line| next_tokens(usage_line, args)).collect()
     }
 
     /// How many leading words name this command, if they do.
-    pub fn named_by(&self, words: &[&str]) -> Option<usize> {
+    pub fn matched_name_len(&self, args: &[&str]) -> Option<usize> {
         // Rules out most commands without splitting their names. First words have no aliases.
-        if !self.name.starts_with(words.first()?) {
+        if !self.name.starts_with(args.first()?) {
             return None;
         }
         let mut count = 0;
-        for part in self.parts() {
-            match words.get(count) {
+        for part in self.name_segments() {
+            match args.get(count) {
                 Some(word) if part.names().any(|name| name == *word) => count += 1,
                 None if part.is_default => break,
                 _ => return None,
@@ -107,8 +109,8 @@ impl Syntax {
         Some(count)
     }
 
-    pub(super) fn parts(&self) -> impl Iterator<Item = Part> {
-        self.name.split(' ').map(|part| Part {
+    pub(super) fn name_segments(&self) -> impl Iterator<Item = NameSegment> {
+        self.name.split(' ').map(|part| NameSegment {
             text: part.trim_matches(['[', ']']),
             is_default: part.starts_with('['),
         })
@@ -116,8 +118,11 @@ impl Syntax {
 
     /// The documented options, each once.
     pub(super) fn options(&self) -> Vec<OptionSpec> {
-        let common =
-            if self.style == Style::Edit { "[--force] [--wait[=TIME]] [--dry-run]" } else { "" };
+        let common = if self.style == ParseStyle::Edit {
+            "[--force] [--wait[=TIME]] [--dry-run]"
+        } else {
+            ""
+        };
         let mut tokens = self.takes.split_whitespace().chain(common.split_whitespace()).peekable();
         let bare = |token: &'static str| token.trim_matches(['[', ']', '(', ')', '…']);
         let mut options: Vec<OptionSpec> = Vec::new();
@@ -125,16 +130,18 @@ impl Syntax {
             let next = tokens.peek().copied().unwrap_or_default();
             let has_value =
                 !token.ends_with(']') && next.starts_with(|c: char| c.is_ascii_uppercase());
-            let (name, takes) = match bare(token).split_once('=') {
-                Some((name, value)) if name.ends_with('[') => (bare(name), Takes::Optional(value)),
-                Some((name, value)) => (name, Takes::Value(value)),
-                None if has_value => (bare(token), Takes::Value(bare(next))),
-                None => (bare(token), Takes::Nothing),
+            let (name, value) = match bare(token).split_once('=') {
+                Some((name, value)) if name.ends_with('[') => {
+                    (bare(name), OptionValue::Optional(value))
+                }
+                Some((name, value)) => (name, OptionValue::Required(value)),
+                None if has_value => (bare(token), OptionValue::Required(bare(next))),
+                None => (bare(token), OptionValue::None),
             };
             if name.starts_with("--") && options.iter().all(|known| known.name != name) {
                 options.push(OptionSpec {
                     name,
-                    takes,
+                    value,
                     may_repeat: has_value && next.ends_with("]…"),
                 });
             }
@@ -143,15 +150,15 @@ impl Syntax {
     }
 
     /// The maximum number of positional arguments; `None` if unlimited.
-    pub(super) fn words_max(&self) -> Option<usize> {
-        self.takes.lines().map(words_in).try_fold(0, |most, count| Some(count?.max(most)))
+    pub(super) fn max_positionals(&self) -> Option<usize> {
+        self.takes.lines().map(count_positionals).try_fold(0, |most, count| Some(count?.max(most)))
     }
 }
 
 /// The number of positional arguments in a usage line; `None` if one is repeatable.
-fn words_in(form: &str) -> Option<usize> {
+fn count_positionals(usage_line: &str) -> Option<usize> {
     let (mut count, mut after_option) = (0, false);
-    for token in form.split_whitespace().map(|token| token.trim_start_matches(['[', '('])) {
+    for token in usage_line.split_whitespace().map(|token| token.trim_start_matches(['[', '('])) {
         let is_value = after_option && token.starts_with(|c: char| c.is_ascii_uppercase());
         let is_option = token.starts_with("--");
         after_option = is_option && !token.ends_with(']') && !token.contains('=');
@@ -166,12 +173,12 @@ fn words_in(form: &str) -> Option<usize> {
 
 /// One word of a command's name.
 #[derive(Clone, Copy)]
-pub(super) struct Part {
+pub(super) struct NameSegment {
     text: &'static str,
     pub is_default: bool,
 }
 
-impl Part {
+impl NameSegment {
     pub fn name(self) -> &'static str {
         self.names().next().unwrap_or_default()
     }

@@ -11,7 +11,7 @@ use tonic::service::interceptor::{InterceptedService, Interceptor};
 use tonic::transport::Channel;
 use tonic::{Request, Response, Status};
 
-use super::{Client, answer, is_cut_short};
+use super::{Client, convert_rpc_error, is_connection_lost};
 use crate::error::Error;
 
 /// How long the daemon may take to answer from its own state.
@@ -56,22 +56,24 @@ impl Client {
     }
 
     /// Makes an idempotent call that the daemon answers from its own state.
-    pub(super) fn read<T>(&self, call: impl AsyncFn(Admin) -> Reply<T>) -> Result<T, Error> {
-        self.runtime.block_on(self.read_async(call))
+    pub(super) fn call_read<T>(&self, call: impl AsyncFn(Admin) -> Reply<T>) -> Result<T, Error> {
+        self.runtime.block_on(self.call_read_async(call))
     }
 
-    /// As [`Client::read`]. It times out, because status is needed most when the disk of the Raft log hangs.
-    pub(super) async fn read_async<T>(
+    /// As [`Client::call_read`]. It times out, because status is needed most when the disk of the Raft log hangs.
+    pub(super) async fn call_read_async<T>(
         &self,
         call: impl AsyncFn(Admin) -> Reply<T>,
     ) -> Result<T, Error> {
-        let began = Instant::now();
-        let mut reply = std::pin::pin!(self.repeat(call));
+        let started_at = Instant::now();
+        let mut reply = std::pin::pin!(self.call_with_retry(call));
         loop {
             if let Ok(reply) = tokio::time::timeout(READ_TIMEOUT, &mut reply).await {
-                return reply.map_err(answer);
+                return reply.map_err(convert_rpc_error);
             }
-            if began.elapsed() >= START_TIMEOUT || !Locks::beside(&self.socket).is_reloading() {
+            if started_at.elapsed() >= START_TIMEOUT
+                || !Locks::for_socket(&self.socket).is_reloading()
+            {
                 return Err(Error::NoDaemon(format!(
                     "the daemon has been unresponsive for {} s: the disk that holds its state \
                      directory may be stalled. See the kernel log ('journalctl -k')",
@@ -82,13 +84,13 @@ impl Client {
     }
 
     /// Makes an idempotent call, and repeats it if the connection breaks.
-    pub(super) async fn repeat<T>(
+    pub(super) async fn call_with_retry<T>(
         &self,
         call: impl AsyncFn(Admin) -> Reply<T>,
     ) -> Result<T, Status> {
         for _ in 0..RETRIES_MAX {
             match call(self.admin.clone()).await {
-                Err(status) if is_cut_short(&status) => tokio::time::sleep(RETRY_DELAY).await,
+                Err(status) if is_connection_lost(&status) => tokio::time::sleep(RETRY_DELAY).await,
                 reply => return reply.map(Response::into_inner),
             }
         }
@@ -96,29 +98,32 @@ impl Client {
     }
 
     /// Makes a call that must not be repeated.
-    pub(super) fn write<T>(&self, call: impl AsyncFnOnce(Admin) -> Reply<T>) -> Result<T, Error> {
+    pub(super) fn call_write<T>(
+        &self,
+        call: impl AsyncFnOnce(Admin) -> Reply<T>,
+    ) -> Result<T, Error> {
         // Early releases have no lock file.
-        let _no_reload = Locks::beside(&self.socket).begin_write().ok();
+        let _no_reload = Locks::for_socket(&self.socket).begin_write().ok();
         self.runtime.block_on(async {
             // The connection may be to a daemon that has been replaced since. Any answer, even a refusal, shows
             // that it is not.
             if let Err(status) =
-                self.repeat(async |mut admin| admin.agreed(AgreedRequest {}).await).await
+                self.call_with_retry(async |mut admin| admin.agreed(AgreedRequest {}).await).await
                 && std::error::Error::source(&status).is_some()
             {
-                return Err(answer(status));
+                return Err(convert_rpc_error(status));
             }
             let reply = tokio::time::timeout(
                 self.write_timeout.unwrap_or(Duration::MAX),
                 call(self.admin.clone()),
             )
             .await;
-            let late = "the change was not committed in time, and may still be made; \
+            let timeout_message = "the change was not committed in time, and may still be made; \
                         check the quorum with 'rota status'";
             reply
-                .map_err(|_| Error::TimedOut(late.to_owned()))?
+                .map_err(|_| Error::TimedOut(timeout_message.to_owned()))?
                 .map(Response::into_inner)
-                .map_err(answer)
+                .map_err(convert_rpc_error)
         })
     }
 }

@@ -12,7 +12,7 @@ use crate::error::Error;
 impl Client {
     /// The nodes that cannot write their Raft log. Empty if the daemon is too old to tell.
     pub(crate) fn stalled_nodes(&self) -> Result<Vec<NodeId>, Error> {
-        self.read(async |_| {
+        self.call_read(async |_| {
             let user = ActingUser(crate::host::acting_user());
             let mut disks = DisksClient::with_interceptor(self.channel.clone(), user);
             match disks.stalled(StalledRequest {}).await {

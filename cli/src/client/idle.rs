@@ -4,14 +4,14 @@ use std::time::{Duration, Instant};
 
 use rota_wire::admin::WaitRequest;
 
-use super::{Client, answer, is_cut_short, millis};
+use super::{Client, convert_rpc_error, is_connection_lost, millis};
 use crate::error::Error;
 
 /// How long to wait for the supervisor to restart a crashed daemon.
-const BACK_WITHIN: Duration = Duration::from_secs(10);
+const RESTART_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The delay between reconnection attempts.
-const ASKS_AGAIN_AFTER: Duration = Duration::from_millis(100);
+const RECONNECT_DELAY: Duration = Duration::from_millis(100);
 
 impl Client {
     /// Waits until the cluster is idle, even across a daemon restart: the caller may still have to remove temporary
@@ -19,23 +19,25 @@ impl Client {
     ///
     /// # Errors
     /// On timeout; the message lists the pending actions.
-    pub fn wait_idle(&mut self, patience: Duration) -> Result<(), Error> {
-        let began = Instant::now();
-        let mut went: Option<Instant> = None;
+    pub fn wait_idle(&mut self, timeout: Duration) -> Result<(), Error> {
+        let started_at = Instant::now();
+        let mut disconnected_at: Option<Instant> = None;
         let reply = loop {
-            let timeout_ms = millis(patience.saturating_sub(began.elapsed()));
+            let timeout_ms = millis(timeout.saturating_sub(started_at.elapsed()));
             let status =
                 match self.runtime.block_on(self.admin.wait_idle(WaitRequest { timeout_ms })) {
                     Ok(reply) => break reply.into_inner(),
                     Err(status) => status,
                 };
-            if is_cut_short(&status) {
-                went = Some(Instant::now());
+            if is_connection_lost(&status) {
+                disconnected_at = Some(Instant::now());
             }
-            if began.elapsed() >= patience || went.is_none_or(|at| at.elapsed() >= BACK_WITHIN) {
-                return Err(answer(status));
+            if started_at.elapsed() >= timeout
+                || disconnected_at.is_none_or(|at| at.elapsed() >= RESTART_TIMEOUT)
+            {
+                return Err(convert_rpc_error(status));
             }
-            std::thread::sleep(ASKS_AGAIN_AFTER);
+            std::thread::sleep(RECONNECT_DELAY);
         };
         if reply.idle {
             return Ok(());

@@ -13,7 +13,7 @@ impl Client {
     /// Whether no instance of these configured resources may be active, or is about to be probed or started.
     /// None if the daemon is too old to tell.
     pub(crate) fn are_stopped(&self, resources: &[Text]) -> Result<Option<bool>, Error> {
-        self.read(async |_| {
+        self.call_read(async |_| {
             let user = ActingUser(crate::host::acting_user());
             let mut instances = InstancesClient::with_interceptor(self.channel.clone(), user);
             let resources = resources.iter().map(Text::to_string).collect();

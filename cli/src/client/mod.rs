@@ -1,25 +1,25 @@
 //! The client for the local daemon's socket.
 
-mod agreed;
 mod calls;
+mod cib;
+mod cluster_settings;
 pub mod compat;
 mod connect;
 mod disks;
-mod document;
 mod history;
 mod idle;
 mod instances;
-pub mod steps;
+pub mod linked_commits;
 mod tokens;
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-pub use history::Remembered;
+pub use history::HistoryRange;
 use hyper_util::rt::TokioIo;
 use rota_cib::Version;
 use rota_cib::change::{Change, NewValue};
-use rota_fencing::reach::Reach;
+use rota_fencing::coverage::CoverageReport;
 use rota_protocol::refusal::{Refusal, RefusalKind};
 use rota_settings::AWAIT_FENCING_KEY;
 use rota_status::{Conditions, StatusReport};
@@ -30,7 +30,7 @@ use rota_wire::admin::{
     RemoveNodeRequest, SetDelayedRequest, SetPrivateRequest, StatusReply, StatusRequest,
     StopRequest, TryDevicesRequest,
 };
-pub use tokens::TOKEN_VALID;
+pub use tokens::DEFAULT_TOKEN_LIFETIME;
 use tokio::runtime::LocalRuntime;
 use tonic::Response;
 use tonic::metadata::MetadataValue;
@@ -40,31 +40,31 @@ use tower::service_fn;
 use crate::error::Error;
 use connect::connect;
 
-const MESSAGE_MAX: usize = 256 << 20;
+const MAX_MESSAGE_BYTES: usize = 256 << 20;
 
 /// The HTTP/2 frame size. With the default of 16 kB, a large CIB needs hundreds of system calls on each side.
 const FRAME_BYTES: u32 = 256 << 10;
 
-const SHADOW: &str = "CIB_shadow is set, but this command would act on the live cluster. Unset it, or work on the \
+const SHADOW_CIB_ERROR: &str = "CIB_shadow is set, but this command would act on the live cluster. Unset it, or work on the \
  shadow copy: rota -f \"$(crm_shadow --file)\"";
 
 /// The daemon's socket: `ROTA_SOCKET`, else the one from the settings in `ROTA_CONFIG`, else the default.
 pub fn socket_path() -> PathBuf {
-    let of_settings = || {
-        crate::host::chosen_directory()?;
-        Some(crate::host::directory(None).base_settings().ok()?.run_dir.join("rota.sock"))
+    let from_settings = || {
+        crate::host::config_dir_override()?;
+        Some(crate::host::config_directory(None).base_settings().ok()?.run_dir.join("rota.sock"))
     };
     let named = std::env::var_os("ROTA_SOCKET").map(PathBuf::from);
-    named.or_else(of_settings).unwrap_or_else(|| "/run/rota/rota.sock".into())
+    named.or_else(from_settings).unwrap_or_else(|| "/run/rota/rota.sock".into())
 }
 
 /// Whether a CIB includes operation history.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Histories {
+pub enum OpHistory {
     /// Include it.
-    Wanted,
+    Include,
     /// Omit it, which makes the CIB much smaller.
-    LeftOut,
+    Omit,
 }
 
 /// A connection to the daemon; each call waits for its answer.
@@ -78,8 +78,8 @@ pub struct Client {
     write_timeout: Option<Duration>,
     /// See [`Client::await_fencing`].
     awaits_fencing: bool,
-    /// The version that this command's first step produced; see [`steps`].
-    first_step: Option<Version>,
+    /// The version that this command's first step produced; see [`linked_commits`].
+    first_commit_version: Option<Version>,
 }
 
 impl Client {
@@ -90,7 +90,7 @@ impl Client {
     pub fn connect() -> Result<Self, Error> {
         // The user of a shadow CIB expects the live cluster to stay untouched.
         if std::env::var_os("CIB_shadow").is_some_and(|name| !name.is_empty()) {
-            return Err(Error::Refused(SHADOW.to_owned()));
+            return Err(Error::Refused(SHADOW_CIB_ERROR.to_owned()));
         }
         Self::connect_to(&socket_path())
     }
@@ -101,12 +101,12 @@ impl Client {
     /// As [`Client::connect`].
     pub fn connect_to(path: &Path) -> Result<Self, Error> {
         if std::env::var_os("CIB_port").is_some_and(|port| !port.is_empty()) {
-            let why = "CIB_port selects a remote cluster, which is not supported; unset it and run the command on a node";
-            return Err(Error::Refused(why.to_owned()));
+            let reason = "CIB_port selects a remote cluster, which is not supported; unset it and run the command on a node";
+            return Err(Error::Refused(reason.to_owned()));
         }
         let (socket, path) = (path.to_owned(), path.to_owned());
         let shown = path.display().to_string();
-        let runtime = crate::host::runtime::here().map_err(|error| {
+        let runtime = crate::host::runtime::current_thread_runtime().map_err(|error| {
             Error::File(format!("could not initialise networking for this command: {error}"))
         })?;
         let connector = service_fn(move |_: Uri| {
@@ -119,19 +119,19 @@ impl Client {
                 let daemon = Endpoint::from_static("http://rotad").max_frame_size(FRAME_BYTES);
                 match daemon.connect_with_connector(connector.clone()).await {
                     // A reload closed the connection before the handshake. No request was sent yet.
-                    Err(error) if is_closed(&error) => {
+                    Err(error) if is_connection_closed(&error) => {
                         daemon.connect_with_connector(connector).await
                     }
                     connected => connected,
                 }
             })
-            .map_err(|error| no_daemon(&shown, &error))?;
+            .map_err(|error| connect_error(&shown, &error))?;
         let admin = AdminClient::with_interceptor(
             channel.clone(),
             calls::ActingUser(crate::host::acting_user()),
         )
-        .max_decoding_message_size(MESSAGE_MAX)
-        .max_encoding_message_size(MESSAGE_MAX);
+        .max_decoding_message_size(MAX_MESSAGE_BYTES)
+        .max_encoding_message_size(MAX_MESSAGE_BYTES);
         Ok(Self {
             runtime,
             admin,
@@ -139,7 +139,7 @@ impl Client {
             socket,
             write_timeout: None,
             awaits_fencing: false,
-            first_step: None,
+            first_commit_version: None,
         })
     }
 
@@ -157,7 +157,9 @@ impl Client {
     /// When the daemon cannot answer.
     pub fn status_and_conditions(&mut self) -> Result<(StatusReport, Conditions), Error> {
         let request = StatusRequest::default();
-        parse_status(&self.read(async |mut admin| admin.status(request).await.map(keep_metadata))?)
+        parse_status(
+            &self.call_read(async |mut admin| admin.status(request).await.map(keep_metadata))?,
+        )
     }
 
     /// The cluster status, with every member's link states.
@@ -166,7 +168,8 @@ impl Client {
     /// When the daemon cannot answer.
     pub fn status_with_all_links(&mut self) -> Result<StatusReport, Error> {
         let request = StatusRequest { all_links: true };
-        let reply = self.read(async |mut admin| admin.status(request).await.map(keep_metadata))?;
+        let reply =
+            self.call_read(async |mut admin| admin.status(request).await.map(keep_metadata))?;
         Ok(parse_status(&reply)?.0)
     }
 
@@ -175,7 +178,8 @@ impl Client {
     /// # Errors
     /// When the daemon cannot answer.
     pub fn status_json(&mut self) -> Result<String, Error> {
-        let reply = self.read(async |mut admin| admin.status(StatusRequest::default()).await)?;
+        let reply =
+            self.call_read(async |mut admin| admin.status(StatusRequest::default()).await)?;
         Ok(reply.json)
     }
 
@@ -183,38 +187,39 @@ impl Client {
     ///
     /// # Errors
     /// When it is refused, or the cluster has no quorum.
-    pub fn change(&mut self, change: &Change) -> Result<Version, Error> {
-        let change = change.encode().map_err(unwritten)?;
+    pub fn commit_change(&mut self, change: &Change) -> Result<Version, Error> {
+        let change = change.encode().map_err(encode_error)?;
         let mut request = tonic::Request::new(ChangeRequest { change });
         if self.awaits_fencing {
             request.metadata_mut().insert(AWAIT_FENCING_KEY, MetadataValue::from_static("1"));
         }
-        let reply = self.write(async |mut admin| admin.change(request).await.map(keep_metadata))?;
-        version(reply)
+        let reply =
+            self.call_write(async |mut admin| admin.change(request).await.map(keep_metadata))?;
+        committed_version(reply)
     }
 
     /// Writes a private attribute and waits until that is committed.
     ///
     /// # Errors
-    /// As [`Client::change`].
-    pub fn set_private(
+    /// As [`Client::commit_change`].
+    pub fn set_private_attribute(
         &mut self,
         node: &str,
         name: &str,
         value: &NewValue,
     ) -> Result<Version, Error> {
-        let value = value.encode().map_err(unwritten)?;
+        let value = value.encode().map_err(encode_error)?;
         let request = SetPrivateRequest { node: node.to_owned(), name: name.to_owned(), value };
         let reply =
-            self.write(async |mut admin| admin.set_private(request).await.map(keep_metadata))?;
-        version(reply)
+            self.call_write(async |mut admin| admin.set_private(request).await.map(keep_metadata))?;
+        committed_version(reply)
     }
 
     /// Writes a dampened attribute, or changes only its delay.
     ///
     /// # Errors
     /// When it is refused. Nothing was changed then.
-    pub fn set_delayed(
+    pub fn set_dampened_attribute(
         &mut self,
         name: &str,
         delay: Duration,
@@ -227,32 +232,32 @@ impl Client {
             delay_ms: millis(delay),
             sets_delay,
             node: write.map(|(node, _)| node.to_owned()).unwrap_or_default(),
-            value: value.map_err(unwritten)?.unwrap_or_default(),
+            value: value.map_err(encode_error)?.unwrap_or_default(),
         };
         let reply =
-            self.write(async |mut admin| admin.set_delayed(request).await.map(keep_metadata))?;
-        version(reply)
+            self.call_write(async |mut admin| admin.set_delayed(request).await.map(keep_metadata))?;
+        committed_version(reply)
     }
 
     /// The private attributes of all nodes, and values that wait for their delay.
     ///
     /// # Errors
     /// When the daemon cannot answer.
-    pub fn private(&mut self) -> Result<PrivateReply, Error> {
-        self.read(async |mut admin| admin.private(PrivateRequest {}).await)
+    pub fn private_attributes(&mut self) -> Result<PrivateReply, Error> {
+        self.call_read(async |mut admin| admin.private(PrivateRequest {}).await)
     }
 
     /// Fences a node or confirms its fencing manually. Returns the daemon's message.
     ///
     /// # Errors
     /// When it is refused, or was not done in time.
-    pub fn fence(&mut self, node: &str, action: &str, patience: Duration) -> Result<String, Error> {
+    pub fn fence(&mut self, node: &str, action: &str, timeout: Duration) -> Result<String, Error> {
         let request = FenceRequest {
             node: node.to_owned(),
             action: action.to_owned(),
-            timeout_ms: millis(patience),
+            timeout_ms: millis(timeout),
         };
-        let reply = self.write(async |mut admin| admin.fence(request).await)?;
+        let reply = self.call_write(async |mut admin| admin.fence(request).await)?;
         if reply.done { Ok(reply.message) } else { Err(Error::Refused(reply.message)) }
     }
 
@@ -261,10 +266,14 @@ impl Client {
     ///
     /// # Errors
     /// When the node is unreachable.
-    pub fn try_devices(&mut self, node: &str, devices: &[String]) -> Result<Reach, Error> {
+    pub fn test_fence_devices(
+        &mut self,
+        node: &str,
+        devices: &[String],
+    ) -> Result<CoverageReport, Error> {
         let request = TryDevicesRequest { node: node.to_owned(), devices: devices.to_vec() };
-        let call = self.repeat(async |mut admin| admin.try_devices(request.clone()).await);
-        let reply = self.runtime.block_on(call).map_err(answer)?;
+        let call = self.call_with_retry(async |mut admin| admin.try_devices(request.clone()).await);
+        let reply = self.runtime.block_on(call).map_err(convert_rpc_error)?;
         serde_json::from_str(&reply.json)
             .map_err(|error| Error::Refused(format!("could not parse the daemon's reply: {error}")))
     }
@@ -273,9 +282,9 @@ impl Client {
     ///
     /// # Errors
     /// When that is refused.
-    pub fn stop(&mut self) -> Result<(), Error> {
+    pub fn shut_down_node(&mut self) -> Result<(), Error> {
         let request = StopRequest { now: false };
-        let reply = self.write(async |mut admin| admin.stop(request).await)?;
+        let reply = self.call_write(async |mut admin| admin.stop(request).await)?;
         if reply.stopped { Ok(()) } else { Err(Error::Refused(reply.message)) }
     }
 
@@ -285,7 +294,7 @@ impl Client {
     /// When it is up, unclean or unknown.
     pub fn remove_node(&mut self, node: &str) -> Result<(), Error> {
         let request = RemoveNodeRequest { node: node.to_owned() };
-        let reply = self.write(async |mut admin| admin.remove_node(request).await)?;
+        let reply = self.call_write(async |mut admin| admin.remove_node(request).await)?;
         if !reply.done {
             return Err(Error::Refused(reply.message));
         }
@@ -299,14 +308,14 @@ impl Client {
     ///
     /// # Errors
     /// When it is refused, or the cluster has no quorum.
-    pub fn alter(&mut self, what: What) -> Result<(), Error> {
-        let request = AlterRequest { what: Some(what) };
-        let reply = self.write(async |mut admin| admin.alter(request).await)?;
+    pub fn update_cluster_setting(&mut self, setting: What) -> Result<(), Error> {
+        let request = AlterRequest { what: Some(setting) };
+        let reply = self.call_write(async |mut admin| admin.alter(request).await)?;
         if reply.done { Ok(()) } else { Err(Error::Refused(reply.message)) }
     }
 }
 
-/// Wraps a response, because [`Client::read`] and [`Client::write`] return only its body.
+/// Wraps a response, because [`Client::call_read`] and [`Client::call_write`] return only its body.
 fn keep_metadata<T>(response: Response<T>) -> Response<Response<T>> {
     Response::new(response)
 }
@@ -320,7 +329,7 @@ fn parse_status(response: &Response<StatusReply>) -> Result<(StatusReport, Condi
     Ok((report, conditions))
 }
 
-fn version(response: Response<ChangeReply>) -> Result<Version, Error> {
+fn committed_version(response: Response<ChangeReply>) -> Result<Version, Error> {
     let (metadata, reply, _) = response.into_parts();
     if !reply.refused.is_empty() {
         let name = metadata.get(RefusalKind::METADATA_KEY).and_then(|name| name.to_str().ok());
@@ -339,7 +348,7 @@ fn version(response: Response<ChangeReply>) -> Result<Version, Error> {
     })
 }
 
-fn unwritten(error: rota_cib::codec::EncodeError) -> Error {
+fn encode_error(error: rota_cib::codec::EncodeError) -> Error {
     Error::Refused(format!("could not encode the change: {error}"))
 }
 
@@ -347,7 +356,7 @@ fn millis(time: Duration) -> u64 {
     u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
 }
 
-fn no_daemon(socket: &str, error: &(dyn std::error::Error + 'static)) -> Error {
+fn connect_error(socket: &str, error: &(dyn std::error::Error + 'static)) -> Error {
     let mut deepest = error;
     while let Some(source) = deepest.source() {
         deepest = source;
@@ -365,7 +374,7 @@ fn no_daemon(socket: &str, error: &(dyn std::error::Error + 'static)) -> Error {
 }
 
 /// Whether the daemon closed a connection that it had accepted.
-fn is_closed(error: &(dyn std::error::Error + 'static)) -> bool {
+fn is_connection_closed(error: &(dyn std::error::Error + 'static)) -> bool {
     use std::io::ErrorKind::{BrokenPipe, ConnectionReset};
     let causes = std::iter::successors(Some(error), |error| error.source());
     let mut causes = causes.filter_map(|cause| cause.downcast_ref::<std::io::Error>());
@@ -373,14 +382,14 @@ fn is_closed(error: &(dyn std::error::Error + 'static)) -> bool {
 }
 
 /// Whether the connection broke during a call. Errors returned by the daemon itself have no source.
-fn is_cut_short(status: &tonic::Status) -> bool {
+fn is_connection_lost(status: &tonic::Status) -> bool {
     status.code() != tonic::Code::Unavailable && std::error::Error::source(status).is_some()
 }
 
-fn answer(status: tonic::Status) -> Error {
+fn convert_rpc_error(status: tonic::Status) -> Error {
     match status.code() {
         // Not a refusal: that promises that nothing was changed.
-        _ if is_cut_short(&status) => Error::NoDaemon(format!(
+        _ if is_connection_lost(&status) => Error::NoDaemon(format!(
             "the daemon closed the connection before it answered ({}). The request may have been applied: see 'rota \
              status'",
             status.message()
@@ -408,7 +417,7 @@ mod tests {
             if let Some(kind) = kind {
                 response.metadata_mut().insert("rota-refusal", MetadataValue::from_static(kind));
             }
-            version(response).unwrap_err()
+            committed_version(response).unwrap_err()
         };
         let released = "there is no quorum: attributes of this boot are not written";
         assert!(matches!(error("reworded", Some("stale")), Error::Stale(_)));

@@ -8,25 +8,26 @@ use super::Client;
 use crate::error::Error;
 
 /// How long a join token is valid by default.
-pub const TOKEN_VALID: Duration = Duration::from_secs(24 * 3600);
+pub const DEFAULT_TOKEN_LIFETIME: Duration = Duration::from_secs(24 * 3600);
 
 impl Client {
     /// A join token for a remote or guest node. It replaces an unused one.
     ///
     /// # Errors
     /// When there is no such node, or the cluster has no quorum.
-    pub fn remote_token(&mut self, node: &str, valid: Duration) -> Result<String, Error> {
-        let request = RemoteTokenRequest { valid_seconds: valid.as_secs(), node: node.to_owned() };
-        Ok(self.write(async |mut admin| admin.remote_token(request).await)?.join_line)
+    pub fn create_remote_token(&mut self, node: &str, lifetime: Duration) -> Result<String, Error> {
+        let request =
+            RemoteTokenRequest { valid_seconds: lifetime.as_secs(), node: node.to_owned() };
+        Ok(self.call_write(async |mut admin| admin.remote_token(request).await)?.join_line)
     }
 
     /// A new join token for a member.
     ///
     /// # Errors
     /// When the cluster has no quorum.
-    pub fn token(&mut self, valid: Duration) -> Result<String, Error> {
-        let request = TokenRequest { valid_seconds: valid.as_secs() };
-        let reply = self.write(async |mut admin| admin.token(request).await)?;
+    pub fn create_join_token(&mut self, lifetime: Duration) -> Result<String, Error> {
+        let request = TokenRequest { valid_seconds: lifetime.as_secs() };
+        let reply = self.call_write(async |mut admin| admin.token(request).await)?;
         Ok(reply.join_line)
     }
 
@@ -34,8 +35,8 @@ impl Client {
     ///
     /// # Errors
     /// When the web UI is disabled.
-    pub fn web_link(&mut self) -> Result<(String, String), Error> {
-        let reply = self.read(async |mut admin| admin.web_link(WebLinkRequest {}).await)?;
+    pub fn web_login_link(&mut self) -> Result<(String, String), Error> {
+        let reply = self.call_read(async |mut admin| admin.web_link(WebLinkRequest {}).await)?;
         Ok((reply.link, reply.fingerprint))
     }
 }

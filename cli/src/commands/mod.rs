@@ -3,25 +3,27 @@
 pub mod backup;
 pub mod cib;
 pub mod cluster;
-pub mod debug;
-pub mod foreign;
 pub mod history;
-pub mod pcs;
+pub mod pcs_output;
+pub mod resource_debug;
 pub mod simulate;
 pub mod status;
 pub mod stonith;
 pub mod topology;
+pub mod unsupported;
 
 use crate::args::Command;
 
+pub use crate::compat::commands_aliases::*;
+
 /// The commands of all submodules.
-pub const ALL: &[&[Command]] = &[
+pub const COMMAND_GROUPS: &[&[Command]] = &[
     cluster::COMMANDS,
-    cluster::enroll::COMMANDS,
+    cluster::setup::COMMANDS,
     cluster::join::COMMANDS,
-    cluster::hosts::COMMANDS,
-    cluster::store::COMMANDS,
-    cluster::boot::COMMANDS,
+    cluster::start_stop::COMMANDS,
+    cluster::raft_store::COMMANDS,
+    cluster::systemd::COMMANDS,
     cluster::rename::COMMANDS,
     cluster::links::COMMANDS,
     cluster::timing::COMMANDS,
@@ -30,10 +32,10 @@ pub const ALL: &[&[Command]] = &[
     cluster::members::COMMANDS,
     cluster::upgrade::COMMANDS,
     cluster::import::COMMANDS,
-    status::views::COMMANDS,
+    status::subcommands::COMMANDS,
     backup::COMMANDS,
     cib::COMMANDS,
-    debug::COMMANDS,
+    resource_debug::COMMANDS,
     stonith::COMMANDS,
     stonith::watchdog::COMMANDS,
     topology::COMMANDS,
@@ -41,7 +43,7 @@ pub const ALL: &[&[Command]] = &[
     history::COMMANDS,
     history::undo::COMMANDS,
     history::availability::COMMANDS,
-    foreign::PCS,
-    foreign::OLD,
-    foreign::CRMSH,
+    unsupported::PCS_COMMANDS,
+    unsupported::OLD_PCS_COMMANDS,
+    unsupported::CRMSH_COMMANDS,
 ];

@@ -7,72 +7,77 @@ use std::borrow::Cow;
 use std::fmt::Write;
 use std::process::ExitCode;
 
-use rota_policy::explain::{Explained, Reason};
+use rota_policy::explain::{ActionExplanation, Reason};
 use rota_policy::{Options, Plan, plan};
-use rota_status::history::PlanId;
+use rota_status::history::TransitionId;
 
 use crate::args::Command;
-use crate::args::Target;
-use crate::args::Words;
+use crate::args::CommandArgs;
+use crate::args::CommandTarget;
 use crate::client::Client;
-use crate::compat::prepared_for_simulation;
+use crate::crm_tools::prepare_simulation_input;
 use crate::error::Error;
 
 /// The commands of this module.
-pub const COMMANDS: &[Command] = &[Command::with_code(
+pub const COMMANDS: &[Command] = &[Command::with_exit_code(
     "simulate",
     "[--explain] [--output-format FORMAT] [--xml-file FILE | --plan PLAN] [OPTION…]",
     "Show what the scheduler would do (text, json or dot)\n\nThe other options are those of \
          crm_simulate; see 'rota compat crm_simulate --help'.",
     simulate,
 )
-.raw()
-.on(Target::Any)];
+.with_raw_args()
+.with_target(CommandTarget::Any)];
 
 /// The output format.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Format {
+enum OutputFormat {
     Text,
     Json,
     Dot,
 }
 
-fn simulate(words: &Words<'_>) -> Result<ExitCode, Error> {
-    let file = words.file_option().map(|file| format!("--xml-file={file}"));
-    let args: Vec<String> = words.owned().iter().cloned().chain(file).collect();
-    match run(&args) {
-        Some(done) => done.map(|()| ExitCode::SUCCESS),
-        None => {
-            Ok(crate::compat::run("crm_simulate", &Vec::from_iter(args.iter().map(String::as_str))))
-        }
+fn simulate(command_args: &CommandArgs<'_>) -> Result<ExitCode, Error> {
+    let file = command_args.file_option().map(|file| format!("--xml-file={file}"));
+    let args: Vec<String> = command_args.positional_strings().iter().cloned().chain(file).collect();
+    match try_run_native(&args) {
+        Some(result) => result.map(|()| ExitCode::SUCCESS),
+        None => Ok(crate::crm_tools::run_tool(
+            "crm_simulate",
+            &Vec::from_iter(args.iter().map(String::as_str)),
+        )),
     }
 }
 
 /// Runs `rota simulate ARGS` if they ask for something that `crm_simulate` does not have.
-fn run(args: &[String]) -> Option<Result<(), Error>> {
+fn try_run_native(args: &[String]) -> Option<Result<(), Error>> {
     let (mut rest, mut format, mut explain) = (Vec::new(), None, false);
-    let (mut words, mut past) = (args.iter(), None);
-    while let Some(word) = words.next() {
+    let (mut remaining, mut transition_id) = (args.iter(), None);
+    while let Some(word) = remaining.next() {
         let name = word.split('=').next().unwrap_or_default();
-        if (name == "--plan" && past.is_some()) || (name == "--output-format" && format.is_some()) {
+        if (name == "--plan" && transition_id.is_some())
+            || (name == "--output-format" && format.is_some())
+        {
             return Some(Err(Error::Usage(format!("'{name}' is given twice; give it once"))));
         }
         match word.split_once('=') {
             _ if word == "--explain" => explain = true,
-            _ if word == "--output-format" => format = Some(words.next().cloned()),
+            _ if word == "--output-format" => format = Some(remaining.next().cloned()),
             Some(("--output-format", value)) => format = Some(Some(value.to_owned())),
-            _ if word == "--plan" => past = Some(words.next().map_or("", String::as_str)),
-            Some(("--plan", value)) => past = Some(value),
+            _ if word == "--plan" => {
+                transition_id = Some(remaining.next().map_or("", String::as_str))
+            }
+            Some(("--plan", value)) => transition_id = Some(value),
             _ => rest.push(word.clone()),
         }
     }
-    if !explain && format.is_none() && past.is_none() {
+    if !explain && format.is_none() && transition_id.is_none() {
         return None;
     }
     let format = match format.as_ref().map(Option::as_deref) {
-        None | Some(Some("text")) => Format::Text,
-        Some(Some("json")) => Format::Json,
-        Some(Some("dot")) => Format::Dot,
+        None | Some(Some("text")) => OutputFormat::Text,
+        Some(Some("json")) => OutputFormat::Json,
+        Some(Some("dot")) => OutputFormat::Dot,
         Some(Some(other)) => {
             let message = format!("--output-format {other}: give text, json or dot");
             return Some(Err(Error::Usage(message)));
@@ -82,11 +87,16 @@ fn run(args: &[String]) -> Option<Result<(), Error>> {
             return Some(Err(Error::Usage(message)));
         }
     };
-    Some(past.map(plan_id).transpose().and_then(|past| show(&rest, format, past)))
+    Some(
+        transition_id
+            .map(parse_transition_id)
+            .transpose()
+            .and_then(|transition_id| print_transition(&rest, format, transition_id)),
+    )
 }
 
 /// Parses a transition id: `TERM/NUMBER`.
-fn plan_id(text: &str) -> Result<PlanId, Error> {
+fn parse_transition_id(text: &str) -> Result<TransitionId, Error> {
     let numbers = text.split_once('/').map(|(term, number)| (term.parse(), number.parse()));
     let Some((Ok(term), Ok(number))) = numbers else {
         return Err(Error::Usage(format!(
@@ -94,14 +104,20 @@ fn plan_id(text: &str) -> Result<PlanId, Error> {
              example 3/17"
         )));
     };
-    Ok(PlanId { term, number })
+    Ok(TransitionId { term, number })
 }
 
-fn show(args: &[String], format: Format, past: Option<PlanId>) -> Result<(), Error> {
-    let (mut kept, mut restraint) =
-        past.map(|past| Client::connect()?.plan_input(past)).transpose()?.unzip();
+fn print_transition(
+    args: &[String],
+    format: OutputFormat,
+    transition_id: Option<TransitionId>,
+) -> Result<(), Error> {
+    let (mut saved_input, mut restraint) = transition_id
+        .map(|transition_id| Client::connect()?.scheduler_input(transition_id))
+        .transpose()?
+        .unzip();
     let live = || {
-        if let Some(cib) = kept.take() {
+        if let Some(cib) = saved_input.take() {
             return Ok(cib);
         }
         let mut client = Client::connect().map_err(|error| {
@@ -112,29 +128,30 @@ fn show(args: &[String], format: Format, past: Option<PlanId>) -> Result<(), Err
         restraint = client.status().ok().map(|report| report.restraint);
         client.cib().map_err(|error| Error::Refused(error.to_string()))
     };
-    let (cib, now) = prepared_for_simulation(args, live)?;
-    if kept.is_some() {
+    let (cib, now) = prepare_simulation_input(args, live)?;
+    if saved_input.is_some() {
         return Err(Error::Usage("--plan and --xml-file are mutually exclusive".to_owned()));
     }
-    let scores = format == Format::Json;
+    let scores = format == OutputFormat::Json;
     let zone = rota_settings::system_zone();
-    let cib =
-        restraint.as_ref().map_or(Cow::Borrowed(&cib), |known| known.foreseen(&cib, now, &zone));
+    let cib = restraint
+        .as_ref()
+        .map_or(Cow::Borrowed(&cib), |known| known.scheduler_input(&cib, now, &zone));
     let options = match restraint {
         Some(restraint) => restraint.into_options(zone),
         None => Options { explain: true, zone, ..Options::default() },
     };
     let plan = plan(&cib, now, &Options { scores, ..options });
-    crate::output::say(&match format {
-        Format::Text => text(&plan),
-        Format::Dot => rota_transition::dot::render(&plan.graph),
-        Format::Json => json(&plan)?,
+    crate::output::print_block(&match format {
+        OutputFormat::Text => render_text(&plan),
+        OutputFormat::Dot => rota_transition::dot::render(&plan.graph),
+        OutputFormat::Json => render_json(&plan)?,
     });
     Ok(())
 }
 
 /// The transition as JSON: changes, reasons and graph.
-fn json(plan: &Plan) -> Result<String, Error> {
+fn render_json(plan: &Plan) -> Result<String, Error> {
     let placements: Vec<_> = plan
         .placements
         .iter()
@@ -161,7 +178,7 @@ fn json(plan: &Plan) -> Result<String, Error> {
 }
 
 /// The transition as text.
-fn text(plan: &Plan) -> String {
+fn render_text(plan: &Plan) -> String {
     let mut out = String::new();
     // Writing into a String cannot fail.
     let _ = write_text(&mut out, plan);
@@ -180,27 +197,27 @@ fn write_text(out: &mut String, plan: &Plan) -> std::fmt::Result {
     if plan.explained.is_empty() {
         writeln!(out, "  none")?;
     }
-    for (tasks, cause) in grouped(&plan.explained) {
+    for (tasks, cause) in group_by_cause(&plan.explained) {
         writeln!(out, "  {tasks}\n      {cause}")?;
     }
     if !plan.stuck.is_empty() {
         writeln!(out, "\nStopped, blocked or unmanaged resources:")?;
     }
     for stuck in &plan.stuck {
-        writeln!(out, "  {}: {}", stuck.resource, stuck.line())?;
+        writeln!(out, "  {}: {}", stuck.resource, stuck.to_line())?;
     }
     Ok(())
 }
 
 /// Groups actions by cause, in order of first occurrence.
-fn grouped(all: &[Explained]) -> Vec<(String, &str)> {
+fn group_by_cause(actions: &[ActionExplanation]) -> Vec<(String, &str)> {
     let mut groups: Vec<(String, &str)> = Vec::new();
-    for action in all {
+    for action in actions {
         let node = action.node.as_deref().map_or_else(String::new, |n| format!(" on {n}"));
-        let what = action.resource.as_deref().map_or_else(String::new, |r| format!(" {r}"));
+        let resource = action.resource.as_deref().map_or_else(String::new, |r| format!(" {r}"));
         let probe = action.cause == Reason::Unknown;
         let verb = if probe { "probe" } else { action.task.as_str() };
-        let task = format!("{verb}{what}{node}");
+        let task = format!("{verb}{resource}{node}");
         match groups.iter_mut().find(|(_, text)| *text == action.text) {
             Some((tasks, _)) => *tasks = format!("{tasks}, {task}"),
             None => groups.push((task, &action.text)),

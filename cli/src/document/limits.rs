@@ -14,11 +14,11 @@ const TOTAL_BYTES_MAX: usize = 1 << 20;
 const ID_BYTES_MAX: usize = 1024;
 
 /// Refuses a change that makes a resource exceed a limit. One that already does can still be edited.
-pub fn check(before: &Config, after: &Config) -> Result<(), UserError> {
-    for (id, why) in exceeded(after) {
-        if !exceeded(before).any(|(known, _)| known == id) {
+pub fn check_size_limits(before: &Config, after: &Config) -> Result<(), UserError> {
+    for (id, reason) in oversized_resources(after) {
+        if !oversized_resources(before).any(|(known, _)| known == id) {
             return Err(UserError::refused(
-                format!("resource '{:.64}': {why}", id.as_str()),
+                format!("resource '{:.64}': {reason}", id.as_str()),
                 "shorten it",
             ));
         }
@@ -26,14 +26,14 @@ pub fn check(before: &Config, after: &Config) -> Result<(), UserError> {
     Ok(())
 }
 
-fn exceeded(config: &Config) -> impl Iterator<Item = (&Text, String)> {
+fn oversized_resources(config: &Config) -> impl Iterator<Item = (&Text, String)> {
     config
         .all_primitives()
         .chain(&config.templates)
-        .filter_map(|primitive| Some((&primitive.id, excess(primitive)?)))
+        .filter_map(|primitive| Some((&primitive.id, exceeded_limit(primitive)?)))
 }
 
-fn excess(primitive: &Primitive) -> Option<String> {
+fn exceeded_limit(primitive: &Primitive) -> Option<String> {
     let size = |pair: &NvPair| pair.name.iter().chain(&pair.value).map(Text::len).sum::<usize>();
     let sizes =
         primitive.parameters.iter().chain(&primitive.meta).flat_map(|set| &set.pairs).map(size);
@@ -42,6 +42,6 @@ fn excess(primitive: &Primitive) -> Option<String> {
         ("one parameter", sizes.clone().max().unwrap_or(0), PAIR_BYTES_MAX),
         ("the sum of its parameters", sizes.sum(), TOTAL_BYTES_MAX),
     ];
-    let (what, size, limit) = measured.into_iter().find(|(_, size, limit)| size > limit)?;
-    Some(format!("{what} has {size} bytes, and the limit is {limit}"))
+    let (label, size, limit) = measured.into_iter().find(|(_, size, limit)| size > limit)?;
+    Some(format!("{label} has {size} bytes, and the limit is {limit}"))
 }

@@ -1,23 +1,23 @@
 //! CIB documents: files, patches, and the checks that XML input gets.
 
 pub mod acl;
-pub mod difference;
+pub mod diff;
 pub mod limits;
 pub mod patchset;
 pub mod schema;
 
-use patchset::Versions;
+use patchset::VersionInfo;
 use rota_cib::{Cib, xml};
-use rota_tree::Element;
+use rota_xml::Element;
 
-/// Serializes `cib`, keeping the rest of `text` as written. Only the differences from `before`, Rota's serialization of
+/// Serializes `cib`, keeping the rest of `original` as written. Only the differences from `before`, Rota's serialization of
 /// the old CIB, are applied to it.
-pub fn edited(text: &str, before: &str, cib: &Cib) -> String {
+pub fn serialize_preserving_layout(original: &str, before: &str, cib: &Cib) -> String {
     let after = xml::write(cib);
     let patched = || {
         let (old, new) = (Element::from_xml(before).ok()?, Element::from_xml(&after).ok()?);
-        let mut document = Element::from_xml(text).ok()?;
-        if let Some(diff) = patchset::between(&old, &new, Versions::Told) {
+        let mut document = Element::from_xml(original).ok()?;
+        if let Some(diff) = patchset::create_patch(&old, &new, VersionInfo::Include) {
             patchset::apply(&mut document, &diff).ok()?;
         }
         let patched = document.text();

@@ -2,7 +2,7 @@
 
 use rota_cib::value::{parse_bool, parse_score};
 use rota_cib::{Config, xml};
-use rota_tree::Element;
+use rota_xml::Element;
 
 use crate::error::Error;
 
@@ -10,7 +10,7 @@ const ACTIONS: &str = "start stop promote demote";
 const ROLES: &str = "Started Stopped Promoted Unpromoted Master Slave";
 
 /// Elements, attributes, and their values.
-const CHOICES: [(&str, &str, &str); 12] = [
+const ALLOWED_VALUES: [(&str, &str, &str); 12] = [
     ("rsc_order resource_set", "first-action then-action action", ACTIONS),
     ("rsc_order resource_set", "kind", "Mandatory Optional Serialize"),
     ("resource_set", "ordering", "group listed"),
@@ -30,7 +30,7 @@ const CHOICES: [(&str, &str, &str); 12] = [
 ];
 
 /// All attributes of the elements in which a misspelt one would silently change the meaning.
-const ATTRIBUTES: [(&str, &str); 6] = [
+const ALLOWED_ATTRIBUTES: [(&str, &str); 6] = [
     (
         "rsc_order",
         "first then first-action then-action first-instance then-instance kind score \
@@ -49,29 +49,31 @@ const ATTRIBUTES: [(&str, &str); 6] = [
 
 /// The violations in a document or a part of one.
 pub fn violations(element: &Element) -> Vec<String> {
-    let problems =
-        element.attributes.iter().filter_map(|(name, value)| problem(&element.name, name, value));
-    let problems = problems.chain(missing(element).map(|what| format!("{what} is missing")));
+    let problems = element
+        .attributes
+        .iter()
+        .filter_map(|(name, value)| attribute_violation(&element.name, name, value));
+    let problems = problems.chain(missing_part(element).map(|part| format!("{part} is missing")));
     let id = || element.get("id").map(|id| format!(" '{id}'")).unwrap_or_default();
     let inner = element.children.iter().filter(|child| child.name != "status").flat_map(violations);
     problems.map(|problem| format!("{}{}: {problem}", element.name, id())).chain(inner).collect()
 }
 
 /// The violations that an edit adds.
-pub fn added(before: &Element, after: &Element) -> Vec<String> {
+pub fn new_violations(before: &Element, after: &Element) -> Vec<String> {
     let (known, mut found) = (violations(before), violations(after));
     found.retain(|violation| !known.contains(violation));
     found
 }
 
 /// A configuration as a document.
-pub fn tree(config: &Config) -> Element {
+pub fn config_to_element(config: &Config) -> Element {
     Element::from_xml(&xml::write_config(config)).unwrap_or_default()
 }
 
 /// Refuses a configuration that adds violations.
-pub fn check(before: &Config, after: &Config) -> Result<(), Error> {
-    let found = added(&tree(before), &tree(after));
+pub fn check_schema(before: &Config, after: &Config) -> Result<(), Error> {
+    let found = new_violations(&config_to_element(before), &config_to_element(after));
     if found.is_empty() {
         return Ok(());
     }
@@ -81,34 +83,37 @@ pub fn check(before: &Config, after: &Config) -> Result<(), Error> {
     )))
 }
 
-fn has(list: &str, word: &str) -> bool {
-    list.split(' ').any(|known| known.eq_ignore_ascii_case(word))
+fn list_contains(list: &str, arg: &str) -> bool {
+    list.split(' ').any(|known| known.eq_ignore_ascii_case(arg))
 }
 
-fn problem(element: &str, name: &str, value: &str) -> Option<String> {
+fn attribute_violation(element: &str, name: &str, value: &str) -> Option<String> {
     if name == "id" || element == "nvpair" {
         return None;
     }
-    if ATTRIBUTES.iter().any(|(known, names)| *known == element && !has(names, name)) {
+    if ALLOWED_ATTRIBUTES
+        .iter()
+        .any(|(known, names)| *known == element && !list_contains(names, name))
+    {
         return Some(format!("unknown attribute '{name}'"));
     }
     let (is_valid, expected) = match name {
-        "validate-with" => (is_schema(value), "a schema up to pacemaker-4.x".to_owned()),
+        "validate-with" => (is_supported_schema(value), "a schema up to pacemaker-4.x".to_owned()),
         "score" => (parse_score(value).is_some(), "a score".to_owned()),
         "symmetrical" | "sequential" | "require-all" => {
             (parse_bool(value).is_some(), "true or false".to_owned())
         }
         _ => {
-            let (.., values) = CHOICES
-                .iter()
-                .find(|(elements, names, _)| has(elements, element) && has(names, name))?;
-            (has(values, value), format!("one of: {values}"))
+            let (.., values) = ALLOWED_VALUES.iter().find(|(elements, names, _)| {
+                list_contains(elements, element) && list_contains(names, name)
+            })?;
+            (list_contains(values, value), format!("one of: {values}"))
         }
     };
     (!is_valid).then(|| format!("{name}=\"{value}\" must be {expected}"))
 }
 
-fn missing(element: &Element) -> Option<&'static str> {
+fn missing_part(element: &Element) -> Option<&'static str> {
     let lacks = |name: &str| element.children.iter().all(|child| child.name != name);
     match element.name.as_str() {
         "cib" if lacks("configuration") => Some("the configuration"),
@@ -121,9 +126,10 @@ fn missing(element: &Element) -> Option<&'static str> {
 }
 
 /// Whether Rota reads documents of this schema.
-pub fn is_schema(name: &str) -> bool {
+pub fn is_supported_schema(name: &str) -> bool {
     let version = name.strip_prefix("pacemaker-").and_then(|version| version.split_once('.'));
-    has("none pacemaker-next transitional-0.6", name)
-        || version
-            .is_some_and(|(major, minor)| has("0 1 2 3 4", major) && minor.parse::<u8>().is_ok())
+    list_contains("none pacemaker-next transitional-0.6", name)
+        || version.is_some_and(|(major, minor)| {
+            list_contains("0 1 2 3 4", major) && minor.parse::<u8>().is_ok()
+        })
 }

@@ -1,6 +1,6 @@
 //! Agent metadata: names, parameters and operations.
 
-use rota_fencing_devices::Kind;
+use rota_fencing_devices::ParameterType;
 
 use crate::error::UserError;
 
@@ -64,11 +64,17 @@ pub struct AgentInfo {
 }
 
 impl AgentInfo {
-    /// A warning if the service also starts at boot, outside the cluster. `clone` holds its clone's options.
-    pub fn doubled_at_boot(&self, agent: &AgentSpec, clone: Option<&[&str]>) -> Option<String> {
+    /// A warning if the service also starts at boot, outside the cluster. `clone_options` holds its clone's options.
+    pub fn boot_conflict_warning(
+        &self,
+        agent: &AgentSpec,
+        clone_options: Option<&[&str]>,
+    ) -> Option<String> {
         let command = self.at_boot.as_ref()?;
         // Such a clone runs on every host anyway.
-        if clone.is_some_and(|words| !words.iter().any(|word| word.starts_with("clone-max="))) {
+        if clone_options
+            .is_some_and(|words| !words.iter().any(|word| word.starts_with("clone-max=")))
+        {
             return None;
         }
         Some(format!(
@@ -92,7 +98,7 @@ pub struct Parameter {
     /// The description.
     pub meaning: String,
     /// The value type, which is checked only for fence agents.
-    pub kind: Option<Kind>,
+    pub kind: Option<ParameterType>,
     /// The values to offer in a form; empty for free text.
     pub choices: Vec<String>,
     /// Whether the agent advises against it.
@@ -112,7 +118,10 @@ pub struct Action {
 const CLASSES: [&str; 7] = ["ocf", "systemd", "lsb", "service", "stonith", "nagios", "upstart"];
 
 /// The agent that `[class:[provider:]]agent` means.
-pub(super) fn parse(text: &str, agents: &dyn AgentMetadata) -> Result<AgentSpec, UserError> {
+pub(super) fn parse_agent_spec(
+    text: &str,
+    agents: &dyn AgentMetadata,
+) -> Result<AgentSpec, UserError> {
     let spec = |class: &str, provider: Option<&str>, agent: &str| AgentSpec {
         class: class.to_owned(),
         provider: provider.map(str::to_owned),
@@ -129,13 +138,13 @@ pub(super) fn parse(text: &str, agents: &dyn AgentMetadata) -> Result<AgentSpec,
                 found = agents.all("ocf");
                 found.retain(|known| known.agent.eq_ignore_ascii_case(text));
             }
-            return only_one(text, found);
+            return single_match(text, found);
         }
     };
     if !CLASSES.contains(&class) {
-        let near =
-            rota_cib::near::nearest(class, CLASSES).map(|near| format!("did you mean '{near}'?"));
-        let advice = near.unwrap_or_else(|| format!("classes are {}", CLASSES.join(", ")));
+        let suggestion = rota_cib::suggest::closest_match(class, CLASSES)
+            .map(|suggestion| format!("did you mean '{suggestion}'?"));
+        let advice = suggestion.unwrap_or_else(|| format!("classes are {}", CLASSES.join(", ")));
         return Err(UserError::refused(format!("there are no agents of class '{class}'"), advice));
     }
     match (class, rest.split_once(':')) {
@@ -148,7 +157,7 @@ pub(super) fn parse(text: &str, agents: &dyn AgentMetadata) -> Result<AgentSpec,
     }
 }
 
-fn only_one(name: &str, mut found: Vec<AgentSpec>) -> Result<AgentSpec, UserError> {
+fn single_match(name: &str, mut found: Vec<AgentSpec>) -> Result<AgentSpec, UserError> {
     match (found.len(), found.pop()) {
         (1, Some(agent)) => Ok(agent),
         (_, None) if name.starts_with("fence_") => Err(UserError::refused(

@@ -3,52 +3,52 @@
 use rota_cib::Text;
 use rota_cib::acl::{Alert, Recipient};
 use rota_cib::nvset::NvSet;
-use rota_cib::options::Kind;
+use rota_cib::options::OptionType;
 use serde_json::{Value, json};
 
+use super::command::CibCommand;
+use super::nvsets::{new_set, set_values};
 use super::resource::check_new_id;
-use super::sets::{new_set, set_values};
-use super::show::shown;
-use super::verb::Verb;
-use super::work::{Format, Work};
-use super::{json, words};
+use super::session::{EditSession, OutputFormat};
+use super::show::display_value;
+use super::{json, name_value};
 use crate::error::UserError;
 
 /// The `rota alert` commands.
-pub(super) const VERBS: &[Verb] = &[
-    Verb::question(
+pub(super) const CIB_COMMANDS: &[CibCommand] = &[
+    CibCommand::query(
         "alert [config|show]",
         "[--show-secrets] [--output-format FORMAT]",
         "Show alerts and their recipients",
-        config,
+        show_alerts,
     ),
-    Verb::edit(
+    CibCommand::edit(
         "alert create",
         "path=PATH [id=ID] [description=TEXT] [options NAME=VALUE…] [meta NAME=VALUE…]",
         "Run an alert agent for each event\n\nThe meta attributes are timeout, timestamp-format \
          and enabled.",
-        create,
+        create_alert,
     ),
-    Verb::edit(
+    CibCommand::edit(
         "alert update",
         "ALERT [path=PATH] [description=TEXT] [options NAME=VALUE…] [meta NAME=VALUE…]",
         "Change an alert; an empty value removes an option",
-        update,
+        update_alert,
     ),
-    Verb::edit("alert delete|remove", "ALERT…", "Delete alerts", delete),
-    Verb::edit(
+    CibCommand::edit("alert delete|remove", "ALERT…", "Delete alerts", delete_alerts),
+    CibCommand::edit(
         "alert recipient add",
         "ALERT value=ADDRESS [id=ID] [description=TEXT] [options NAME=VALUE…] [meta NAME=VALUE…]",
         "Add a recipient; the agent runs once for each",
         add_recipient,
     ),
-    Verb::edit(
+    CibCommand::edit(
         "alert recipient update",
         "RECIPIENT [value=ADDRESS] [description=TEXT] [options NAME=VALUE…] [meta NAME=VALUE…]",
         "Change a recipient; an empty value removes an option",
         update_recipient,
     ),
-    Verb::edit(
+    CibCommand::edit(
         "alert recipient delete|remove",
         "RECIPIENT…",
         "Delete recipients",
@@ -57,58 +57,65 @@ pub(super) const VERBS: &[Verb] = &[
 ];
 
 /// The supported meta attributes and their types.
-const META: [(&str, Kind); 3] =
-    [("timeout", Kind::Duration), ("timestamp-format", Kind::Text), ("enabled", Kind::Truth)];
+const META_ATTRIBUTES: [(&str, OptionType); 3] = [
+    ("timeout", OptionType::Duration),
+    ("timestamp-format", OptionType::Text),
+    ("enabled", OptionType::Truth),
+];
 
 /// `name=value… [options …] [meta …]`
-struct Given<'a> {
-    own: words::Pairs<'a>,
-    settings: words::Pairs<'a>,
-    meta: words::Pairs<'a>,
+struct AlertArgs<'a> {
+    attributes: name_value::NameValuePairs<'a>,
+    parameters: name_value::NameValuePairs<'a>,
+    meta: name_value::NameValuePairs<'a>,
 }
 
-impl<'a> Given<'a> {
-    fn read(work: &mut Work<'_>, words: &[&'a str]) -> Result<Self, UserError> {
+impl<'a> AlertArgs<'a> {
+    fn parse(session: &mut EditSession<'_>, args: &[&'a str]) -> Result<Self, UserError> {
         let mut sections = [Vec::new(), Vec::new(), Vec::new()];
         let mut section = 0;
-        for word in words {
+        for word in args {
             match *word {
                 "options" => section = 1,
                 "meta" => section = 2,
                 word => sections[section].push(word),
             }
         }
-        let [own, settings, meta] = sections;
-        let meta = words::pairs(&meta)?;
+        let [attributes, parameters, meta] = sections;
+        let meta = name_value::parse_pairs(&meta)?;
         for (name, value) in &meta {
-            match META.iter().find(|(known, _)| known == name) {
+            match META_ATTRIBUTES.iter().find(|(known, _)| known == name) {
                 Some((_, kind)) if value.is_empty() || kind.accepts(value) => {}
-                Some((_, kind)) => work.unless_forced(format!(
+                Some((_, kind)) => session.fail_unless_forced(format!(
                     "'{value}' is not a valid value for '{name}', give {}",
                     kind.expected()
                 ))?,
-                None => work.unless_forced(format!(
+                None => session.fail_unless_forced(format!(
                     "unknown meta attribute '{name}'; use timeout, timestamp-format or enabled (the agent's parameters go after 'options')"
                 ))?,
             }
         }
-        Ok(Self { own: words::pairs(&own)?, settings: words::pairs(&settings)?, meta })
+        Ok(Self {
+            attributes: name_value::parse_pairs(&attributes)?,
+            parameters: name_value::parse_pairs(&parameters)?,
+            meta,
+        })
     }
 
-    fn take(&mut self, name: &str) -> Option<&'a str> {
-        words::take(&mut self.own, name)
+    fn take_attribute(&mut self, name: &str) -> Option<&'a str> {
+        name_value::take_option(&mut self.attributes, name)
     }
 
     /// Refuses options that were not consumed.
-    fn done(&self, known: &[&str]) -> Result<(), UserError> {
-        words::nothing_left(&self.own, known)
+    fn reject_unknown(&self, known: &[&str]) -> Result<(), UserError> {
+        name_value::reject_unknown_options(&self.attributes, known)
     }
 }
 
-fn check_path(work: &mut Work<'_>, path: &str) -> Result<(), UserError> {
+fn check_path(session: &mut EditSession<'_>, path: &str) -> Result<(), UserError> {
     if path.starts_with('/') {
-        if work.context.local_node.is_some() && !work.context.agents.is_program(path) {
-            work.remark(format!("warning: {path} is not an executable on this host; every node needs it to send alerts"));
+        if session.context.local_node.is_some() && !session.context.agents.is_program(path) {
+            session.add_message(format!("warning: {path} is not an executable on this host; every node needs it to send alerts"));
         }
         return Ok(());
     }
@@ -116,116 +123,117 @@ fn check_path(work: &mut Work<'_>, path: &str) -> Result<(), UserError> {
         format!("'{path}' is not an absolute path"),
         "name the program as it is found on every node: path=/usr/local/bin/…",
     ))
-    .or_else(|error: UserError| if work.forced() { Ok(()) } else { Err(error) })
+    .or_else(|error: UserError| if session.is_forced() { Ok(()) } else { Err(error) })
 }
 
-fn text(value: &str) -> Option<Text> {
+fn non_empty(value: &str) -> Option<Text> {
     (!value.is_empty()).then(|| value.into())
 }
 
-fn create(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserError> {
-    let mut given = Given::read(work, words)?;
-    let Some(path) = given.take("path").filter(|path| !path.is_empty()) else {
+fn create_alert(session: &mut EditSession<'_>, args: &[&str]) -> Result<(), UserError> {
+    let mut parsed = AlertArgs::parse(session, args)?;
+    let Some(path) = parsed.take_attribute("path").filter(|path| !path.is_empty()) else {
         return Err(UserError::Form);
     };
-    check_path(work, path)?;
-    let mut ids = work.ids();
-    let id = match given.take("id") {
+    check_path(session, path)?;
+    let mut ids = session.id_allocator();
+    let id = match parsed.take_attribute("id") {
         Some(id) => {
             check_new_id(id, &ids)?;
             id.into()
         }
-        None => ids.fresh("alert"),
+        None => ids.generate("alert"),
     };
-    let description = given.take("description").and_then(text);
-    given.done(&["path", "id", "description"])?;
-    work.config.alerts.push(Alert {
+    let description = parsed.take_attribute("description").and_then(non_empty);
+    parsed.reject_unknown(&["path", "id", "description"])?;
+    session.config.alerts.push(Alert {
         path: path.into(),
         description,
-        meta: new_set(&format!("{id}-meta_attributes"), &given.meta, &mut ids),
-        parameters: new_set(&format!("{id}-instance_attributes"), &given.settings, &mut ids),
+        meta: new_set(&format!("{id}-meta_attributes"), &parsed.meta, &mut ids),
+        parameters: new_set(&format!("{id}-instance_attributes"), &parsed.parameters, &mut ids),
         id,
         ..Alert::default()
     });
     Ok(())
 }
 
-fn position(work: &Work<'_>, id: &str) -> Result<usize, UserError> {
-    let alerts = &work.config.alerts;
+fn alert_index(session: &EditSession<'_>, id: &str) -> Result<usize, UserError> {
+    let alerts = &session.config.alerts;
     let known = alerts.iter().map(|alert| alert.id.as_str());
     let at = alerts.iter().position(|alert| alert.id == id);
     at.ok_or_else(|| UserError::not_found("alert", id, known))
 }
 
-fn update(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserError> {
-    let Some((id, words)) = words.split_first().filter(|(_, words)| !words.is_empty()) else {
+fn update_alert(session: &mut EditSession<'_>, args: &[&str]) -> Result<(), UserError> {
+    let Some((id, args)) = args.split_first().filter(|(_, args)| !args.is_empty()) else {
         return Err(UserError::Form);
     };
-    let at = position(work, id)?;
-    let mut given = Given::read(work, words)?;
-    if let Some(path) = given.take("path") {
-        check_path(work, path)?;
-        work.config.alerts[at].path = path.into();
+    let at = alert_index(session, id)?;
+    let mut parsed = AlertArgs::parse(session, args)?;
+    if let Some(path) = parsed.take_attribute("path") {
+        check_path(session, path)?;
+        session.config.alerts[at].path = path.into();
     }
-    let description = given.take("description");
-    given.done(&["path", "description"])?;
-    let mut ids = work.ids();
-    let alert = &mut work.config.alerts[at];
+    let description = parsed.take_attribute("description");
+    parsed.reject_unknown(&["path", "description"])?;
+    let mut ids = session.id_allocator();
+    let alert = &mut session.config.alerts[at];
     if let Some(description) = description {
-        alert.description = text(description);
+        alert.description = non_empty(description);
     }
-    set_values(&mut alert.meta, &format!("{id}-meta_attributes"), &given.meta, &mut ids);
+    set_values(&mut alert.meta, &format!("{id}-meta_attributes"), &parsed.meta, &mut ids);
     let base = format!("{id}-instance_attributes");
-    set_values(&mut alert.parameters, &base, &given.settings, &mut ids);
+    set_values(&mut alert.parameters, &base, &parsed.parameters, &mut ids);
     Ok(())
 }
 
-fn delete(work: &mut Work<'_>, alerts: &[&str]) -> Result<(), UserError> {
+fn delete_alerts(session: &mut EditSession<'_>, alerts: &[&str]) -> Result<(), UserError> {
     if alerts.is_empty() {
         return Err(UserError::Form);
     }
     for id in alerts {
-        let at = position(work, id)?;
-        work.config.alerts.remove(at);
+        let at = alert_index(session, id)?;
+        session.config.alerts.remove(at);
     }
     Ok(())
 }
 
-fn add_recipient(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserError> {
-    let Some((alert, words)) = words.split_first() else { return Err(UserError::Form) };
-    let at = position(work, alert)?;
-    let mut given = Given::read(work, words)?;
-    let Some(value) = given.take("value").filter(|value| !value.is_empty()) else {
+fn add_recipient(session: &mut EditSession<'_>, args: &[&str]) -> Result<(), UserError> {
+    let Some((alert, args)) = args.split_first() else { return Err(UserError::Form) };
+    let at = alert_index(session, alert)?;
+    let mut parsed = AlertArgs::parse(session, args)?;
+    let Some(value) = parsed.take_attribute("value").filter(|value| !value.is_empty()) else {
         return Err(UserError::Form);
     };
-    if work.config.alerts[at].recipients.iter().any(|known| known.value == value) {
-        work.unless_forced(format!("alert '{alert}' already has the recipient '{value}'"))?;
+    if session.config.alerts[at].recipients.iter().any(|known| known.value == value) {
+        session
+            .fail_unless_forced(format!("alert '{alert}' already has the recipient '{value}'"))?;
     }
-    let mut ids = work.ids();
-    let id = match given.take("id") {
+    let mut ids = session.id_allocator();
+    let id = match parsed.take_attribute("id") {
         Some(id) => {
             check_new_id(id, &ids)?;
             id.into()
         }
-        None => ids.fresh(&format!("{alert}-recipient")),
+        None => ids.generate(&format!("{alert}-recipient")),
     };
-    let description = given.take("description").and_then(text);
-    given.done(&["value", "id", "description"])?;
-    work.config.alerts[at].recipients.push(Recipient {
+    let description = parsed.take_attribute("description").and_then(non_empty);
+    parsed.reject_unknown(&["value", "id", "description"])?;
+    session.config.alerts[at].recipients.push(Recipient {
         value: value.into(),
         description,
-        meta: new_set(&format!("{id}-meta_attributes"), &given.meta, &mut ids),
-        parameters: new_set(&format!("{id}-instance_attributes"), &given.settings, &mut ids),
+        meta: new_set(&format!("{id}-meta_attributes"), &parsed.meta, &mut ids),
+        parameters: new_set(&format!("{id}-instance_attributes"), &parsed.parameters, &mut ids),
         id,
     });
     Ok(())
 }
 
 /// The indices of a recipient's alert and of the recipient in it.
-fn recipient(work: &Work<'_>, id: &str) -> Result<(usize, usize), UserError> {
-    let alerts = work.config.alerts.iter().enumerate();
-    let all = alerts.flat_map(|(alert, of)| {
-        of.recipients.iter().enumerate().map(move |(at, recipient)| (alert, at, recipient))
+fn recipient_index(session: &EditSession<'_>, id: &str) -> Result<(usize, usize), UserError> {
+    let alerts = session.config.alerts.iter().enumerate();
+    let all = alerts.flat_map(|(alert, owner)| {
+        owner.recipients.iter().enumerate().map(move |(at, recipient)| (alert, at, recipient))
     });
     let known = all.clone().map(|(_, _, recipient)| recipient.id.as_str());
     let found = all.clone().find(|(_, _, recipient)| recipient.id == id);
@@ -234,16 +242,17 @@ fn recipient(work: &Work<'_>, id: &str) -> Result<(usize, usize), UserError> {
         .ok_or_else(|| UserError::not_found("recipient", id, known))
 }
 
-fn update_recipient(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserError> {
-    let Some((id, words)) = words.split_first().filter(|(_, words)| !words.is_empty()) else {
+fn update_recipient(session: &mut EditSession<'_>, args: &[&str]) -> Result<(), UserError> {
+    let Some((id, args)) = args.split_first().filter(|(_, args)| !args.is_empty()) else {
         return Err(UserError::Form);
     };
-    let (alert, at) = recipient(work, id)?;
-    let mut given = Given::read(work, words)?;
-    let (value, description) = (given.take("value"), given.take("description"));
-    given.done(&["value", "description"])?;
-    let mut ids = work.ids();
-    let recipient = &mut work.config.alerts[alert].recipients[at];
+    let (alert, at) = recipient_index(session, id)?;
+    let mut parsed = AlertArgs::parse(session, args)?;
+    let (value, description) =
+        (parsed.take_attribute("value"), parsed.take_attribute("description"));
+    parsed.reject_unknown(&["value", "description"])?;
+    let mut ids = session.id_allocator();
+    let recipient = &mut session.config.alerts[alert].recipients[at];
     match value {
         Some("") => {
             return Err(UserError::refused(
@@ -255,43 +264,43 @@ fn update_recipient(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserError
         None => {}
     }
     if let Some(description) = description {
-        recipient.description = text(description);
+        recipient.description = non_empty(description);
     }
-    set_values(&mut recipient.meta, &format!("{id}-meta_attributes"), &given.meta, &mut ids);
+    set_values(&mut recipient.meta, &format!("{id}-meta_attributes"), &parsed.meta, &mut ids);
     let base = format!("{id}-instance_attributes");
-    set_values(&mut recipient.parameters, &base, &given.settings, &mut ids);
+    set_values(&mut recipient.parameters, &base, &parsed.parameters, &mut ids);
     Ok(())
 }
 
-fn delete_recipients(work: &mut Work<'_>, ids: &[&str]) -> Result<(), UserError> {
+fn delete_recipients(session: &mut EditSession<'_>, ids: &[&str]) -> Result<(), UserError> {
     if ids.is_empty() {
         return Err(UserError::Form);
     }
     for id in ids {
-        let (alert, at) = recipient(work, id)?;
-        work.config.alerts[alert].recipients.remove(at);
+        let (alert, at) = recipient_index(session, id)?;
+        session.config.alerts[alert].recipients.remove(at);
     }
     Ok(())
 }
 
 /// `rota alert config`
-pub(super) fn config(work: &mut Work<'_>, _: &[&str]) -> Result<(), UserError> {
-    let alerts = work.config.alerts.clone();
+pub(super) fn show_alerts(session: &mut EditSession<'_>, _: &[&str]) -> Result<(), UserError> {
+    let alerts = session.config.alerts.clone();
     // JSON output always includes passwords.
-    work.does_anyway(&["--show-secrets"]);
-    if work.format(&[Format::Text, Format::Json])? == Format::Json {
-        let all: Vec<Value> = alerts.iter().map(as_json).collect();
-        work.json(&json!({ "alerts": all }));
+    session.accept_options(&["--show-secrets"]);
+    if session.output_format(&[OutputFormat::Text, OutputFormat::Json])? == OutputFormat::Json {
+        let all: Vec<Value> = alerts.iter().map(alert_json).collect();
+        session.write_json(&json!({ "alerts": all }));
         return Ok(());
     }
     if alerts.is_empty() {
-        work.line("No alerts defined");
+        session.write_line("No alerts defined");
         return Ok(());
     }
-    work.line("Alerts:");
+    session.write_line("Alerts:");
     for alert in &alerts {
-        work.line(format!(" Alert: {} (path={})", alert.id, alert.path));
-        details(work, 2, alert.description.as_deref(), &alert.parameters, &alert.meta);
+        session.write_line(format!(" Alert: {} (path={})", alert.id, alert.path));
+        write_details(session, 2, alert.description.as_deref(), &alert.parameters, &alert.meta);
         if let Some(select) = &alert.select {
             let attributes = select.attributes.as_ref().map(|names| {
                 let names: Vec<&str> = names.iter().map(|one| one.name.as_str()).collect();
@@ -305,43 +314,44 @@ pub(super) fn config(work: &mut Work<'_>, _: &[&str]) -> Result<(), UserError> {
             let kinds =
                 kinds.iter().filter(|(is_on, _)| *is_on).map(|(_, name)| (*name).to_owned());
             let all: Vec<String> = kinds.chain(attributes).collect();
-            work.line(format!("  Only: {}", all.join(", ")));
+            session.write_line(format!("  Only: {}", all.join(", ")));
         }
         if !alert.recipients.is_empty() {
-            work.line("  Recipients:");
+            session.write_line("  Recipients:");
         }
         for one in &alert.recipients {
-            work.line(format!("   Recipient: {} (value={})", one.id, one.value));
-            details(work, 4, one.description.as_deref(), &one.parameters, &one.meta);
+            session.write_line(format!("   Recipient: {} (value={})", one.id, one.value));
+            write_details(session, 4, one.description.as_deref(), &one.parameters, &one.meta);
         }
     }
     Ok(())
 }
 
-fn details(
-    work: &mut Work<'_>,
+fn write_details(
+    session: &mut EditSession<'_>,
     depth: usize,
     description: Option<&str>,
-    settings: &[NvSet],
+    parameters: &[NvSet],
     meta: &[NvSet],
 ) {
     if let Some(description) = description {
-        work.line(format!("{:depth$}Description: {description}", ""));
+        session.write_line(format!("{:depth$}Description: {description}", ""));
     }
-    let secrets = work.has("--show-secrets");
-    for (title, sets) in [("Options", settings), ("Meta options", meta)] {
+    let secrets = session.has_option("--show-secrets");
+    for (title, sets) in [("Options", parameters), ("Meta options", meta)] {
         let pairs = sets.iter().flat_map(|set| &set.pairs);
         let pairs = pairs.filter_map(|pair| Some((pair.name.as_ref()?, pair.value.as_ref()?)));
-        let mut pairs: Vec<String> =
-            pairs.map(|(name, value)| format!("{name}={}", shown(name, value, secrets))).collect();
+        let mut pairs: Vec<String> = pairs
+            .map(|(name, value)| format!("{name}={}", display_value(name, value, secrets)))
+            .collect();
         pairs.sort_unstable();
         if !pairs.is_empty() {
-            work.line(format!("{:depth$}{title}: {}", "", pairs.join(" ")));
+            session.write_line(format!("{:depth$}{title}: {}", "", pairs.join(" ")));
         }
     }
 }
 
-pub(super) fn as_json(alert: &Alert) -> Value {
+pub(super) fn alert_json(alert: &Alert) -> Value {
     let recipients: Vec<Value> = alert
         .recipients
         .iter()
@@ -350,8 +360,8 @@ pub(super) fn as_json(alert: &Alert) -> Value {
                 "id": one.id,
                 "value": one.value,
                 "description": one.description,
-                "meta_attributes": json::sets(&one.meta),
-                "instance_attributes": json::sets(&one.parameters),
+                "meta_attributes": json::nvsets_json(&one.meta),
+                "instance_attributes": json::nvsets_json(&one.parameters),
             })
         })
         .collect();
@@ -359,8 +369,8 @@ pub(super) fn as_json(alert: &Alert) -> Value {
         "id": alert.id,
         "path": alert.path,
         "description": alert.description,
-        "meta_attributes": json::sets(&alert.meta),
-        "instance_attributes": json::sets(&alert.parameters),
+        "meta_attributes": json::nvsets_json(&alert.meta),
+        "instance_attributes": json::nvsets_json(&alert.parameters),
         "recipients": recipients,
     })
 }

@@ -1,44 +1,44 @@
 //! `rota resource bundle …`
 
 use rota_cib::Text;
-use rota_cib::fresh::Ids;
+use rota_cib::id_generator::IdGenerator;
 use rota_cib::resource::{Bundle, BundleNetwork, Resource};
 
-use super::find::{self, Found};
-use super::verb::Verb;
-use super::words::{self, Pairs};
-use super::work::Work;
-use super::{resource, sets};
+use super::command::CibCommand;
+use super::find::{self, ResourceMut};
+use super::name_value::{self, NameValuePairs};
+use super::session::EditSession;
+use super::{nvsets, resource};
 use crate::error::UserError;
 
-pub(super) const VERBS: &[Verb] = &[
-    Verb::edit(
+pub(super) const CIB_COMMANDS: &[CibCommand] = &[
+    CibCommand::edit(
         "resource bundle create",
         "ID container podman|docker NAME=VALUE… [network NAME=VALUE…] [port-map NAME=VALUE…]… \
          [storage-map NAME=VALUE…]… [meta NAME=VALUE…] [--disabled]",
         "Create a bundle: replicas of a container\n\n'rota resource create … bundle ID' puts a resource inside.",
-        create,
+        create_bundle,
     ),
-    Verb::edit(
+    CibCommand::edit(
         "resource bundle update",
         "ID [container NAME=VALUE…] [network NAME=VALUE…] [port-map add NAME=VALUE… | port-map remove ID…]… \
          [storage-map add NAME=VALUE… | storage-map remove ID…]… [meta NAME=VALUE…]",
         "Change a bundle; an empty value removes an option",
-        update,
+        update_bundle,
     ),
-    Verb::edit(
+    CibCommand::edit(
         "resource bundle reset",
         "ID container NAME=VALUE… [network NAME=VALUE…] [port-map NAME=VALUE…]… [storage-map NAME=VALUE…]… \
          [meta NAME=VALUE…] [--disabled]",
         "Replace all options of a bundle; its engine and its resource stay",
-        reset,
+        reset_bundle,
     ),
 ];
 
 type Attributes = Vec<(Text, Text)>;
 
 const SECTIONS: [&str; 5] = ["container", "network", "port-map", "storage-map", "meta"];
-const CONTAINER: [&str; 8] = [
+const CONTAINER_OPTIONS: [&str; 8] = [
     "image",
     "replicas",
     "replicas-per-host",
@@ -48,14 +48,15 @@ const CONTAINER: [&str; 8] = [
     "run-command",
     "options",
 ];
-const NETWORK: [&str; 5] =
+const NETWORK_OPTIONS: [&str; 5] =
     ["ip-range-start", "control-port", "host-interface", "host-netmask", "add-host"];
-const PORT_MAP: [&str; 4] = ["id", "port", "internal-port", "range"];
-const STORAGE_MAP: [&str; 5] = ["id", "source-dir", "source-dir-root", "target-dir", "options"];
+const PORT_MAP_OPTIONS: [&str; 4] = ["id", "port", "internal-port", "range"];
+const STORAGE_MAP_OPTIONS: [&str; 5] =
+    ["id", "source-dir", "source-dir-root", "target-dir", "options"];
 
-fn create(work: &mut Work<'_>, given: &[&str]) -> Result<(), UserError> {
-    let [id, rest @ ..] = given else { return Err(UserError::Form) };
-    let mut sections = sections(rest)?;
+fn create_bundle(session: &mut EditSession<'_>, args: &[&str]) -> Result<(), UserError> {
+    let [id, rest @ ..] = args else { return Err(UserError::Form) };
+    let mut sections = split_sections(rest)?;
     let container =
         sections.iter_mut().find(|(name, words)| *name == "container" && !words.is_empty());
     let (_, container) = container.ok_or(UserError::Form)?;
@@ -67,25 +68,25 @@ fn create(work: &mut Work<'_>, given: &[&str]) -> Result<(), UserError> {
         ));
     }
     *container = &container[1..];
-    let mut ids = work.ids();
+    let mut ids = session.id_allocator();
     resource::check_new_id(id, &ids)?;
-    let mut bundle = Bundle { id: ids.fresh(id), engine: engine.into(), ..Bundle::default() };
-    apply(work, &mut bundle, (&sections, false), &mut ids)?;
-    work.config.resources.push(Resource::Bundle(bundle));
+    let mut bundle = Bundle { id: ids.generate(id), engine: engine.into(), ..Bundle::default() };
+    apply_sections(session, &mut bundle, (&sections, false), &mut ids)?;
+    session.config.resources.push(Resource::Bundle(bundle));
     Ok(())
 }
 
-fn update(work: &mut Work<'_>, given: &[&str]) -> Result<(), UserError> {
-    let [id, rest @ ..] = given else { return Err(UserError::Form) };
-    let (mut bundle, mut ids) = (existing(work, id)?.clone(), work.ids());
-    apply(work, &mut bundle, (&sections(rest)?, true), &mut ids)?;
-    *existing(work, id)? = bundle;
+fn update_bundle(session: &mut EditSession<'_>, args: &[&str]) -> Result<(), UserError> {
+    let [id, rest @ ..] = args else { return Err(UserError::Form) };
+    let (mut bundle, mut ids) = (bundle_mut(session, id)?.clone(), session.id_allocator());
+    apply_sections(session, &mut bundle, (&split_sections(rest)?, true), &mut ids)?;
+    *bundle_mut(session, id)? = bundle;
     Ok(())
 }
 
-fn reset(work: &mut Work<'_>, given: &[&str]) -> Result<(), UserError> {
-    let [id, rest @ ..] = given else { return Err(UserError::Form) };
-    let old = existing(work, id)?;
+fn reset_bundle(session: &mut EditSession<'_>, args: &[&str]) -> Result<(), UserError> {
+    let [id, rest @ ..] = args else { return Err(UserError::Form) };
+    let old = bundle_mut(session, id)?;
     let (engine, primitive) = (old.engine.clone(), old.primitive.take());
     *old = Bundle {
         id: (*id).into(),
@@ -94,15 +95,15 @@ fn reset(work: &mut Work<'_>, given: &[&str]) -> Result<(), UserError> {
         description: old.description.take(),
         ..Bundle::default()
     };
-    let (mut bundle, mut ids) = (old.clone(), work.ids());
-    apply(work, &mut bundle, (&sections(rest)?, false), &mut ids)?;
-    *existing(work, id)? = bundle;
+    let (mut bundle, mut ids) = (old.clone(), session.id_allocator());
+    apply_sections(session, &mut bundle, (&split_sections(rest)?, false), &mut ids)?;
+    *bundle_mut(session, id)? = bundle;
     Ok(())
 }
 
-fn existing<'w>(work: &'w mut Work<'_>, id: &str) -> Result<&'w mut Bundle, UserError> {
-    match find::need(&mut work.config, id)? {
-        Found::Bundle(bundle) => Ok(bundle),
+fn bundle_mut<'w>(session: &'w mut EditSession<'_>, id: &str) -> Result<&'w mut Bundle, UserError> {
+    match find::require_mut(&mut session.config, id)? {
+        ResourceMut::Bundle(bundle) => Ok(bundle),
         _ => Err(UserError::refused(
             format!("'{id}' is not a bundle"),
             "'rota resource update' changes other resources",
@@ -112,52 +113,58 @@ fn existing<'w>(work: &'w mut Work<'_>, id: &str) -> Result<&'w mut Bundle, User
 
 type Section<'a> = (&'a str, &'a [&'a str]);
 
-fn sections<'a>(given: &'a [&'a str]) -> Result<Vec<Section<'a>>, UserError> {
-    let section = |words: &'a [&'a str]| match words {
+fn split_sections<'a>(argv: &'a [&'a str]) -> Result<Vec<Section<'a>>, UserError> {
+    let section = |args: &'a [&'a str]| match args {
         [name, rest @ ..] if SECTIONS.contains(name) => Ok((*name, rest)),
         _ => Err(UserError::Form),
     };
-    given.chunk_by(|_, next| !SECTIONS.contains(next)).map(section).collect()
+    argv.chunk_by(|_, next| !SECTIONS.contains(next)).map(section).collect()
 }
 
 /// In an update, the words of a mapping begin with `add` or `remove`.
-fn apply(
-    work: &mut Work<'_>,
+fn apply_sections(
+    session: &mut EditSession<'_>,
     bundle: &mut Bundle,
     (sections, is_update): (&[Section<'_>], bool),
-    ids: &mut Ids,
+    ids: &mut IdGenerator,
 ) -> Result<(), UserError> {
     let mut network = bundle.network.take().unwrap_or_default();
     let (id, meta) = (bundle.id.clone(), format!("{}-meta_attributes", bundle.id));
     for &(section, given) in sections {
         match section {
-            "container" => set(&mut bundle.container, &options(given, &CONTAINER)?),
-            "network" => set(&mut network.attributes, &options(given, &NETWORK)?),
+            "container" => {
+                set_attributes(&mut bundle.container, &parse_options(given, &CONTAINER_OPTIONS)?)
+            }
+            "network" => {
+                set_attributes(&mut network.attributes, &parse_options(given, &NETWORK_OPTIONS)?)
+            }
             "meta" => {
-                let pairs = words::pairs(given)?;
-                resource::check_meta(work, &pairs)?;
-                sets::set_values(&mut bundle.meta, &meta, &pairs, ids);
+                let pairs = name_value::parse_pairs(given)?;
+                resource::check_meta(session, &pairs)?;
+                nvsets::set_values(&mut bundle.meta, &meta, &pairs, ids);
             }
             _ => {
                 let maps =
                     if section == "port-map" { &mut network.ports } else { &mut bundle.storage };
                 match (is_update, given) {
-                    (true, ["delete" | "remove", gone @ ..]) if !gone.is_empty() => {
-                        remove(maps, section, gone)?
+                    (true, ["delete" | "remove", ids_to_remove @ ..])
+                        if !ids_to_remove.is_empty() =>
+                    {
+                        remove_mappings(maps, section, ids_to_remove)?
                     }
                     (true, ["add", given @ ..]) | (false, given) => {
-                        maps.push(mapping(&id, section, given, ids)?)
+                        maps.push(parse_mapping(&id, section, given, ids)?)
                     }
                     _ => return Err(UserError::Form),
                 }
             }
         }
     }
-    if !is_update && work.has("--disabled") {
-        sets::set_values(&mut bundle.meta, &meta, &[("target-role", "Stopped")], ids);
+    if !is_update && session.has_option("--disabled") {
+        nvsets::set_values(&mut bundle.meta, &meta, &[("target-role", "Stopped")], ids);
     }
     bundle.network = Some(network).filter(|network| *network != BundleNetwork::default());
-    match value(&bundle.container, "image") {
+    match attribute_value(&bundle.container, "image") {
         Some(_) => Ok(()),
         None => Err(UserError::refused(
             format!("bundle '{id}' has no image"),
@@ -166,11 +173,11 @@ fn apply(
     }
 }
 
-fn options<'a>(given: &[&'a str], known: &[&str]) -> Result<Pairs<'a>, UserError> {
-    let pairs = words::pairs(given)?;
-    let unknown: Pairs<'_> =
+fn parse_options<'a>(args: &[&'a str], known: &[&str]) -> Result<NameValuePairs<'a>, UserError> {
+    let pairs = name_value::parse_pairs(args)?;
+    let unknown: NameValuePairs<'_> =
         pairs.iter().copied().filter(|(name, _)| !known.contains(name)).collect();
-    words::nothing_left(&unknown, known)?;
+    name_value::reject_unknown_options(&unknown, known)?;
     for (name, value) in pairs.iter().filter(|(_, value)| !value.is_empty()) {
         let is_port = |text: &str| text.parse::<u16>().is_ok_and(|port| port > 0);
         let (is_valid, expected) = match *name {
@@ -198,11 +205,11 @@ fn options<'a>(given: &[&'a str], known: &[&str]) -> Result<Pairs<'a>, UserError
     Ok(pairs)
 }
 
-fn value<'a>(attributes: &'a Attributes, name: &str) -> Option<&'a Text> {
+fn attribute_value<'a>(attributes: &'a Attributes, name: &str) -> Option<&'a Text> {
     attributes.iter().find(|(known, _)| known == name).map(|(_, value)| value)
 }
 
-fn set(attributes: &mut Attributes, pairs: &[(&str, &str)]) {
+fn set_attributes(attributes: &mut Attributes, pairs: &[(&str, &str)]) {
     for &(name, value) in pairs {
         attributes.retain(|(known, _)| known != name);
         attributes.extend((!value.is_empty()).then(|| (name.into(), value.into())));
@@ -210,15 +217,18 @@ fn set(attributes: &mut Attributes, pairs: &[(&str, &str)]) {
     attributes.sort();
 }
 
-fn mapping(
+fn parse_mapping(
     bundle: &str,
     section: &str,
-    given: &[&str],
-    ids: &mut Ids,
+    args: &[&str],
+    ids: &mut IdGenerator,
 ) -> Result<Attributes, UserError> {
     let (is_port, mut map) = (section == "port-map", Attributes::new());
-    set(&mut map, &options(given, if is_port { &PORT_MAP } else { &STORAGE_MAP })?);
-    let has = |name| value(&map, name).is_some();
+    set_attributes(
+        &mut map,
+        &parse_options(args, if is_port { &PORT_MAP_OPTIONS } else { &STORAGE_MAP_OPTIONS })?,
+    );
+    let has = |name| attribute_value(&map, name).is_some();
     let (is_complete, needs) = if is_port {
         (
             has("port") != has("range") && (has("port") || !has("internal-port")),
@@ -239,20 +249,28 @@ fn mapping(
             format!("give {needs}"),
         ));
     }
-    let id = match (value(&map, "id"), value(&map, "port").or(value(&map, "range"))) {
-        (Some(id), _) => resource::check_new_id(id, ids).map(|()| ids.fresh(id))?,
-        (None, Some(port)) => ids.fresh(&format!("{bundle}-{section}-{port}")),
-        (None, None) => ids.fresh(&format!("{bundle}-{section}")),
+    let id = match (
+        attribute_value(&map, "id"),
+        attribute_value(&map, "port").or(attribute_value(&map, "range")),
+    ) {
+        (Some(id), _) => resource::check_new_id(id, ids).map(|()| ids.generate(id))?,
+        (None, Some(port)) => ids.generate(&format!("{bundle}-{section}-{port}")),
+        (None, None) => ids.generate(&format!("{bundle}-{section}")),
     };
-    set(&mut map, &[("id", &id)]);
+    set_attributes(&mut map, &[("id", &id)]);
     Ok(map)
 }
 
-fn remove(maps: &mut Vec<Attributes>, section: &str, gone: &[&str]) -> Result<(), UserError> {
-    for id in gone {
-        let Some(at) = maps.iter().position(|map| value(map, "id").is_some_and(|it| it == id))
+fn remove_mappings(
+    maps: &mut Vec<Attributes>,
+    section: &str,
+    ids_to_remove: &[&str],
+) -> Result<(), UserError> {
+    for id in ids_to_remove {
+        let Some(at) =
+            maps.iter().position(|map| attribute_value(map, "id").is_some_and(|it| it == id))
         else {
-            let known = maps.iter().filter_map(|map| value(map, "id")).map(Text::as_str);
+            let known = maps.iter().filter_map(|map| attribute_value(map, "id")).map(Text::as_str);
             return Err(UserError::not_found(
                 if section == "port-map" { "port-map" } else { "storage-map" },
                 id,

@@ -7,7 +7,7 @@ use rota_cib::{Config, Text};
 use crate::error::UserError;
 
 /// A resource to be changed.
-pub(super) enum Found<'c> {
+pub(super) enum ResourceMut<'c> {
     /// A primitive, at any depth.
     Primitive(&'c mut Primitive),
     /// A group, perhaps cloned.
@@ -18,9 +18,9 @@ pub(super) enum Found<'c> {
     Bundle(&'c mut Bundle),
 }
 
-impl<'c> Found<'c> {
+impl<'c> ResourceMut<'c> {
     /// Its meta attributes.
-    pub(super) fn meta(self) -> &'c mut Vec<NvSet> {
+    pub(super) fn meta_mut(self) -> &'c mut Vec<NvSet> {
         match self {
             Self::Primitive(p) => &mut p.meta,
             Self::Group(g) => &mut g.meta,
@@ -31,14 +31,14 @@ impl<'c> Found<'c> {
 }
 
 /// The resource of this id.
-pub(super) fn find_mut<'c>(config: &'c mut Config, id: &str) -> Option<Found<'c>> {
+pub(super) fn find_mut<'c>(config: &'c mut Config, id: &str) -> Option<ResourceMut<'c>> {
     for resource in &mut config.resources {
         if resource.id() == id {
             return Some(match resource {
-                Resource::Primitive(p) => Found::Primitive(p),
-                Resource::Group(g) => Found::Group(g),
-                Resource::Clone(c) => Found::Clone(c),
-                Resource::Bundle(b) => Found::Bundle(b),
+                Resource::Primitive(p) => ResourceMut::Primitive(p),
+                Resource::Group(g) => ResourceMut::Group(g),
+                Resource::Clone(c) => ResourceMut::Clone(c),
+                Resource::Bundle(b) => ResourceMut::Bundle(b),
             });
         }
         if !resource.ids().contains(&id) {
@@ -47,31 +47,38 @@ pub(super) fn find_mut<'c>(config: &'c mut Config, id: &str) -> Option<Found<'c>
         if resource.group().is_some_and(|group| group.id == id) {
             return match resource {
                 Resource::Clone(Clone_ { child: CloneChild::Group(group), .. }) => {
-                    Some(Found::Group(group))
+                    Some(ResourceMut::Group(group))
                 }
                 _ => None,
             };
         }
-        return resource.primitives_mut().into_iter().find(|p| p.id == id).map(Found::Primitive);
+        return resource
+            .primitives_mut()
+            .into_iter()
+            .find(|p| p.id == id)
+            .map(ResourceMut::Primitive);
     }
     None
 }
 
 /// The resource with this id, or an error that suggests a similar one.
-pub(super) fn need<'c>(config: &'c mut Config, id: &str) -> Result<Found<'c>, UserError> {
-    if !exists(config, id) {
-        return Err(no_resource(config, id));
+pub(super) fn require_mut<'c>(
+    config: &'c mut Config,
+    id: &str,
+) -> Result<ResourceMut<'c>, UserError> {
+    if !resource_exists(config, id) {
+        return Err(unknown_resource_error(config, id));
     }
     find_mut(config, id).ok_or_else(|| UserError::not_found("resource", id, []))
 }
 
 /// Whether there is a resource of this id.
-pub(super) fn exists(config: &Config, id: &str) -> bool {
-    config.resource_holding(id).is_some()
+pub(super) fn resource_exists(config: &Config, id: &str) -> bool {
+    config.top_level_resource(id).is_some()
 }
 
 /// The error for an unknown resource id, with a hint if it names a template or tag.
-pub(super) fn no_resource(config: &Config, id: &str) -> UserError {
+pub(super) fn unknown_resource_error(config: &Config, id: &str) -> UserError {
     if config.templates.iter().any(|template| template.id == id) {
         return UserError::refused(
             format!("'{id}' is a template, but this command needs a resource"),
@@ -89,8 +96,8 @@ pub(super) fn no_resource(config: &Config, id: &str) -> UserError {
 }
 
 /// Checks that a resource of this id exists.
-pub(super) fn check(config: &Config, id: &str) -> Result<(), UserError> {
-    if exists(config, id) { Ok(()) } else { Err(no_resource(config, id)) }
+pub(super) fn check_exists(config: &Config, id: &str) -> Result<(), UserError> {
+    if resource_exists(config, id) { Ok(()) } else { Err(unknown_resource_error(config, id)) }
 }
 
 /// Resources and tags as commands name them: a tag stands for its resources.
@@ -99,7 +106,7 @@ pub(super) fn expand_tags(config: &Config, names: &[&str]) -> Result<Vec<Text>, 
     for name in names {
         if let Some(tag) = config.tags.iter().find(|tag| tag.id == *name) {
             let before = ids.len();
-            ids.extend(tag.references.iter().filter(|id| exists(config, id)).cloned());
+            ids.extend(tag.references.iter().filter(|id| resource_exists(config, id)).cloned());
             if ids.len() == before {
                 return Err(UserError::refused(
                     format!("the tag '{name}' contains no existing resource"),
@@ -108,15 +115,15 @@ pub(super) fn expand_tags(config: &Config, names: &[&str]) -> Result<Vec<Text>, 
             }
             continue;
         }
-        check(config, name)?;
+        check_exists(config, name)?;
         ids.push(Text::from(*name));
     }
     Ok(ids)
 }
 
 /// The ids of a resource's parents, innermost first.
-pub(super) fn parents(config: &Config, id: &str) -> Vec<Text> {
-    let Some(top) = config.resource_holding(id) else { return Vec::new() };
+pub(super) fn parent_ids(config: &Config, id: &str) -> Vec<Text> {
+    let Some(top) = config.top_level_resource(id) else { return Vec::new() };
     let mut parents = Vec::new();
     if let Some(group) = top.group()
         && group.id != id
@@ -131,15 +138,15 @@ pub(super) fn parents(config: &Config, id: &str) -> Vec<Text> {
 }
 
 /// The ids of the primitives in a resource; a primitive's own.
-pub(super) fn primitives_of(config: &Config, id: &str) -> Vec<Text> {
-    let Some(top) = config.resource_holding(id) else { return Vec::new() };
+pub(super) fn primitive_ids(config: &Config, id: &str) -> Vec<Text> {
+    let Some(top) = config.top_level_resource(id) else { return Vec::new() };
     let is_whole = top.id() == id || top.group().is_some_and(|group| group.id == id);
     let primitives = top.primitives().iter().map(|p| p.id.clone());
     primitives.filter(|primitive| is_whole || primitive == id).collect()
 }
 
 /// Whether a primitive is a fence device, by its own class or that of its template.
-pub(super) fn is_device(config: &Config, primitive: &Primitive) -> bool {
+pub(super) fn is_fence_device(config: &Config, primitive: &Primitive) -> bool {
     let template = config
         .templates
         .iter()

@@ -4,17 +4,17 @@ use rota_cib::fencing::LevelTarget;
 use rota_cib::nvset::NvSet;
 use rota_cib::resource::{Bundle, CloneChild, Group, Operation, Primitive, Resource};
 use rota_cib::rule::{Condition, Rule};
-use rota_cib::rule_words::to_words;
+use rota_cib::rule_format::format_rule;
 use rota_cib::{Config, Text};
 use serde_json::{Map, Value, json};
 
 /// Resources with all that is inside, by kind.
-pub(super) fn resources<'c>(resources: impl Iterator<Item = &'c Resource>) -> Value {
+pub(super) fn resources_json<'c>(resources: impl Iterator<Item = &'c Resource>) -> Value {
     let (mut primitives, mut clones) = (Vec::new(), Vec::new());
     let (mut groups, mut bundles) = (Vec::new(), Vec::new());
     for resource in resources {
-        primitives.extend(resource.primitives().iter().map(primitive));
-        groups.extend(resource.group().map(group));
+        primitives.extend(resource.primitives().iter().map(primitive_json));
+        groups.extend(resource.group().map(group_json));
         match resource {
             Resource::Clone(clone) => {
                 let member = match &clone.child {
@@ -25,46 +25,46 @@ pub(super) fn resources<'c>(resources: impl Iterator<Item = &'c Resource>) -> Va
                     "id": clone.id,
                     "description": clone.description,
                     "member_id": member,
-                    "meta_attributes": sets(&clone.meta),
-                    "instance_attributes": sets(&clone.parameters),
+                    "meta_attributes": nvsets_json(&clone.meta),
+                    "instance_attributes": nvsets_json(&clone.parameters),
                 }));
             }
-            Resource::Bundle(one) => bundles.push(bundle(one)),
+            Resource::Bundle(one) => bundles.push(bundle_json(one)),
             Resource::Primitive(_) | Resource::Group(_) => {}
         }
     }
     json!({ "primitives": primitives, "clones": clones, "groups": groups, "bundles": bundles })
 }
 
-fn group(group: &Group) -> Value {
+fn group_json(group: &Group) -> Value {
     let members: Vec<&Text> = group.members.iter().map(|member| &member.id).collect();
     json!({
         "id": group.id,
         "description": group.description,
         "member_ids": members,
-        "meta_attributes": sets(&group.meta),
-        "instance_attributes": sets(&group.parameters),
+        "meta_attributes": nvsets_json(&group.meta),
+        "instance_attributes": nvsets_json(&group.parameters),
     })
 }
 
-pub(super) fn primitive(one: &Primitive) -> Value {
-    let operations: Vec<Value> = one.operations.ops.iter().map(operation).collect();
+pub(super) fn primitive_json(primitive: &Primitive) -> Value {
+    let operations: Vec<Value> = primitive.operations.ops.iter().map(operation_json).collect();
     json!({
-        "id": one.id,
+        "id": primitive.id,
         "agent_name": {
-            "standard": one.class.as_ref().map(rota_cib::resource::AgentClass::as_str),
-            "provider": one.provider,
-            "type": one.agent,
+            "standard": primitive.class.as_ref().map(rota_cib::resource::AgentClass::as_str),
+            "provider": primitive.provider,
+            "type": primitive.agent,
         },
-        "description": one.description,
+        "description": primitive.description,
         "operations": operations,
-        "meta_attributes": sets(&one.meta),
-        "instance_attributes": sets(&one.parameters),
-        "utilization": sets(&one.utilization),
+        "meta_attributes": nvsets_json(&primitive.meta),
+        "instance_attributes": nvsets_json(&primitive.parameters),
+        "utilization": nvsets_json(&primitive.utilization),
     })
 }
 
-fn operation(op: &Operation) -> Value {
+fn operation_json(op: &Operation) -> Value {
     let option = |name: &str| op.attributes.iter().find(|(n, _)| n == name).map(|(_, v)| v);
     json!({
         "id": op.id,
@@ -78,14 +78,14 @@ fn operation(op: &Operation) -> Value {
         "record_pending": option("record-pending").and_then(|v| rota_cib::value::parse_bool(v)),
         "role": option("role"),
         "on_fail": option("on-fail"),
-        "meta_attributes": sets(&op.meta),
-        "instance_attributes": sets(&op.parameters),
+        "meta_attributes": nvsets_json(&op.meta),
+        "instance_attributes": nvsets_json(&op.parameters),
     })
 }
 
 /// Sets of names and values.
-pub(super) fn sets(sets: &[NvSet]) -> Vec<Value> {
-    let one = |set: &NvSet| {
+pub(super) fn nvsets_json(sets: &[NvSet]) -> Vec<Value> {
+    let to_json = |set: &NvSet| {
         let pairs = set
             .pairs
             .iter()
@@ -94,15 +94,15 @@ pub(super) fn sets(sets: &[NvSet]) -> Vec<Value> {
         json!({
             "id": set.id,
             "options": score.into_iter().collect::<Map<_, _>>(),
-            "rule": set.rule.as_ref().map(rule),
+            "rule": set.rule.as_ref().map(rule_json),
             "nvpairs": pairs.collect::<Vec<_>>(),
         })
     };
-    sets.iter().map(one).collect()
+    sets.iter().map(to_json).collect()
 }
 
 /// A rule with its expression. Whether it is in effect is reported as unknown.
-pub(super) fn rule(rule: &Rule) -> Value {
+pub(super) fn rule_json(rule: &Rule) -> Value {
     let mut options = Map::new();
     for (name, value) in [
         ("score", rule.score.map(|score| score.to_string())),
@@ -112,7 +112,7 @@ pub(super) fn rule(rule: &Rule) -> Value {
     ] {
         options.extend(value.map(|value| (name.to_owned(), json!(value))));
     }
-    let expressions: Vec<Value> = rule.conditions.iter().map(condition).collect();
+    let expressions: Vec<Value> = rule.conditions.iter().map(condition_json).collect();
     json!({
         "id": rule.id,
         "type": "RULE",
@@ -121,36 +121,36 @@ pub(super) fn rule(rule: &Rule) -> Value {
         "date_spec": null,
         "duration": null,
         "expressions": expressions,
-        "as_string": to_words(rule),
+        "as_string": format_rule(rule),
     })
 }
 
-fn condition(condition: &Condition) -> Value {
+fn condition_json(condition: &Condition) -> Value {
     let kind = match condition {
-        Condition::Rule(inner) => return rule(inner),
+        Condition::Rule(inner) => return rule_json(inner),
         Condition::Attribute(_) => "EXPRESSION",
         Condition::Date(_) => "DATE_EXPRESSION",
         Condition::Resource { .. } => "RSC_EXPRESSION",
         Condition::Operation { .. } => "OP_EXPRESSION",
     };
     let alone = Rule { conditions: vec![condition.clone()], ..Rule::default() };
-    json!({ "type": kind, "in_effect": "UNKNOWN", "expressions": [], "as_string": to_words(&alone) })
+    json!({ "type": kind, "in_effect": "UNKNOWN", "expressions": [], "as_string": format_rule(&alone) })
 }
 
 /// The attributes in `names`, with '_' for '-' in the keys. Missing ones are null.
-fn attributes(given: &[(Text, Text)], names: &[&str]) -> Map<String, Value> {
-    let one = |name: &&str| {
-        let value = given.iter().find(|(known, _)| known == name).map(|(_, value)| value);
+fn attributes_json(pairs: &[(Text, Text)], names: &[&str]) -> Map<String, Value> {
+    let to_entry = |name: &&str| {
+        let value = pairs.iter().find(|(known, _)| known == name).map(|(_, value)| value);
         let value = value.map(|text| match text.parse::<u64>() {
             Ok(number) if !matches!(*name, "range" | "host-netmask" | "options") => json!(number),
             _ => json!(text),
         });
         (name.replace('-', "_"), value.unwrap_or_default())
     };
-    names.iter().map(one).collect()
+    names.iter().map(to_entry).collect()
 }
 
-fn bundle(one: &Bundle) -> Value {
+fn bundle_json(bundle: &Bundle) -> Value {
     const CONTAINER: [&str; 7] = [
         "image",
         "replicas",
@@ -164,43 +164,43 @@ fn bundle(one: &Bundle) -> Value {
         ["ip-range-start", "control-port", "host-interface", "host-netmask", "add-host"];
     const PORT: [&str; 4] = ["id", "port", "internal-port", "range"];
     const STORAGE: [&str; 5] = ["id", "source-dir", "source-dir-root", "target-dir", "options"];
-    let network = one.network.as_ref();
+    let network = bundle.network.as_ref();
     let ports = network.map(|network| &network.ports[..]).unwrap_or_default();
     json!({
-        "id": one.id,
-        "description": one.description,
-        "member_id": one.primitive.as_ref().map(|primitive| &primitive.id),
-        "container_type": one.engine,
-        "container_options": attributes(&one.container, &CONTAINER),
-        "network": network.map(|network| attributes(&network.attributes, &NETWORK)),
-        "port_mappings": ports.iter().map(|port| attributes(port, &PORT)).collect::<Vec<_>>(),
-        "storage_mappings": one.storage.iter().map(|s| attributes(s, &STORAGE)).collect::<Vec<_>>(),
-        "meta_attributes": sets(&one.meta),
-        "instance_attributes": sets(&one.parameters),
+        "id": bundle.id,
+        "description": bundle.description,
+        "member_id": bundle.primitive.as_ref().map(|primitive| &primitive.id),
+        "container_type": bundle.engine,
+        "container_options": attributes_json(&bundle.container, &CONTAINER),
+        "network": network.map(|network| attributes_json(&network.attributes, &NETWORK)),
+        "port_mappings": ports.iter().map(|port| attributes_json(port, &PORT)).collect::<Vec<_>>(),
+        "storage_mappings": bundle.storage.iter().map(|s| attributes_json(s, &STORAGE)).collect::<Vec<_>>(),
+        "meta_attributes": nvsets_json(&bundle.meta),
+        "instance_attributes": nvsets_json(&bundle.parameters),
     })
 }
 
 /// Nodes with their attributes and utilization.
-pub(super) fn nodes(config: &Config) -> Value {
-    let one = |node: &rota_cib::node::Node| {
+pub(super) fn nodes_json(config: &Config) -> Value {
+    let to_json = |node: &rota_cib::node::Node| {
         json!({
             "id": node.id,
             "uname": node.uname,
-            "instance_attributes": sets(&node.attributes),
-            "utilization": sets(&node.utilization),
+            "instance_attributes": nvsets_json(&node.attributes),
+            "utilization": nvsets_json(&node.utilization),
         })
     };
-    json!({ "nodes": config.nodes.iter().map(one).collect::<Vec<_>>() })
+    json!({ "nodes": config.nodes.iter().map(to_json).collect::<Vec<_>>() })
 }
 
 /// Tags and what they stand for.
-pub(super) fn tags(config: &Config) -> Value {
-    let one = |tag: &rota_cib::tag::Tag| json!({ "id": tag.id, "idref_list": tag.references });
-    json!({ "tags": config.tags.iter().map(one).collect::<Vec<_>>() })
+pub(super) fn tags_json(config: &Config) -> Value {
+    let to_json = |tag: &rota_cib::tag::Tag| json!({ "id": tag.id, "idref_list": tag.references });
+    json!({ "tags": config.tags.iter().map(to_json).collect::<Vec<_>>() })
 }
 
 /// Fencing levels by the kind of their targets.
-pub(super) fn levels(config: &Config) -> Value {
+pub(super) fn fencing_levels_json(config: &Config) -> Value {
     let (mut nodes, mut patterns, mut attributes) = (Vec::new(), Vec::new(), Vec::new());
     for level in &config.fencing_topology {
         let mut one = json!({ "id": level.id, "index": level.index, "devices": level.devices });

@@ -1,60 +1,61 @@
 //! Commands on the CIB, as functions without input or output.
 //!
-//! [`Request::run`] takes a CIB and agent metadata, and returns an [`Outcome`], which `transaction` commits to the
-//! cluster or a file. Each family declares its `VERBS` beside its handlers. Ids are generated as pcs generates them.
+//! [`EditRequest::run`] takes a CIB and agent metadata, and returns an [`Outcome`], which `transaction` commits to the
+//! cluster or a file. Each family declares its `CIB_COMMANDS` beside its handlers. Ids are generated as pcs generates them.
 
 mod acl;
-mod adopt;
+mod agent_catalog;
 mod agents;
 mod alert;
 mod bundle;
-mod catalog;
-mod cmd;
+pub mod cleanup_guard;
+mod command;
 mod complete;
 mod constraint;
-mod counting;
-pub mod failed;
+mod effective_meta;
+mod export;
+pub mod failure_filter;
+mod fencing_guard;
 mod find;
-mod forecast;
-pub mod forgetting;
-pub mod idle;
+mod full_config;
+pub mod ignored_options;
+mod import;
 mod json;
-mod lost;
+pub mod lint;
+mod name_value;
 mod node;
-pub mod pointless;
+mod node_names;
+mod nvsets;
+mod preview;
+mod promotion_scores;
 mod property;
-mod query;
-mod refs;
+mod references;
 mod relations;
-mod remote;
+mod remote_nodes;
 mod request;
 mod resource;
+mod resource_status;
 mod rule;
-mod running;
-mod scores;
-mod sets;
+mod session;
 mod show;
-mod spelling;
+mod status_query;
 mod stonith;
 mod tag;
-mod verb;
-mod whole;
-mod words;
-mod work;
 
-pub use adopt::adopt;
 pub use agents::{Action, AgentInfo, AgentMetadata, AgentSpec, Parameter};
-pub use complete::candidates;
-pub use forecast::consequences;
-pub use verb::{Needs, Verb};
+pub use command::{CibCommand, CibScope};
+pub use complete::completion_candidates;
+pub use import::adapt_pacemaker_config;
+pub use preview::preview_transition;
 
-pub use lost::objection as objection_for_lost_nodes;
-pub use remote::connection_agent;
-pub use request::Request;
-pub use rota_cib::secret::{VEIL, is_secret};
-pub use scores::MovedRole;
-pub use whole::unfenced;
-pub use work::{Context, Outcome, Restart, Wait};
+pub use crate::compat::edit_aliases::*;
+pub use fencing_guard::disable_fencing_refusal as objection_for_lost_nodes;
+pub use full_config::no_fencing_warning;
+pub use promotion_scores::PromotedRoleMove;
+pub use remote_nodes::remote_agent_metadata;
+pub use request::EditRequest;
+pub use rota_cib::secret::{REDACTED, is_secret};
+pub use session::{Context, Outcome, Restart, WaitTimeout};
 
 use std::time::Duration;
 
@@ -63,26 +64,26 @@ use rota_cib::{Config, Text};
 use crate::error::UserError;
 
 /// The id prefix of the bans that keep a resource stopped during a restart.
-pub const RESTART: &str = "cli-restart-";
+pub const RESTART_BAN_PREFIX: &str = "cli-restart-";
 
 /// The lifetime of temporary constraints, in case their command is killed. A command that waits longer extends it.
-pub const PASSING: Duration = Duration::from_secs(20 * 60);
+pub const TEMPORARY_CONSTRAINT_LIFETIME: Duration = Duration::from_secs(20 * 60);
 
 /// All commands.
-pub fn verbs() -> impl Iterator<Item = &'static Verb> + Clone {
+pub fn cib_commands() -> impl Iterator<Item = &'static CibCommand> + Clone {
     let rows = [
-        query::VERBS,
-        whole::VERBS,
-        resource::VERBS,
-        bundle::VERBS,
-        constraint::VERBS,
-        stonith::VERBS,
-        node::VERBS,
-        remote::VERBS,
-        property::VERBS,
-        tag::VERBS,
-        acl::VERBS,
-        alert::VERBS,
+        status_query::CIB_COMMANDS,
+        full_config::CIB_COMMANDS,
+        resource::CIB_COMMANDS,
+        bundle::CIB_COMMANDS,
+        constraint::CIB_COMMANDS,
+        stonith::CIB_COMMANDS,
+        node::CIB_COMMANDS,
+        remote_nodes::CIB_COMMANDS,
+        property::CIB_COMMANDS,
+        tag::CIB_COMMANDS,
+        acl::CIB_COMMANDS,
+        alert::CIB_COMMANDS,
     ];
     rows.into_iter().flatten()
 }
@@ -91,7 +92,7 @@ pub fn verbs() -> impl Iterator<Item = &'static Verb> + Clone {
 ///
 /// # Errors
 /// When there is no such thing.
-pub fn members_of(config: &Config, name: &str) -> Result<Vec<Text>, UserError> {
+pub fn expand_to_primitives(config: &Config, name: &str) -> Result<Vec<Text>, UserError> {
     let ids = find::expand_tags(config, &[name])?;
-    Ok(ids.iter().flat_map(|id| find::primitives_of(config, id)).collect())
+    Ok(ids.iter().flat_map(|id| find::primitive_ids(config, id)).collect())
 }

@@ -1,45 +1,51 @@
 //! A parsed command on the CIB.
 
-use super::forecast::Forecast;
-use super::verb::{Needs, Verb};
-use super::work::{Context, Outcome, Work};
-use super::{property, spelling, verbs};
+use super::command::{CibCommand, CibScope};
+use super::preview::PreviewOptions;
+use super::session::{Context, EditSession, Outcome};
+use super::{cib_commands, node_names, property};
 use crate::args::{self, Arguments};
 use crate::error::UserError;
 
-/// A command with its arguments. The cluster, a file and a dry run all get their edit from [`Request::run`].
-pub struct Request {
+/// A command with its arguments. The cluster, a file and a dry run all get their edit from [`EditRequest::run`].
+pub struct EditRequest {
     /// The command.
-    pub verb: &'static Verb,
+    pub verb: &'static CibCommand,
     /// Its arguments.
     pub arguments: Arguments,
 }
 
-impl Request {
+impl EditRequest {
     /// Parses a command line that Rota itself has composed.
     pub fn parse(args: &[String]) -> Result<Self, UserError> {
-        let (verbs, syntaxes): (Vec<_>, Vec<_>) = verbs().map(|verb| (verb, &verb.syntax)).unzip();
+        let (verbs, syntaxes): (Vec<_>, Vec<_>) =
+            cib_commands().map(|verb| (verb, &verb.syntax)).unzip();
         let (index, arguments) = args::parse(&syntaxes, args)?;
         Ok(Self { verb: verbs[index], arguments })
     }
 
     /// Computes the command's output and changes.
     pub fn run(&self, context: &Context<'_>) -> Result<Outcome, UserError> {
-        let words = self.arguments.words();
-        let mut work = Work::new(context, &words);
-        let given = spelling::with_known_nodes(&work, &self.verb.syntax, words.words());
-        let given: Vec<&str> = given.iter().map(String::as_str).collect();
-        (self.verb.run)(&mut work, &given).map_err(|error| match error {
-            UserError::Form => UserError::Usage(self.verb.syntax.forms()),
+        let args = self.arguments.view();
+        let mut session = EditSession::new(context, &args);
+        let positionals =
+            node_names::canonicalize_node_args(&session, &self.verb.syntax, args.positionals());
+        let positionals: Vec<&str> = positionals.iter().map(String::as_str).collect();
+        (self.verb.handler)(&mut session, &positionals).map_err(|error| match error {
+            UserError::Form => UserError::Usage(self.verb.syntax.usage_lines()),
             error => error,
         })?;
-        let forecast = Forecast::of(self.verb, &words);
-        let outcome = work.finish()?;
-        if forecast.is_any() { forecast.consider(context, outcome, &given) } else { Ok(outcome) }
+        let preview = PreviewOptions::from_args(self.verb, &args);
+        let outcome = session.finish()?;
+        if preview.needs_scheduler() {
+            preview.preview_or_refuse(context, outcome, &positionals)
+        } else {
+            Ok(outcome)
+        }
     }
 
     /// The command's name, its positional arguments, and the names of its options.
-    pub fn line(&self) -> Vec<String> {
+    pub fn command_line(&self) -> Vec<String> {
         let options = self.arguments.options.iter().map(|(name, _)| (*name).to_owned());
         self.verb
             .syntax
@@ -52,25 +58,31 @@ impl Request {
 
     /// Whether it asks for a change, even if there turns out to be nothing to change.
     pub fn is_change(&self) -> bool {
-        let words = self.arguments.words();
-        (self.verb.changes)(words.words()) && !words.has("--dry-run") && !words.has("--simulate")
+        let args = self.arguments.view();
+        (self.verb.is_change)(args.positionals())
+            && !args.has_option("--dry-run")
+            && !args.has_option("--simulate")
     }
 
     /// The resources whose [`rota_cib::Config::excerpt`] is enough for this command. Any option needs the whole CIB.
-    pub fn about(&self) -> Option<Vec<String>> {
+    pub fn excerpt_resource_ids(&self) -> Option<Vec<String>> {
         let ids = self.arguments.tail.iter().filter(|word| !word.contains('='));
-        (self.verb.needs == Needs::Named && self.arguments.options.is_empty())
+        (self.verb.cib_scope == CibScope::Named && self.arguments.options.is_empty())
             .then(|| ids.cloned().collect())
     }
 
     /// How much of the CIB it reads.
-    pub fn needs(&self) -> Needs {
-        let words = self.arguments.words();
-        match self.verb.needs {
-            _ if Forecast::of(self.verb, &words).is_any() => Needs::Histories,
-            _ if self.verb.syntax.name == "property set" => property::needs(words.words()),
+    pub fn required_cib_scope(&self) -> CibScope {
+        let args = self.arguments.view();
+        match self.verb.cib_scope {
+            _ if PreviewOptions::from_args(self.verb, &args).needs_scheduler() => {
+                CibScope::Histories
+            }
+            _ if self.verb.syntax.name == "property set" => {
+                property::required_cib_scope(args.positionals())
+            }
             // The report after the wait names the nodes where the resource ran.
-            Needs::Named if words.has("--wait") => Needs::Histories,
+            CibScope::Named if args.has_option("--wait") => CibScope::Histories,
             needs => needs,
         }
     }

@@ -11,19 +11,19 @@
 
 use rota_cib::Text;
 use rota_cib::date;
-use rota_cib::fresh::Ids;
+use rota_cib::id_generator::IdGenerator;
 use rota_cib::rule::{AttributeTest, BooleanOp, Comparison, Condition, DateTest, Rule, ValueKind};
 
 use crate::error::UserError;
 
 /// The kinds of condition that a rule's context allows.
 #[derive(Clone, Copy)]
-pub(super) struct Allowed {
+pub(super) struct AllowedConditions {
     resource: bool,
     operation: bool,
 }
 
-impl Allowed {
+impl AllowedConditions {
     /// Rules of location constraints.
     pub(super) const LOCATION: Self = Self { resource: false, operation: false };
     /// Rules of resource defaults.
@@ -34,19 +34,19 @@ impl Allowed {
 
 /// A parsed expression without ids.
 #[derive(Clone, Debug, PartialEq)]
-enum Tree {
-    Test(AttributeTest),
+enum RuleExpr {
+    Attribute(AttributeTest),
     Date(DateTest),
     Resource([Option<Text>; 3]),
     Operation(Text, Option<Text>),
-    All(Vec<Tree>),
-    Any(Vec<Tree>),
+    And(Vec<RuleExpr>),
+    Or(Vec<RuleExpr>),
 }
 
-impl Tree {
+impl RuleExpr {
     fn depth(&self) -> usize {
         match self {
-            Self::All(parts) | Self::Any(parts) => {
+            Self::And(parts) | Self::Or(parts) => {
                 1 + parts.iter().map(Self::depth).max().unwrap_or(0)
             }
             _ => 0,
@@ -54,40 +54,40 @@ impl Tree {
     }
 }
 
-fn too_deep() -> UserError {
+fn nesting_error() -> UserError {
     UserError::refused(
         format!("the rule exceeds the limit of {DEPTH_MAX} nested levels"),
         "use fewer brackets",
     )
 }
 
-/// Reads an expression; the rule and its conditions get ids that begin with `base`.
+/// Reads an expression; the rule and its conditions get ids that begin with `id_prefix`.
 pub(super) fn parse(
-    words: &[&str],
-    base: &str,
-    allowed: Allowed,
-    ids: &mut Ids,
+    args: &[&str],
+    id_prefix: &str,
+    allowed: AllowedConditions,
+    ids: &mut IdGenerator,
 ) -> Result<Rule, UserError> {
     // A rule may also be one quoted word.
-    let words: Vec<&str> = match words {
+    let args: Vec<&str> = match args {
         [whole] => whole.split_whitespace().collect(),
-        words => words.to_vec(),
+        args => args.to_vec(),
     };
-    let tokens = tokens(&words);
-    let mut reader = Reader { tokens: &tokens, at: 0, depth: 0, allowed };
-    let tree = reader.expression()?;
-    if let Some(word) = reader.peek() {
-        return Err(refused(word, "join expressions by 'and' or 'or'"));
+    let tokens = tokenize(&args);
+    let mut parser = RuleParser { tokens: &tokens, position: 0, depth: 0, allowed };
+    let expr = parser.parse_expression()?;
+    if let Some(word) = parser.peek() {
+        return Err(syntax_error(word, "join expressions by 'and' or 'or'"));
     }
 
-    let id = ids.fresh(base);
-    Ok(rule(tree, id, ids))
+    let id = ids.generate(id_prefix);
+    Ok(build_rule(expr, id, ids))
 }
 
 /// Words, with brackets as words of their own.
-fn tokens<'a>(words: &[&'a str]) -> Vec<&'a str> {
+fn tokenize<'a>(args: &[&'a str]) -> Vec<&'a str> {
     let mut tokens = Vec::new();
-    for word in words {
+    for word in args {
         let inner = word.trim_start_matches('(');
         tokens.extend(std::iter::repeat_n("(", word.len() - inner.len()));
         let core = inner.trim_end_matches(')');
@@ -99,173 +99,180 @@ fn tokens<'a>(words: &[&'a str]) -> Vec<&'a str> {
     tokens
 }
 
-fn refused(word: &str, advice: &str) -> UserError {
-    UserError::refused(format!("syntax error in the rule at '{word}'"), advice)
+fn syntax_error(arg: &str, advice: &str) -> UserError {
+    UserError::refused(format!("syntax error in the rule at '{arg}'"), advice)
 }
 
-struct Reader<'t, 'a> {
+struct RuleParser<'t, 'a> {
     tokens: &'t [&'a str],
-    at: usize,
+    position: usize,
     /// Open parentheses.
     depth: usize,
-    allowed: Allowed,
+    allowed: AllowedConditions,
 }
 
 /// The limit for nested expressions.
 const DEPTH_MAX: usize = 32;
 
-impl<'a> Reader<'_, 'a> {
+impl<'a> RuleParser<'_, 'a> {
     fn peek(&self) -> Option<&'a str> {
-        self.tokens.get(self.at).copied()
+        self.tokens.get(self.position).copied()
     }
 
-    fn next(&mut self, expected: &str) -> Result<&'a str, UserError> {
+    fn expect_token(&mut self, expected: &str) -> Result<&'a str, UserError> {
         let word = self.peek().ok_or_else(|| {
             UserError::refused("the rule is incomplete", format!("add {expected}"))
         })?;
-        self.at += 1;
+        self.position += 1;
         Ok(word)
     }
 
-    fn accept(&mut self, word: &str) -> bool {
-        let is_there = self.peek() == Some(word);
-        self.at += usize::from(is_there);
-        is_there
+    fn accept(&mut self, arg: &str) -> bool {
+        let is_next = self.peek() == Some(arg);
+        self.position += usize::from(is_next);
+        is_next
     }
 
-    fn expression(&mut self) -> Result<Tree, UserError> {
-        let mut tree = self.single()?;
+    fn parse_expression(&mut self) -> Result<RuleExpr, UserError> {
+        let mut expr = self.parse_primary()?;
         while let Some(operator @ ("and" | "or")) = self.peek() {
-            let mut parts = vec![tree];
+            let mut parts = vec![expr];
             while self.accept(operator) {
-                parts.push(self.single()?);
+                parts.push(self.parse_primary()?);
             }
-            tree = if operator == "and" { Tree::All(parts) } else { Tree::Any(parts) };
-            if tree.depth() > DEPTH_MAX {
-                return Err(too_deep());
+            expr = if operator == "and" { RuleExpr::And(parts) } else { RuleExpr::Or(parts) };
+            if expr.depth() > DEPTH_MAX {
+                return Err(nesting_error());
             }
         }
-        Ok(tree)
+        Ok(expr)
     }
 
-    fn single(&mut self) -> Result<Tree, UserError> {
-        let word = self.next("an expression")?;
+    fn parse_primary(&mut self) -> Result<RuleExpr, UserError> {
+        let word = self.expect_token("an expression")?;
         match word {
             "(" => {
                 self.depth += 1;
                 if self.depth > DEPTH_MAX {
-                    return Err(too_deep());
+                    return Err(nesting_error());
                 }
-                let inner = self.expression()?;
+                let inner = self.parse_expression()?;
                 self.depth -= 1;
-                match self.next("')'")? {
+                match self.expect_token("')'")? {
                     ")" => Ok(inner),
-                    other => Err(refused(
+                    other => Err(syntax_error(
                         other,
                         "close the open bracket, or join the expressions with 'and' or 'or'",
                     )),
                 }
             }
             "defined" | "not_defined" => {
-                let attribute = self.next("the name of a node attribute")?;
+                let attribute = self.expect_token("the name of a node attribute")?;
                 let operation = Comparison::parse(word).unwrap_or(Comparison::Defined);
-                Ok(Tree::Test(test(attribute, operation, None, None)))
+                Ok(RuleExpr::Attribute(attribute_test(attribute, operation, None, None)))
             }
-            "date" => self.date(),
+            "date" => self.parse_date_expression(),
             "date-spec" => {
-                let spec = self.options(&SPEC_NAMES)?;
-                Ok(Tree::Date(DateTest { spec: Some(spec), ..date_test("date_spec") }))
+                let spec = self.parse_fields(&DATE_SPEC_FIELDS)?;
+                Ok(RuleExpr::Date(DateTest { spec: Some(spec), ..date_test("date_spec") }))
             }
-            "resource" if self.allowed.resource => self.resource(),
+            "resource" if self.allowed.resource => self.parse_resource(),
             "op" if self.allowed.operation => {
-                let name = self.next("the name of an operation")?;
+                let name = self.expect_token("the name of an operation")?;
                 let interval = self.peek().and_then(|word| word.strip_prefix("interval="));
-                self.at += usize::from(interval.is_some());
-                Ok(Tree::Operation(name.into(), interval.map(Text::from)))
+                self.position += usize::from(interval.is_some());
+                Ok(RuleExpr::Operation(name.into(), interval.map(Text::from)))
             }
-            attribute => self.comparison(attribute),
+            attribute => self.parse_comparison(attribute),
         }
     }
 
-    fn comparison(&mut self, attribute: &str) -> Result<Tree, UserError> {
-        let word = self.next("lt, gt, lte, gte, eq or ne")?;
+    fn parse_comparison(&mut self, attribute: &str) -> Result<RuleExpr, UserError> {
+        let word = self.expect_token("lt, gt, lte, gte, eq or ne")?;
         let operation = Comparison::parse(word)
             .filter(|op| !matches!(op, Comparison::Defined | Comparison::NotDefined))
-            .ok_or_else(|| refused(word, "write lt, gt, lte, gte, eq or ne"))?;
-        let first = self.next("a value")?;
+            .ok_or_else(|| syntax_error(word, "write lt, gt, lte, gte, eq or ne"))?;
+        let first = self.expect_token("a value")?;
         let kind = ValueKind::parse(first).filter(|_| {
             // At the end of a comparison, a type name is the value itself.
             !matches!(self.peek(), None | Some("and" | "or" | ")"))
         });
-        let value = if kind.is_some() { self.next("a value")? } else { first };
-        Ok(Tree::Test(test(attribute, operation, Some(value), kind)))
+        let value = if kind.is_some() { self.expect_token("a value")? } else { first };
+        Ok(RuleExpr::Attribute(attribute_test(attribute, operation, Some(value), kind)))
     }
 
-    fn date(&mut self) -> Result<Tree, UserError> {
-        match self.next("gt, lt or in_range")? {
-            "gt" => Ok(Tree::Date(DateTest { start: Some(self.moment()?), ..date_test("gt") })),
-            "lt" => Ok(Tree::Date(DateTest { end: Some(self.moment()?), ..date_test("lt") })),
+    fn parse_date_expression(&mut self) -> Result<RuleExpr, UserError> {
+        match self.expect_token("gt, lt or in_range")? {
+            "gt" => {
+                Ok(RuleExpr::Date(DateTest { start: Some(self.parse_date()?), ..date_test("gt") }))
+            }
+            "lt" => {
+                Ok(RuleExpr::Date(DateTest { end: Some(self.parse_date()?), ..date_test("lt") }))
+            }
             "in_range" => {
-                let start = if self.peek() == Some("to") { None } else { Some(self.moment()?) };
-                match self.next("'to'")? {
+                let start = if self.peek() == Some("to") { None } else { Some(self.parse_date()?) };
+                match self.expect_token("'to'")? {
                     "to" => {}
-                    other => return Err(refused(other, "write: date in_range START to END")),
+                    other => return Err(syntax_error(other, "write: date in_range START to END")),
                 }
                 let test = DateTest { start, ..date_test("in_range") };
                 if self.accept("duration") {
-                    let duration = Some(self.options(&DURATION_NAMES)?);
-                    return Ok(Tree::Date(DateTest { duration, ..test }));
+                    let duration = Some(self.parse_fields(&DURATION_FIELDS)?);
+                    return Ok(RuleExpr::Date(DateTest { duration, ..test }));
                 }
-                Ok(Tree::Date(DateTest { end: Some(self.moment()?), ..test }))
+                Ok(RuleExpr::Date(DateTest { end: Some(self.parse_date()?), ..test }))
             }
-            other => Err(refused(other, "write gt, lt or in_range after 'date'")),
+            other => Err(syntax_error(other, "write gt, lt or in_range after 'date'")),
         }
     }
 
-    fn moment(&mut self) -> Result<Text, UserError> {
-        let word = self.next("a date such as 2030-01-31")?;
+    fn parse_date(&mut self) -> Result<Text, UserError> {
+        let word = self.expect_token("a date such as 2030-01-31")?;
         if date::parse(word, &rota_cib::zone::UTC).is_none() {
-            return Err(refused(word, "write a date such as 2030-01-31 or '2030-01-31 12:00:00Z'"));
+            return Err(syntax_error(
+                word,
+                "write a date such as 2030-01-31 or '2030-01-31 12:00:00Z'",
+            ));
         }
         Ok(word.into())
     }
 
-    fn options(&mut self, known: &[&str]) -> Result<Vec<(Text, Text)>, UserError> {
+    fn parse_fields(&mut self, known: &[&str]) -> Result<Vec<(Text, Text)>, UserError> {
         let mut options: Vec<(Text, Text)> = Vec::new();
         while let Some((name, value)) = self.peek().and_then(|word| word.split_once('=')) {
             if !known.contains(&name) {
-                return Err(refused(name, &format!("valid names are {}", known.join(", "))));
+                return Err(syntax_error(name, &format!("valid names are {}", known.join(", "))));
             }
             if options.iter().any(|(given, _)| given == name) {
-                return Err(refused(name, "give it once"));
+                return Err(syntax_error(name, "give it once"));
             }
             options.push((Text::from(name), Text::from(value)));
-            self.at += 1;
+            self.position += 1;
         }
         if options.is_empty() {
             let word = self.peek().unwrap_or("the end");
-            return Err(refused(word, &format!("write NAME=VALUE with {}", known.join(", "))));
+            return Err(syntax_error(word, &format!("write NAME=VALUE with {}", known.join(", "))));
         }
         Ok(options)
     }
 
-    fn resource(&mut self) -> Result<Tree, UserError> {
-        let word = self.next("CLASS:PROVIDER:AGENT")?;
+    fn parse_resource(&mut self) -> Result<RuleExpr, UserError> {
+        let word = self.expect_token("CLASS:PROVIDER:AGENT")?;
         let mut parts = word.splitn(3, ':');
         let (class, second, third) = (parts.next(), parts.next(), parts.next());
         let part = |text: Option<&str>| text.filter(|text| !text.is_empty()).map(Text::from);
         match (second, third) {
             (None, _) => {
-                Err(refused(word, "write CLASS:PROVIDER:AGENT, each of which may be empty"))
+                Err(syntax_error(word, "write CLASS:PROVIDER:AGENT, each of which may be empty"))
             }
             // Only OCF agents have a provider.
-            (Some(agent), None) => Ok(Tree::Resource([part(class), None, part(Some(agent))])),
-            (provider, agent) => Ok(Tree::Resource([part(class), part(provider), part(agent)])),
+            (Some(agent), None) => Ok(RuleExpr::Resource([part(class), None, part(Some(agent))])),
+            (provider, agent) => Ok(RuleExpr::Resource([part(class), part(provider), part(agent)])),
         }
     }
 }
 
-const SPEC_NAMES: [&str; 11] = [
+const DATE_SPEC_FIELDS: [&str; 11] = [
     "seconds",
     "minutes",
     "hours",
@@ -279,10 +286,10 @@ const SPEC_NAMES: [&str; 11] = [
     "moon",
 ];
 
-const DURATION_NAMES: [&str; 7] =
+const DURATION_FIELDS: [&str; 7] =
     ["years", "months", "weeks", "days", "hours", "minutes", "seconds"];
 
-fn test(
+fn attribute_test(
     attribute: &str,
     operation: Comparison,
     value: Option<&str>,
@@ -309,45 +316,48 @@ fn date_test(operation: &str) -> DateTest {
     }
 }
 
-fn rule(tree: Tree, id: Text, ids: &mut Ids) -> Rule {
-    let (boolean_op, parts) = match tree {
-        Tree::All(parts) => (Some(BooleanOp::And), parts),
-        Tree::Any(parts) => (Some(BooleanOp::Or), parts),
+fn build_rule(expr: RuleExpr, id: Text, ids: &mut IdGenerator) -> Rule {
+    let (boolean_op, parts) = match expr {
+        RuleExpr::And(parts) => (Some(BooleanOp::And), parts),
+        RuleExpr::Or(parts) => (Some(BooleanOp::Or), parts),
         single => (None, vec![single]),
     };
-    let conditions = parts.into_iter().map(|part| condition(part, &id, ids)).collect();
+    let conditions = parts.into_iter().map(|part| build_condition(part, &id, ids)).collect();
     Rule { id: Some(id), boolean_op, conditions, ..Rule::default() }
 }
 
-fn condition(tree: Tree, rule_id: &str, ids: &mut Ids) -> Condition {
-    match tree {
-        Tree::All(_) | Tree::Any(_) => {
-            let id = ids.fresh(&format!("{rule_id}-rule"));
+fn build_condition(expr: RuleExpr, rule_id: &str, ids: &mut IdGenerator) -> Condition {
+    match expr {
+        RuleExpr::And(_) | RuleExpr::Or(_) => {
+            let id = ids.generate(&format!("{rule_id}-rule"));
             // Pacemaker's schema requires a score on every rule.
-            Condition::Rule(Rule { score: Some(rota_cib::Score::ZERO), ..rule(tree, id, ids) })
+            Condition::Rule(Rule {
+                score: Some(rota_cib::Score::ZERO),
+                ..build_rule(expr, id, ids)
+            })
         }
-        Tree::Test(test) => Condition::Attribute(AttributeTest {
-            id: ids.fresh(&format!("{rule_id}-expr")),
+        RuleExpr::Attribute(test) => Condition::Attribute(AttributeTest {
+            id: ids.generate(&format!("{rule_id}-expr")),
             ..test
         }),
-        Tree::Date(mut test) => {
-            test.id = ids.fresh(&format!("{rule_id}-expr"));
+        RuleExpr::Date(mut test) => {
+            test.id = ids.generate(&format!("{rule_id}-expr"));
             for (name, list) in [("duration", &mut test.duration), ("datespec", &mut test.spec)] {
                 if let Some(list) = list {
-                    list.insert(0, ("id".into(), ids.fresh(&format!("{}-{name}", test.id))));
+                    list.insert(0, ("id".into(), ids.generate(&format!("{}-{name}", test.id))));
                 }
             }
             Condition::Date(test)
         }
-        Tree::Resource([class, provider, agent]) => {
+        RuleExpr::Resource([class, provider, agent]) => {
             let parts = [&class, &provider, &agent].into_iter().flatten();
             let parts: String = parts.map(|part| format!("-{part}")).collect();
-            let id = ids.fresh(&format!("{rule_id}-rsc{parts}"));
+            let id = ids.generate(&format!("{rule_id}-rsc{parts}"));
             Condition::Resource { id, class, provider, agent }
         }
-        Tree::Operation(name, interval) => {
-            let of = interval.iter().map(|interval| format!("-{interval}")).collect::<String>();
-            let id = ids.fresh(&format!("{rule_id}-op-{name}{of}"));
+        RuleExpr::Operation(name, interval) => {
+            let suffix = interval.iter().map(|interval| format!("-{interval}")).collect::<String>();
+            let id = ids.generate(&format!("{rule_id}-op-{name}{suffix}"));
             Condition::Operation { id, name, interval }
         }
     }

@@ -1,8 +1,10 @@
 //! Stable error codes. `rota help errors` and `docs/errors.md` are generated from this table.
 
+pub use crate::compat::error_codes_aliases::*;
+
 /// A kind of error.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Code {
+pub struct ErrorCode {
     /// The name shown in brackets before the message.
     pub name: &'static str,
     /// The exit code, after sysexits(3) and crm_error(8).
@@ -18,10 +20,10 @@ macro_rules! codes {
     ($($constant:ident = $name:literal, $exit:literal, $meaning:literal, $remedy:literal;)*) => {
         $(
             #[doc = $meaning]
-            pub const $constant: Code =
-                Code { name: $name, exit: $exit, meaning: $meaning, remedy: $remedy };
+            pub const $constant: ErrorCode =
+                ErrorCode { name: $name, exit: $exit, meaning: $meaning, remedy: $remedy };
         )*
-        const ALL: &[Code] = &[$($constant),*];
+        const ALL: &[ErrorCode] = &[$($constant),*];
     };
 }
 
@@ -86,8 +88,8 @@ codes! {
 }
 
 /// All codes, for a terminal.
-pub fn help() -> String {
-    let entry = |Code { name, exit, meaning, remedy }: &Code| {
+pub fn render_help() -> String {
+    let entry = |ErrorCode { name, exit, meaning, remedy }: &ErrorCode| {
         format!("[{name}], exit code {exit}\n    {meaning}\n    {remedy}\n")
     };
     ALL.iter().map(entry).collect()
@@ -97,7 +99,7 @@ pub fn help() -> String {
 mod tests {
     use super::*;
 
-    const HEAD: &str = "\
+    const PAGE_HEADER: &str = "\
 # Errors
 
 <!-- Generated from cli/src/error/codes.rs. ROTA_BLESS=1 cargo test rewrites it. -->
@@ -112,11 +114,11 @@ Pacemaker's messages and exit codes instead.
 
     #[test]
     fn manual_lists_every_error_code() {
-        let row = |Code { name, exit, meaning, remedy }: &Code| {
+        let row = |ErrorCode { name, exit, meaning, remedy }: &ErrorCode| {
             // Quoted text is a command.
             format!("| `{name}` | {exit} | {meaning} | {} |\n", remedy.replace('\'', "`"))
         };
-        let page = HEAD.to_owned() + &ALL.iter().map(row).collect::<String>();
+        let page = PAGE_HEADER.to_owned() + &ALL.iter().map(row).collect::<String>();
         let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/errors.md");
         if std::env::var_os("ROTA_BLESS").is_some() {
             std::fs::write(path, &page).expect("a writable page");

@@ -1,6 +1,6 @@
 //! Errors in a command line or an edit. None of them leaves a change behind.
 
-use rota_cib::near::nearest;
+use rota_cib::suggest::closest_match;
 use rota_cib::validate::Finding;
 
 /// A command that cannot be carried out, and what to do instead.
@@ -10,10 +10,10 @@ pub enum UserError {
     #[error("invalid arguments; see the command's help")]
     Form,
     /// Invalid arguments, with the command's usage.
-    #[error("usage:{}", forms(.0))]
+    #[error("usage:{}", format_usage(.0))]
     Usage(String),
     /// An argument too many.
-    #[error("unexpected argument '{word}'; usage:{}", forms(.form))]
+    #[error("unexpected argument '{word}'; usage:{}", format_usage(.form))]
     TooMany {
         /// The word.
         word: String,
@@ -43,7 +43,7 @@ pub enum UserError {
         known: Vec<String>,
     },
     /// Nothing has this id or name.
-    #[error("{kind} '{id}' does not exist; {}", instead(.near, .known))]
+    #[error("{kind} '{id}' does not exist; {}", alternatives_hint(.near, .known))]
     NotFound {
         /// The kind of object.
         kind: &'static str,
@@ -92,26 +92,26 @@ pub enum UserError {
 
 impl UserError {
     /// What is wrong, and what to do.
-    pub(crate) fn refused(what: impl Into<String>, advice: impl Into<String>) -> Self {
-        Self::Refused { what: what.into(), advice: advice.into() }
+    pub(crate) fn refused(problem: impl Into<String>, advice: impl Into<String>) -> Self {
+        Self::Refused { what: problem.into(), advice: advice.into() }
     }
 
     /// Something that only `--force` allows.
-    pub(crate) fn unless_forced(what: impl Into<String>) -> Self {
-        Self::Doubted(what.into())
+    pub(crate) fn needs_force(problem: impl Into<String>) -> Self {
+        Self::Doubted(problem.into())
     }
 
-    /// There is no command `given` in `area`.
+    /// There is no command `given` in `parent_command`.
     /// Each of the known ones has one name or several.
-    pub(crate) fn unknown_command(area: &str, given: &str, known: &[Vec<&str>]) -> Self {
+    pub(crate) fn unknown_command(parent_command: &str, given: &str, known: &[Vec<&str>]) -> Self {
         let names = || known.iter().flatten().copied();
         // `rota property NAME=VALUE`
         let sets = given.contains('=') && names().any(|name| name == "set");
-        let near = if sets { Some(format!("set {given}")) } else { None };
+        let suggestion = if sets { Some(format!("set {given}")) } else { None };
         Self::UnknownCommand {
-            area: area.to_owned(),
+            area: parent_command.to_owned(),
             given: given.to_owned(),
-            near: near.or_else(|| nearest(given, names()).map(str::to_owned)),
+            near: suggestion.or_else(|| closest_match(given, names()).map(str::to_owned)),
             known: known.iter().filter_map(|names| Some((*names.first()?).to_owned())).collect(),
         }
     }
@@ -123,20 +123,20 @@ impl UserError {
         known: impl IntoIterator<Item = &'n str>,
     ) -> Self {
         let known: Vec<&str> = known.into_iter().collect();
-        let near = nearest(id, known.iter().copied()).map(str::to_owned);
+        let suggestion = closest_match(id, known.iter().copied()).map(str::to_owned);
         let known = known.into_iter().map(str::to_owned).collect();
-        Self::NotFound { kind, id: id.to_owned(), near, known }
+        Self::NotFound { kind, id: id.to_owned(), near: suggestion, known }
     }
 }
 
 /// One form on the same line, several below each other.
-fn forms(forms: &str) -> String {
+fn format_usage(forms: &str) -> String {
     if forms.contains('\n') { format!("\n{forms}") } else { format!(" {forms}") }
 }
 
-fn did_you_mean(near: &Option<String>, known: &[String]) -> String {
-    match near {
-        Some(near) => format!("; did you mean '{near}'?"),
+fn did_you_mean(suggestion: &Option<String>, known: &[String]) -> String {
+    match suggestion {
+        Some(suggestion) => format!("; did you mean '{suggestion}'?"),
         None if known.is_empty() => "; this command has none".to_owned(),
         None => format!("; this command has {}", known.join(", ")),
     }
@@ -145,9 +145,9 @@ fn did_you_mean(near: &Option<String>, known: &[String]) -> String {
 /// How many existing things a message lists.
 const LISTED_MAX: usize = 8;
 
-fn instead(near: &Option<String>, known: &[String]) -> String {
-    if let Some(near) = near {
-        return format!("did you mean '{near}'?");
+fn alternatives_hint(suggestion: &Option<String>, known: &[String]) -> String {
+    if let Some(suggestion) = suggestion {
+        return format!("did you mean '{suggestion}'?");
     }
     let shown = known.iter().take(LISTED_MAX).map(String::as_str).collect::<Vec<_>>().join(", ");
     match known.len() {
@@ -158,17 +158,23 @@ fn instead(near: &Option<String>, known: &[String]) -> String {
 }
 
 fn unknown_command_text(
-    area: &str,
+    parent_command: &str,
     given: &str,
-    near: &Option<String>,
+    suggestion: &Option<String>,
     known: &[String],
 ) -> String {
     let known = known.join(", ");
-    let area = if area.is_empty() { "rota".to_owned() } else { format!("rota {area}") };
-    match (given, near) {
-        ("", _) => format!("{area}: a command is required; one of {known}"),
-        (given, Some(near)) => format!("{area}: unknown command '{given}'; did you mean '{near}'?"),
-        (given, None) => format!("{area}: unknown command '{given}'; one of {known}"),
+    let parent_command = if parent_command.is_empty() {
+        "rota".to_owned()
+    } else {
+        format!("rota {parent_command}")
+    };
+    match (given, suggestion) {
+        ("", _) => format!("{parent_command}: a command is required; one of {known}"),
+        (given, Some(suggestion)) => {
+            format!("{parent_command}: unknown command '{given}'; did you mean '{suggestion}'?")
+        }
+        (given, None) => format!("{parent_command}: unknown command '{given}'; one of {known}"),
     }
 }
 

@@ -3,7 +3,7 @@
 pub mod codes;
 mod command;
 
-use codes::Code;
+use codes::ErrorCode;
 pub use command::UserError;
 
 /// An error with the code that belongs to it. The text says what to do.
@@ -52,10 +52,10 @@ pub enum Error {
 
 impl Error {
     /// The stable error code.
-    pub const fn code(&self) -> Code {
+    pub const fn code(&self) -> ErrorCode {
         match self {
             Self::Usage(_) => codes::USAGE,
-            Self::Command(error) => code_of(error),
+            Self::Command(error) => user_error_code(error),
             Self::Refused(_) => codes::REFUSED,
             Self::Doubted(_) => codes::DOUBTED,
             Self::Forbidden(_) => codes::FORBIDDEN,
@@ -71,7 +71,7 @@ impl Error {
     }
 }
 
-const fn code_of(error: &UserError) -> Code {
+const fn user_error_code(error: &UserError) -> ErrorCode {
     match error {
         UserError::Form | UserError::Usage(_) | UserError::TooMany { .. } => codes::USAGE,
         UserError::UnknownCommand { .. } => codes::UNKNOWN_COMMAND,
@@ -96,18 +96,18 @@ impl From<rota_settings::Error> for Error {
 
 impl Error {
     /// An argument that should be a duration.
-    pub fn duration(text: &str) -> Self {
+    pub fn invalid_duration(text: &str) -> Self {
         Self::Usage(format!("'{text}' is not a valid duration; write seconds, or 5min"))
     }
 
     /// A file that could not be read. Wrongly encoded content makes it an invalid document.
-    pub fn unreadable(path: &str, error: &std::io::Error) -> Self {
+    pub fn unreadable_file(path: &str, error: &std::io::Error) -> Self {
         let is_content = error.kind() == std::io::ErrorKind::InvalidData;
         (if is_content { Self::Document } else { Self::File })(format!("{path}: {error}"))
     }
 
     /// The error for a file that is not a valid CIB.
-    pub fn document(path: &str, error: &rota_cib::xml::Error) -> Self {
+    pub fn invalid_document(path: &str, error: &rota_cib::xml::Error) -> Self {
         Self::Document(format!("{path}: {error}: {}", error.problem))
     }
 }

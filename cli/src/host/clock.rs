@@ -19,12 +19,12 @@ pub fn zone() -> &'static Zone {
 
 /// A time as `ctime(3)` writes it.
 pub fn ctime(seconds: i64) -> String {
-    date::ctime(ZONE.local(seconds)).unwrap_or_default()
+    date::ctime(ZONE.to_local(seconds)).unwrap_or_default()
 }
 
 /// A time in milliseconds since 1970, to the millisecond.
-pub fn exact(at_ms: i64) -> String {
-    let text = date::iso(ZONE.local(at_ms.div_euclid(1_000))).unwrap_or_default();
+pub fn format_millis(at_ms: i64) -> String {
+    let text = date::format_iso8601(ZONE.to_local(at_ms.div_euclid(1_000))).unwrap_or_default();
     format!("{}.{:03}", text.trim_end_matches('Z'), at_ms.rem_euclid(1_000))
 }
 
@@ -35,14 +35,14 @@ pub fn now() -> WallTime {
 }
 
 /// Parses an age or a date into milliseconds since 1970.
-pub fn since(text: &str) -> Result<i64, Error> {
+pub fn parse_since_ms(text: &str) -> Result<i64, Error> {
     let now = now().0;
     // Only ISO 8601 durations have days and weeks: P30D, P2W.
     let parse = rota_cib::value::parse_duration;
     let ago = parse(text).or_else(|| parse(&format!("P{}", text.to_uppercase())));
     let ago = ago.and_then(|ago| i64::try_from(ago.as_secs()).ok()).map(|ago| now - ago);
     let zone = zone();
-    let moment = ago.or_else(|| rota_cib::date::parse(&padded(text), zone));
+    let moment = ago.or_else(|| rota_cib::date::parse(&zero_pad_date(text), zone));
     moment.map(|moment| moment.saturating_mul(1_000)).ok_or_else(|| {
         Error::Usage(format!(
             "'{text}' is not a valid time; give how long ago (30min, 2h, 7d) or a date"
@@ -51,7 +51,7 @@ pub fn since(text: &str) -> Result<i64, Error> {
 }
 
 /// Zero-pads single digits, as in 2026-1-5 9:00, which the examples of `crm_report` use.
-fn padded(text: &str) -> String {
+fn zero_pad_date(text: &str) -> String {
     let is_gap = |c: char| !c.is_ascii_digit();
     let pad = |piece: &str| {
         let is_short = piece.trim_end_matches(is_gap).len() == 1;

@@ -13,7 +13,7 @@ use rota_atomic_file::AtomicFile;
 ///
 /// # Errors
 /// When it cannot be written.
-pub fn write_whole(path: &Path, text: &str) -> std::io::Result<()> {
+pub fn replace_atomically(path: &Path, text: &str) -> std::io::Result<()> {
     // Keep a symlink by replacing its target.
     let path = std::fs::canonicalize(path)?;
     let old = std::fs::metadata(&path)?;

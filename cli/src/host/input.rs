@@ -13,37 +13,37 @@ const DOCUMENT_MIB_MAX: u64 = 240;
 const TEXT_MIB_MAX: u64 = 4;
 
 /// The content of a file. `-` is standard input.
-pub fn bytes(path: impl AsRef<Path>) -> io::Result<Vec<u8>> {
-    read(path.as_ref(), DOCUMENT_MIB_MAX)
+pub fn read_bytes(path: impl AsRef<Path>) -> io::Result<Vec<u8>> {
+    read_file_or_stdin(path.as_ref(), DOCUMENT_MIB_MAX)
 }
 
 /// A small text file, without its byte order mark and with `\n` as its line end.
-pub fn text(path: impl AsRef<Path>) -> io::Result<String> {
-    lines(&small(path)?)
+pub fn read_text(path: impl AsRef<Path>) -> io::Result<String> {
+    decode_text(&read_small_file(path)?)
 }
 
 /// The content of a small file.
-pub fn small(path: impl AsRef<Path>) -> io::Result<Vec<u8>> {
-    read(path.as_ref(), TEXT_MIB_MAX)
+pub fn read_small_file(path: impl AsRef<Path>) -> io::Result<Vec<u8>> {
+    read_file_or_stdin(path.as_ref(), TEXT_MIB_MAX)
 }
 
-/// Decodes the content of a text file; see [`text`].
-pub fn lines(bytes: &[u8]) -> io::Result<String> {
+/// Decodes the content of a text file; see [`read_text`].
+pub fn decode_text(bytes: &[u8]) -> io::Result<String> {
     Ok(decode(bytes, UTF_8)?.replace("\r\n", "\n").replace('\r', "\n"))
 }
 
 /// An XML document in UTF-8, without its XML declaration.
-pub fn xml(path: impl AsRef<Path>) -> io::Result<String> {
-    let bytes = bytes(path)?;
+pub fn read_xml(path: impl AsRef<Path>) -> io::Result<String> {
+    let bytes = read_bytes(path)?;
     let head = String::from_utf8_lossy(&bytes[..bytes.len().min(200)]).to_lowercase();
-    let label = declaration(&head)
+    let label = xml_declaration(&head)
         .and_then(|text| text.split_once("encoding")?.1.split(['"', '\'']).nth(1));
     let mut text = match label {
         // encoding_rs follows browsers, which read this label as Windows-1252.
         Some("iso-8859-1" | "latin1") => encoding_rs::mem::decode_latin1(&bytes).into_owned(),
         Some(label) => {
             let known = Encoding::for_label(label.as_bytes())
-                .ok_or_else(|| invalid(format!("unknown encoding '{label}'")))?;
+                .ok_or_else(|| invalid_data(format!("unknown encoding '{label}'")))?;
             // A declaration that was readable as ASCII is not in UTF-16, whatever it says.
             decode(&bytes, known.output_encoding())?
         }
@@ -51,11 +51,11 @@ pub fn xml(path: impl AsRef<Path>) -> io::Result<String> {
         None if bytes.starts_with(b"\0<") => decode(&bytes, UTF_16BE)?,
         None => decode(&bytes, UTF_8)?,
     };
-    text.drain(..declaration(&text).map_or(0, str::len));
+    text.drain(..xml_declaration(&text).map_or(0, str::len));
     Ok(text)
 }
 
-fn declaration(text: &str) -> Option<&str> {
+fn xml_declaration(text: &str) -> Option<&str> {
     text.strip_prefix("<?xml ")?;
     text.split_inclusive("?>").next()
 }
@@ -67,7 +67,7 @@ fn decode(bytes: &[u8], encoding: &'static Encoding) -> io::Result<String> {
         let line =
             text.lines().position(|line| line.contains(char::REPLACEMENT_CHARACTER)).unwrap_or(0)
                 + 1;
-        return Err(invalid(format!(
+        return Err(invalid_data(format!(
             "line {line} is not valid {}; save the file as UTF-8",
             used.name()
         )));
@@ -75,21 +75,21 @@ fn decode(bytes: &[u8], encoding: &'static Encoding) -> io::Result<String> {
     Ok(text.into_owned())
 }
 
-fn invalid(why: String) -> io::Error {
-    io::Error::new(io::ErrorKind::InvalidData, why)
+fn invalid_data(reason: String) -> io::Error {
+    io::Error::new(io::ErrorKind::InvalidData, reason)
 }
 
-fn read(path: &Path, mib_max: u64) -> io::Result<Vec<u8>> {
+fn read_file_or_stdin(path: &Path, mib_max: u64) -> io::Result<Vec<u8>> {
     // A command that lost a race runs again, and needs its input again.
     static STDIN: OnceLock<Vec<u8>> = OnceLock::new();
     if path != Path::new("-") {
-        return bounded(File::open(path)?, mib_max);
+        return read_bounded(File::open(path)?, mib_max);
     }
-    let bytes = STDIN.get().cloned().map_or_else(|| bounded(io::stdin(), mib_max), Ok)?;
+    let bytes = STDIN.get().cloned().map_or_else(|| read_bounded(io::stdin(), mib_max), Ok)?;
     Ok(STDIN.get_or_init(|| bytes).clone())
 }
 
-fn bounded(source: impl Read, mib_max: u64) -> io::Result<Vec<u8>> {
+fn read_bounded(source: impl Read, mib_max: u64) -> io::Result<Vec<u8>> {
     let (mut bytes, mut source) = (Vec::new(), source.take((mib_max << 20) + 1));
     source.read_to_end(&mut bytes)?;
     if source.limit() == 0 {

@@ -7,6 +7,6 @@ use tokio::runtime::{Builder, LocalOptions, LocalRuntime};
 ///
 /// # Errors
 /// When no file descriptors are left.
-pub fn here() -> std::io::Result<LocalRuntime> {
+pub fn current_thread_runtime() -> std::io::Result<LocalRuntime> {
     Builder::new_current_thread().enable_all().build_local(LocalOptions::default())
 }

@@ -11,14 +11,14 @@ use super::input;
 use crate::error::Error;
 
 /// The suffix of a parameter that names a password file.
-const FILE: &str = "_file";
+const FILE_SUFFIX: &str = "_file";
 
 /// Substitutes passwords: `password=-` prompts for one, and `password_file=PATH` reads it.
 ///
 /// # Errors
 /// When a password is empty or cannot be read.
-pub fn take_in(args: &mut [String]) -> Result<(), Error> {
-    replace(args, |name| Ok(Secret::from_user(name)?.text))
+pub fn resolve_passwords(args: &mut [String]) -> Result<(), Error> {
+    substitute_passwords(args, |name| Ok(Secret::from_prompt_or_stdin(name)?.text))
 }
 
 /// The first line of a file or of standard input, or what the user typed.
@@ -27,7 +27,7 @@ pub struct Secret {
     /// The secret.
     pub text: String,
     /// How earlier releases read the same input, if differently: with a byte order mark, and up to the first `\n`.
-    pub legacy: Option<String>,
+    pub legacy_text: Option<String>,
     has_more_lines: bool,
 }
 
@@ -35,18 +35,18 @@ impl Secret {
     fn parse(bytes: &[u8]) -> std::io::Result<Self> {
         let first = bytes.split(|byte| *byte == b'\n').next().unwrap_or_default();
         // Later lines may be in any encoding.
-        let all = input::lines(bytes).or_else(|_| input::lines(first))?;
+        let all = input::decode_text(bytes).or_else(|_| input::decode_text(first))?;
         let (text, rest) = all.split_once('\n').unwrap_or((&all, ""));
         let legacy = String::from_utf8_lossy(first).trim_end_matches('\r').to_owned();
         Ok(Self {
             text: text.to_owned(),
-            legacy: (legacy != text).then_some(legacy),
+            legacy_text: (legacy != text).then_some(legacy),
             has_more_lines: !rest.trim().is_empty(),
         })
     }
 
     fn from_file(path: &str) -> Result<Self, Error> {
-        let secret = input::small(path)
+        let secret = input::read_small_file(path)
             .and_then(|bytes| Self::parse(&bytes))
             .map_err(|error| Error::File(format!("{path}: {error}")))?;
         if secret.has_more_lines {
@@ -55,9 +55,9 @@ impl Secret {
         Ok(secret)
     }
 
-    fn from_user(name: &str) -> std::io::Result<Self> {
+    fn from_prompt_or_stdin(name: &str) -> std::io::Result<Self> {
         if std::io::stdin().is_terminal() {
-            return Ok(Self { text: typed(name)?, ..Self::default() });
+            return Ok(Self { text: prompt_hidden(name)?, ..Self::default() });
         }
         let (mut line, mut stdin) = (Vec::new(), std::io::stdin().lock().take(1 << 20));
         stdin.read_until(b'\n', &mut line)?;
@@ -69,19 +69,19 @@ impl Secret {
 }
 
 /// The passphrase of an existing backup.
-pub fn passphrase(file: Option<&str>) -> Result<Secret, Error> {
+pub fn read_passphrase(file: Option<&str>) -> Result<Secret, Error> {
     let secret = match file {
         Some(path) => Secret::from_file(path)?,
-        None => Secret::from_user("passphrase")
+        None => Secret::from_prompt_or_stdin("passphrase")
             .map_err(|error| Error::File(format!("passphrase: {error}")))?,
     };
-    if secret.text.is_empty() && secret.legacy.is_none() {
-        return Err(no_passphrase());
+    if secret.text.is_empty() && secret.legacy_text.is_none() {
+        return Err(missing_passphrase_error());
     }
     Ok(secret)
 }
 
-fn no_passphrase() -> Error {
+fn missing_passphrase_error() -> Error {
     Error::Usage(
         "no backup passphrase was given: type one, or name a file with --passphrase-file"
             .to_owned(),
@@ -89,54 +89,55 @@ fn no_passphrase() -> Error {
 }
 
 /// The passphrase for a new backup. A terminal prompts twice.
-pub fn new_passphrase(file: Option<&str>) -> Result<String, Error> {
-    let Secret { text, has_more_lines, .. } = passphrase(file)?;
+pub fn read_new_passphrase(file: Option<&str>) -> Result<String, Error> {
+    let Secret { text, has_more_lines, .. } = read_passphrase(file)?;
     if text.is_empty() {
-        return Err(no_passphrase());
+        return Err(missing_passphrase_error());
     }
     if has_more_lines && text.starts_with('#') || text.starts_with("-----BEGIN") {
-        let why =
+        let reason =
             "the first line is a comment or a PEM header; put the passphrase alone in the file";
-        return Err(Error::Refused(why.to_owned()));
+        return Err(Error::Refused(reason.to_owned()));
     }
     if file.is_none()
         && std::io::stdin().is_terminal()
-        && typed("repeat the passphrase").ok().as_ref() != Some(&text)
+        && prompt_hidden("repeat the passphrase").ok().as_ref() != Some(&text)
     {
         return Err(Error::Refused("the two passphrases differ; nothing was written".to_owned()));
     }
     Ok(text)
 }
 
-fn replace(
+fn substitute_passwords(
     args: &mut [String],
-    mut ask: impl FnMut(&str) -> std::io::Result<String>,
+    mut prompt: impl FnMut(&str) -> std::io::Result<String>,
 ) -> Result<(), Error> {
     for arg in args.iter_mut() {
         let Some((name, value)) = arg.split_once('=') else { continue };
-        let file = name.strip_suffix(FILE).filter(|name| is_secret(name) && name.contains("passw"));
-        let (name, found) = match file {
+        let file =
+            name.strip_suffix(FILE_SUFFIX).filter(|name| is_secret(name) && name.contains("passw"));
+        let (name, password) = match file {
             Some(name) => (name, Secret::from_file(value)?.text),
             None if value == "-" && is_secret(name) => {
-                let found =
-                    ask(name).map_err(|error| Error::Refused(format!("{name}: {error}")))?;
-                (name, found)
+                let password =
+                    prompt(name).map_err(|error| Error::Refused(format!("{name}: {error}")))?;
+                (name, password)
             }
             None => continue,
         };
-        if found.is_empty() {
+        if password.is_empty() {
             return Err(Error::Refused(format!("{name}: the value is empty; nothing was changed")));
         }
-        *arg = format!("{name}={found}");
+        *arg = format!("{name}={password}");
     }
     Ok(())
 }
 
 /// Prompts for input without echo.
-fn typed(name: &str) -> std::io::Result<String> {
+fn prompt_hidden(name: &str) -> std::io::Result<String> {
     /// Restores the terminal on drop.
-    struct Unseen;
-    impl Drop for Unseen {
+    struct RawModeGuard;
+    impl Drop for RawModeGuard {
         fn drop(&mut self) {
             let _ = disable_raw_mode();
             eprintln!();
@@ -144,7 +145,7 @@ fn typed(name: &str) -> std::io::Result<String> {
     }
     eprint!("{name} (input is hidden): ");
     enable_raw_mode()?;
-    let _unseen = Unseen;
+    let _guard = RawModeGuard;
     let mut text = String::new();
     loop {
         let Event::Key(key) = event::read()? else { continue };
@@ -166,10 +167,10 @@ fn typed(name: &str) -> std::io::Result<String> {
 mod tests {
     use std::io::Write as _;
 
-    use super::replace;
+    use super::substitute_passwords;
 
-    fn words(words: &[&str]) -> Vec<String> {
-        words.iter().map(|word| (*word).to_owned()).collect()
+    fn owned_args(args: &[&str]) -> Vec<String> {
+        args.iter().map(|word| (*word).to_owned()).collect()
     }
 
     #[test]
@@ -177,24 +178,26 @@ mod tests {
         let mut file = tempfile::NamedTempFile::new().expect("a file");
         writeln!(file, "from a file \nsecond line").expect("written");
         let path = format!("passwd_file={}", file.path().display());
-        let mut args = words(&["stonith", "create", "f", "fence_x", "ip=-", "password=-", &path]);
-        replace(&mut args, |name| Ok(format!("typed for {name}"))).expect("there are two");
-        let wanted = ["ip=-", "password=typed for password", "passwd=from a file "];
-        assert_eq!(args[4..], words(&wanted));
+        let mut args =
+            owned_args(&["stonith", "create", "f", "fence_x", "ip=-", "password=-", &path]);
+        substitute_passwords(&mut args, |name| Ok(format!("typed for {name}")))
+            .expect("there are two");
+        let expected = ["ip=-", "password=typed for password", "passwd=from a file "];
+        assert_eq!(args[4..], owned_args(&expected));
     }
 
     #[test]
     fn a_byte_order_mark_is_dropped_but_old_backups_can_still_be_opened() {
         let secret = super::Secret::parse("\u{feff}word\r\n".as_bytes()).unwrap();
-        assert_eq!((&*secret.text, secret.legacy.as_deref()), ("word", Some("\u{feff}word")));
+        assert_eq!((&*secret.text, secret.legacy_text.as_deref()), ("word", Some("\u{feff}word")));
     }
 
     #[test]
     fn empty_or_unreadable_password_is_an_error() {
         // An empty value would take the parameter away.
-        let mut args = words(&["stonith", "update", "f", "password=-"]);
-        assert!(replace(&mut args, |_| Ok(String::new())).is_err());
-        let mut args = words(&["stonith", "update", "f", "password_file=/nowhere"]);
-        assert!(replace(&mut args, |_| Ok(String::new())).is_err());
+        let mut args = owned_args(&["stonith", "update", "f", "password=-"]);
+        assert!(substitute_passwords(&mut args, |_| Ok(String::new())).is_err());
+        let mut args = owned_args(&["stonith", "update", "f", "password_file=/nowhere"]);
+        assert!(substitute_passwords(&mut args, |_| Ok(String::new())).is_err());
     }
 }

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// The device node that belongs to the first driver.
-const FIRST: &str = "/dev/watchdog";
+const DEFAULT_DEVICE: &str = "/dev/watchdog";
 
 /// A watchdog device.
 #[derive(Debug, PartialEq, Eq)]
@@ -17,21 +17,23 @@ pub struct Watchdog {
     pub notes: Vec<String>,
 }
 
-/// The devices that the sysfs mounted at `sys` shows.
-pub fn list(sys: &Path) -> Vec<Watchdog> {
+/// The devices that the sysfs mounted at `sysfs` shows.
+pub fn list_devices(sysfs: &Path) -> Vec<Watchdog> {
     // ipmi_watchdog is not in the watchdog class. It can only be loaded if it gets the first device node.
-    let mut found = Vec::from_iter(ipmi(&sys.join("module/ipmi_watchdog/parameters")));
-    let class = sys.join("class/watchdog");
+    let mut found = Vec::from_iter(ipmi_watchdog(&sysfs.join("module/ipmi_watchdog/parameters")));
+    let class = sysfs.join("class/watchdog");
     let entries = fs::read_dir(&class).into_iter().flatten().flatten();
     let mut names: Vec<_> = entries.map(|entry| entry.file_name()).collect();
     names.sort();
     for name in names {
         let directory = class.join(&name);
-        let first = (name == "watchdog0" && found.is_empty()).then(|| FIRST.into());
-        let identity = read(&directory, "identity").unwrap_or_else(|| "unknown".to_owned());
+        let first = (name == "watchdog0" && found.is_empty()).then(|| DEFAULT_DEVICE.into());
+        let identity =
+            read_sysfs_attribute(&directory, "identity").unwrap_or_else(|| "unknown".to_owned());
         let notes = [
-            (read(&directory, "state").as_deref() == Some("active")).then_some("armed"),
-            nowayout(&directory),
+            (read_sysfs_attribute(&directory, "state").as_deref() == Some("active"))
+                .then_some("armed"),
+            nowayout_note(&directory),
             (identity == "Software Watchdog").then_some("fails if the kernel hangs"),
         ];
         found.push(Watchdog {
@@ -43,17 +45,18 @@ pub fn list(sys: &Path) -> Vec<Watchdog> {
     found
 }
 
-fn ipmi(parameters: &Path) -> Option<Watchdog> {
-    let action = format!("action={}", read(parameters, "action")?);
-    let notes = [action].into_iter().chain(nowayout(parameters).map(str::to_owned)).collect();
-    Some(Watchdog { paths: vec![FIRST.into()], identity: "IPMI".to_owned(), notes })
+fn ipmi_watchdog(parameters: &Path) -> Option<Watchdog> {
+    let action = format!("action={}", read_sysfs_attribute(parameters, "action")?);
+    let notes = [action].into_iter().chain(nowayout_note(parameters).map(str::to_owned)).collect();
+    Some(Watchdog { paths: vec![DEFAULT_DEVICE.into()], identity: "IPMI".to_owned(), notes })
 }
 
-fn nowayout(directory: &Path) -> Option<&'static str> {
-    matches!(read(directory, "nowayout")?.as_str(), "1" | "Y").then_some("unusable: nowayout")
+fn nowayout_note(directory: &Path) -> Option<&'static str> {
+    matches!(read_sysfs_attribute(directory, "nowayout")?.as_str(), "1" | "Y")
+        .then_some("unusable: nowayout")
 }
 
-fn read(directory: &Path, name: &str) -> Option<String> {
+fn read_sysfs_attribute(directory: &Path, name: &str) -> Option<String> {
     Some(fs::read_to_string(directory.join(name)).ok()?.trim().to_owned())
 }
 
@@ -63,24 +66,27 @@ mod tests {
 
     #[test]
     fn ipmi_watchdog_takes_the_first_device_node() {
-        let sys = tempfile::tempdir().unwrap();
+        let sysfs = tempfile::tempdir().unwrap();
         let write = |path: &str, text: &str| {
-            let path = sys.path().join(path);
+            let path = sysfs.path().join(path);
             fs::create_dir_all(path.parent().unwrap()).unwrap();
             fs::write(path, text).unwrap();
         };
-        assert_eq!(list(sys.path()), []);
+        assert_eq!(list_devices(sysfs.path()), []);
         write("class/watchdog/watchdog0/identity", "iTCO_wdt\n");
         write("class/watchdog/watchdog0/nowayout", "1\n");
-        let paths = vec![FIRST.into(), "/dev/watchdog0".into()];
+        let paths = vec![DEFAULT_DEVICE.into(), "/dev/watchdog0".into()];
         let notes = vec!["unusable: nowayout".to_owned()];
-        assert_eq!(list(sys.path()), [Watchdog { paths, identity: "iTCO_wdt".into(), notes }]);
+        assert_eq!(
+            list_devices(sysfs.path()),
+            [Watchdog { paths, identity: "iTCO_wdt".into(), notes }]
+        );
 
         write("module/ipmi_watchdog/parameters/action", "none\n");
-        let both = list(sys.path());
+        let both = list_devices(sysfs.path());
         assert_eq!(
             (&both[0].paths[..], &both[0].notes[..]),
-            (&[FIRST.into()][..], &["action=none".to_owned()][..])
+            (&[DEFAULT_DEVICE.into()][..], &["action=none".to_owned()][..])
         );
         assert_eq!(both[1].paths, [Path::new("/dev/watchdog0")]);
     }

@@ -2,21 +2,21 @@
 
 use std::fs;
 
-use super::place::{Place, VARIABLE, check_ours, file};
-use super::processes::{Whose, kill_all};
+use super::layout::{SANDBOX_ENV_VAR, Sandbox, check_owned_dir, file_error};
+use super::processes::{ProcessFilter, kill_all};
 use crate::error::Error;
 
 /// Ends the sandbox of this user, whatever state it is in.
 ///
 /// # Errors
 /// When a process or a file cannot be removed.
-pub fn down() -> Result<(), Error> {
-    let dir = Place::directory();
+pub fn destroy_sandbox() -> Result<(), Error> {
+    let dir = Sandbox::configured_dir();
     if !dir.is_absolute() {
-        return Err(Error::Usage(format!("{VARIABLE} must be an absolute path")));
+        return Err(Error::Usage(format!("{SANDBOX_ENV_VAR} must be an absolute path")));
     }
-    kill_all(Whose::Below(&dir))?;
-    if !check_ours(&dir)? {
+    kill_all(ProcessFilter::UnderDir(&dir))?;
+    if !check_owned_dir(&dir)? {
         out!("There is no sandbox.");
         return Ok(());
     }
@@ -28,7 +28,7 @@ pub fn down() -> Result<(), Error> {
             dir.display()
         )));
     }
-    fs::remove_dir_all(&dir).map_err(|error| file("deleting", &dir, &error))?;
+    fs::remove_dir_all(&dir).map_err(|error| file_error("deleting", &dir, &error))?;
     out!("Removed the sandbox in {}.", dir.display());
     Ok(())
 }

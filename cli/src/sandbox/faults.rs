@@ -2,11 +2,11 @@
 
 use nix::sys::signal::Signal;
 
-use super::place::{Host, LINKS, Place};
-use super::processes::{Whose, find, program, signal, state};
-use super::story::{Ends, Follow};
-use super::up::called;
-use super::wires::{self, Cut};
+use super::layout::{Host, LINK_COUNT, Sandbox};
+use super::processes::{ProcessFilter, find_processes, process_state, program_name, signal_all};
+use super::recovery_observer::{ExpectedOutcome, RecoveryObserver};
+use super::relay::{self, LinkCut};
+use super::up::command_name;
 use super::{power, show};
 use crate::error::Error;
 
@@ -14,25 +14,25 @@ use crate::error::Error;
 ///
 /// # Errors
 /// When the host cannot be switched off.
-pub fn kill(place: &Place, host: Host) -> Result<(), Error> {
-    if power::is_off(place, host) {
+pub fn cut_power(sandbox: &Sandbox, host: Host) -> Result<(), Error> {
+    if power::is_off(sandbox, host) {
         return Err(Error::Refused(format!(
             "{} is already off; '{} power {} on' powers it on",
             host.name(),
-            called(),
+            command_name(),
             host.name()
         )));
     }
-    let ends = ends_of_loss(place, host);
-    let follow = Follow::begin(place);
+    let expected = expected_after_loss(sandbox, host);
+    let observer = RecoveryObserver::start(sandbox);
     out!("The power of {} is cut.", host.name());
-    power::off(place, host)?;
-    follow.until(&ends)?;
-    match ends {
-        Ends::Fenced(_) => say_it_rejoins(),
+    power::power_off(sandbox, host)?;
+    observer.wait_for(&expected)?;
+    match expected {
+        ExpectedOutcome::Fenced(_) => print_rejoin_notice(),
         _ => out!(
             "A witness, or a node that had not rejoined, is not fenced; '{} power {} on' powers it on.",
-            called(),
+            command_name(),
             host.name()
         ),
     }
@@ -40,40 +40,45 @@ pub fn kill(place: &Place, host: Host) -> Result<(), Error> {
 }
 
 /// The expected result of losing a host. Witnesses and hosts that have not rejoined are not fenced.
-fn ends_of_loss(place: &Place, host: Host) -> Ends {
-    if show::would_be_fenced(place, host) { Ends::Fenced(host) } else { Ends::Quiet }
+fn expected_after_loss(sandbox: &Sandbox, host: Host) -> ExpectedOutcome {
+    if show::would_be_fenced(sandbox, host) {
+        ExpectedOutcome::Fenced(host)
+    } else {
+        ExpectedOutcome::NoReaction
+    }
 }
 
-fn say_it_rejoins() {
-    out!("The host is powered on again now and rejoins; '{} status' shows it.", called());
+fn print_rejoin_notice() {
+    out!("The host is powered on again now and rejoins; '{} status' shows it.", command_name());
 }
 
 /// Stops all processes of a host, as when its kernel hangs.
 ///
 /// # Errors
 /// When there are none.
-pub fn freeze(place: &Place, host: Host) -> Result<(), Error> {
-    let ends = ends_of_loss(place, host);
-    let follow = Follow::begin(place);
+pub fn freeze(sandbox: &Sandbox, host: Host) -> Result<(), Error> {
+    let expected = expected_after_loss(sandbox, host);
+    let observer = RecoveryObserver::start(sandbox);
     out!("{} freezes: all its processes stop.", host.name());
     loop {
-        let all = find(Whose::Of(&place.host_dir(host)));
+        let all = find_processes(ProcessFilter::ExactDir(&sandbox.host_dir(host)));
         if all.is_empty() {
             return Err(Error::Refused(format!("{} is off", host.name())));
         }
-        let moving: Vec<_> = all.into_iter().filter(|pid| state(*pid) != Some('T')).collect();
-        if moving.is_empty() {
+        let running: Vec<_> =
+            all.into_iter().filter(|pid| process_state(*pid) != Some('T')).collect();
+        if running.is_empty() {
             break;
         }
-        signal(&moving, Signal::SIGSTOP);
+        signal_all(&running, Signal::SIGSTOP);
         std::thread::yield_now();
     }
-    follow.until(&ends)?;
-    match ends {
-        Ends::Fenced(_) => say_it_rejoins(),
+    observer.wait_for(&expected)?;
+    match expected {
+        ExpectedOutcome::Fenced(_) => print_rejoin_notice(),
         _ => out!(
             "A witness, or a node that had not rejoined, is not fenced; '{} thaw {}' resumes it.",
-            called(),
+            command_name(),
             host.name()
         ),
     }
@@ -84,8 +89,8 @@ pub fn freeze(place: &Place, host: Host) -> Result<(), Error> {
 ///
 /// # Errors
 /// None in practice.
-pub fn thaw(place: &Place, host: Host) -> Result<(), Error> {
-    signal(&find(Whose::Of(&place.host_dir(host))), Signal::SIGCONT);
+pub fn thaw(sandbox: &Sandbox, host: Host) -> Result<(), Error> {
+    signal_all(&find_processes(ProcessFilter::ExactDir(&sandbox.host_dir(host))), Signal::SIGCONT);
     out!("{} resumes, unless it was fenced meanwhile.", host.name());
     Ok(())
 }
@@ -94,33 +99,42 @@ pub fn thaw(place: &Place, host: Host) -> Result<(), Error> {
 ///
 /// # Errors
 /// When there is no such host or link.
-pub fn cut(place: &Place, what: &str, rest: &[&str]) -> Result<(), Error> {
-    let links = links(rest)?;
-    let follow = Follow::begin(place);
-    let all_links = links.len() == usize::from(LINKS);
-    if let Some((a, b)) = what.split_once('-') {
-        let (a, b) = (place.host(a)?, place.host(b)?);
-        let both =
-            [a, b].into_iter().all(|host| !host.is_remote() && show::would_be_fenced(place, host));
-        let pair: Vec<Cut> = links.iter().map(|link| wires::between(a, b, *link)).collect();
-        wires::set(place, true, &pair)?;
+pub fn cut_links(sandbox: &Sandbox, target: &str, rest: &[&str]) -> Result<(), Error> {
+    let links = parse_links(rest)?;
+    let observer = RecoveryObserver::start(sandbox);
+    let all_links = links.len() == usize::from(LINK_COUNT);
+    if let Some((a, b)) = target.split_once('-') {
+        let (a, b) = (sandbox.host(a)?, sandbox.host(b)?);
+        let both = [a, b]
+            .into_iter()
+            .all(|host| !host.is_remote() && show::would_be_fenced(sandbox, host));
+        let pair: Vec<LinkCut> = links.iter().map(|link| relay::cut_between(a, b, *link)).collect();
+        relay::set_cuts(sandbox, true, &pair)?;
         out!("{} and {} can no longer reach each other.", a.name(), b.name());
-        let ends = if all_links && both { Ends::FencedAny } else { Ends::Quiet };
-        return follow.until(&ends);
+        let expected = if all_links && both {
+            ExpectedOutcome::FencedAny
+        } else {
+            ExpectedOutcome::NoReaction
+        };
+        return observer.wait_for(&expected);
     }
-    let host = place.host(what)?;
-    let ends = ends_of_loss(place, host);
-    wires::set(place, true, &wires::all_of(host, &links))?;
+    let host = sandbox.host(target)?;
+    let expected = expected_after_loss(sandbox, host);
+    relay::set_cuts(sandbox, true, &relay::isolating_cuts(host, &links))?;
     if !all_links {
         out!("A cable of {} is pulled; it has another.", host.name());
-        return follow.until(&Ends::Quiet);
+        return observer.wait_for(&ExpectedOutcome::NoReaction);
     }
     out!(
         "The cables of {} are pulled. (Clients use another network, and still reach it.)",
         host.name()
     );
-    follow.until(&ends)?;
-    out!("'{} mend {}' reconnects the cables, so that the node can rejoin.", called(), host.name());
+    observer.wait_for(&expected)?;
+    out!(
+        "'{} mend {}' reconnects the cables, so that the node can rejoin.",
+        command_name(),
+        host.name()
+    );
     Ok(())
 }
 
@@ -128,18 +142,19 @@ pub fn cut(place: &Place, what: &str, rest: &[&str]) -> Result<(), Error> {
 ///
 /// # Errors
 /// When there is no such host.
-pub fn mend(place: &Place, words: &[&str]) -> Result<(), Error> {
-    let all: Vec<u8> = (0..LINKS).collect();
-    let hosts = match words {
-        [] => place.hosts().collect(),
-        [name] => vec![place.host(name)?],
+pub fn restore_links(sandbox: &Sandbox, args: &[&str]) -> Result<(), Error> {
+    let all: Vec<u8> = (0..LINK_COUNT).collect();
+    let hosts = match args {
+        [] => sandbox.hosts().collect(),
+        [name] => vec![sandbox.host(name)?],
         _ => return Err(Error::Usage("rota sandbox mend [HOST]".to_owned())),
     };
-    let cuts: Vec<Cut> = hosts.into_iter().flat_map(|host| wires::all_of(host, &all)).collect();
-    let left = wires::set(place, false, &cuts)?;
+    let cuts: Vec<LinkCut> =
+        hosts.into_iter().flat_map(|host| relay::isolating_cuts(host, &all)).collect();
+    let remaining = relay::set_cuts(sandbox, false, &cuts)?;
     out!(
         "{}",
-        if left.is_empty() {
+        if remaining.is_empty() {
             "All cables are connected."
         } else {
             "Other cables are still disconnected."
@@ -152,25 +167,25 @@ pub fn mend(place: &Place, words: &[&str]) -> Result<(), Error> {
 ///
 /// # Errors
 /// When it does not run.
-pub fn crash(place: &Place, host: Host) -> Result<(), Error> {
-    let daemons = daemons(place, host);
+pub fn crash_daemon(sandbox: &Sandbox, host: Host) -> Result<(), Error> {
+    let daemons = daemon_pids(sandbox, host);
     if daemons.is_empty() {
         return Err(Error::Refused(format!(
             "cannot simulate a crash: rotad is not running on host {}",
             host.name()
         )));
     }
-    let follow = Follow::begin(place);
+    let observer = RecoveryObserver::start(sandbox);
     out!("The daemon of {} is killed.", host.name());
-    signal(&daemons, Signal::SIGKILL);
-    follow.until(&Ends::Quiet)
+    signal_all(&daemons, Signal::SIGKILL);
+    observer.wait_for(&ExpectedOutcome::NoReaction)
 }
 
 /// The daemon, but neither its supervisor nor the keepers of its agents.
-fn daemons(place: &Place, host: Host) -> Vec<nix::unistd::Pid> {
-    find(Whose::Of(&place.host_dir(host)))
+fn daemon_pids(sandbox: &Sandbox, host: Host) -> Vec<nix::unistd::Pid> {
+    find_processes(ProcessFilter::ExactDir(&sandbox.host_dir(host)))
         .into_iter()
-        .filter(|pid| program(*pid).as_deref() == Some(host.daemon()))
+        .filter(|pid| program_name(*pid).as_deref() == Some(host.daemon_name()))
         .filter(|pid| {
             let line = std::fs::read(format!("/proc/{pid}/cmdline")).unwrap_or_default();
             let mut words = line.split(|byte| *byte == 0);
@@ -183,12 +198,12 @@ fn daemons(place: &Place, host: Host) -> Vec<nix::unistd::Pid> {
 ///
 /// # Errors
 /// When it does not run.
-pub fn fail(place: &Place, name: &str) -> Result<(), Error> {
-    let pid_file = |host| place.run_dir(host).join(format!("services/{name}.pid"));
-    let running = place.hosts().find_map(|host| {
+pub fn kill_service(sandbox: &Sandbox, name: &str) -> Result<(), Error> {
+    let pid_file = |host| sandbox.run_dir(host).join(format!("services/{name}.pid"));
+    let running = sandbox.hosts().find_map(|host| {
         let pid: i32 = std::fs::read_to_string(pid_file(host)).ok()?.trim().parse().ok()?;
         let pid = nix::unistd::Pid::from_raw(pid);
-        let alive = find(Whose::Of(&place.host_dir(host))).contains(&pid);
+        let alive = find_processes(ProcessFilter::ExactDir(&sandbox.host_dir(host))).contains(&pid);
         alive.then_some((host, pid))
     });
     let Some((host, pid)) = running else {
@@ -196,18 +211,22 @@ pub fn fail(place: &Place, name: &str) -> Result<(), Error> {
             "no sandbox service named '{name}' is running; the service names are 'address', 'web' and 'cache'"
         )));
     };
-    let follow = Follow::begin(place);
+    let observer = RecoveryObserver::start(sandbox);
     out!("The process of {name} on {} is killed.", host.name());
-    signal(&[pid], Signal::SIGKILL);
-    let serves_clients = name != "cache" && show::holder(place).is_none();
-    follow.until(if serves_clients { &Ends::Answers } else { &Ends::Quiet })
+    signal_all(&[pid], Signal::SIGKILL);
+    let serves_clients = name != "cache" && show::serving_host(sandbox).is_none();
+    observer.wait_for(if serves_clients {
+        &ExpectedOutcome::ServiceRecovers
+    } else {
+        &ExpectedOutcome::NoReaction
+    })
 }
 
-fn links(words: &[&str]) -> Result<Vec<u8>, Error> {
-    match words {
-        [] => Ok((0..LINKS).collect()),
+fn parse_links(args: &[&str]) -> Result<Vec<u8>, Error> {
+    match args {
+        [] => Ok((0..LINK_COUNT).collect()),
         [word] => match word.parse() {
-            Ok(link) if link < LINKS => Ok(vec![link]),
+            Ok(link) if link < LINK_COUNT => Ok(vec![link]),
             _ => Err(Error::Usage(format!("'{word}' is not a link; the links are 0 and 1"))),
         },
         _ => Err(Error::Usage("rota sandbox cut HOST [0|1]".to_owned())),

@@ -9,41 +9,45 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
-use super::place::own_program;
+use super::layout::current_executable;
 use crate::error::Error;
 
 /// How long a client may take to ask, or a service to answer.
-const PATIENCE: Duration = Duration::from_secs(2);
+const IO_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Runs `serve [--detach] PIDFILE web ADDRESS NAME | address ADDRESS TO`.
 ///
 /// # Errors
 /// When the address is taken.
-pub fn run(words: &[&str]) -> Result<(), Error> {
-    match words {
-        ["--detach", rest @ ..] => detach(rest),
+pub fn run(args: &[&str]) -> Result<(), Error> {
+    match args {
+        ["--detach", rest @ ..] => spawn_detached(rest),
         [pid_file, "web", address, name] => {
             let name = (*name).to_owned();
             let pid = std::process::id();
             let text = format!("{name} answers (process {pid})\n");
-            say(serve(Path::new(pid_file), address, move |stream| answer(stream, &text)))
+            report_error(serve(Path::new(pid_file), address, move |stream| {
+                write_http_response(stream, &text)
+            }))
         }
-        [pid_file, "address", address, to] => {
-            let to: SocketAddr = parse(to)?;
-            say(serve(Path::new(pid_file), address, move |stream| hand_on(stream, to)))
+        [pid_file, "address", address, backend] => {
+            let backend: SocketAddr = parse_address(backend)?;
+            report_error(serve(Path::new(pid_file), address, move |stream| {
+                proxy_connection(stream, backend)
+            }))
         }
         _ => Err(Error::Usage("rota sandbox serve [--detach] PIDFILE web|address …".to_owned())),
     }
 }
 
 /// Runs the service as a process of its own; returns when it listens.
-fn detach(words: &[&str]) -> Result<(), Error> {
+fn spawn_detached(args: &[&str]) -> Result<(), Error> {
     use std::os::unix::process::CommandExt;
     let failed =
         |error: std::io::Error| Error::File(format!("could not start the service: {error}"));
-    let mut child = Command::new(own_program()?)
+    let mut child = Command::new(current_executable()?)
         .args(["sandbox", "serve"])
-        .args(words)
+        .args(args)
         .process_group(0)
         .stdin(Stdio::null())
         .stdout(Stdio::piped())
@@ -63,42 +67,42 @@ fn detach(words: &[&str]) -> Result<(), Error> {
 }
 
 /// Prints an error to standard output, whose first line the parent reads.
-fn say(ended: Result<(), Error>) -> Result<(), Error> {
-    if let Err(error) = &ended {
+fn report_error(result: Result<(), Error>) -> Result<(), Error> {
+    if let Err(error) = &result {
         out!("{error}");
     }
-    ended
+    result
 }
 
 fn serve(
     pid_file: &Path,
     address: &str,
-    each: impl Fn(TcpStream) -> std::io::Result<()> + Clone + Send + 'static,
+    handler: impl Fn(TcpStream) -> std::io::Result<()> + Clone + Send + 'static,
 ) -> Result<(), Error> {
-    let odd = |error: std::io::Error| Error::File(format!("{address}: {error}"));
-    let listener = TcpListener::bind(parse(address)?).map_err(odd)?;
+    let io_error = |error: std::io::Error| Error::File(format!("{address}: {error}"));
+    let listener = TcpListener::bind(parse_address(address)?).map_err(io_error)?;
     if let Some(dir) = pid_file.parent() {
-        std::fs::create_dir_all(dir).map_err(odd)?;
+        std::fs::create_dir_all(dir).map_err(io_error)?;
     }
-    std::fs::write(pid_file, std::process::id().to_string()).map_err(odd)?;
+    std::fs::write(pid_file, std::process::id().to_string()).map_err(io_error)?;
     out!("ready");
     for stream in listener.incoming() {
-        let (Ok(stream), each) = (stream, each.clone()) else { continue };
+        let (Ok(stream), handler) = (stream, handler.clone()) else { continue };
         // Errors of a single connection are ignored.
-        std::thread::spawn(move || drop(each(stream)));
+        std::thread::spawn(move || drop(handler(stream)));
     }
     Ok(())
 }
 
-fn parse(address: &str) -> Result<SocketAddr, Error> {
+fn parse_address(address: &str) -> Result<SocketAddr, Error> {
     address.parse().map_err(|_| Error::Usage(format!("'{address}' is not an address with a port")))
 }
 
 /// Enough of HTTP for curl and browsers.
-fn answer(mut stream: TcpStream, text: &str) -> std::io::Result<()> {
-    stream.set_read_timeout(Some(PATIENCE))?;
-    let mut asked = [0; 4096];
-    let _whatever_it_was = stream.read(&mut asked)?;
+fn write_http_response(mut stream: TcpStream, text: &str) -> std::io::Result<()> {
+    stream.set_read_timeout(Some(IO_TIMEOUT))?;
+    let mut request = [0; 4096];
+    let _length = stream.read(&mut request)?;
     write!(
         stream,
         "HTTP/1.0 200 OK\r\nContent-Type: text/plain\r\nContent-Length: {}\r\n\r\n{text}",
@@ -106,10 +110,10 @@ fn answer(mut stream: TcpStream, text: &str) -> std::io::Result<()> {
     )
 }
 
-fn hand_on(client: TcpStream, to: SocketAddr) -> std::io::Result<()> {
-    let service = TcpStream::connect_timeout(&to, PATIENCE)?;
+fn proxy_connection(client: TcpStream, backend: SocketAddr) -> std::io::Result<()> {
+    let service = TcpStream::connect_timeout(&backend, IO_TIMEOUT)?;
     for stream in [&client, &service] {
-        stream.set_read_timeout(Some(PATIENCE))?;
+        stream.set_read_timeout(Some(IO_TIMEOUT))?;
     }
     let (mut from_client, mut to_service) = (client.try_clone()?, service.try_clone()?);
     std::thread::spawn(move || {
@@ -122,13 +126,13 @@ fn hand_on(client: TcpStream, to: SocketAddr) -> std::io::Result<()> {
 }
 
 /// Queries the service. The reply begins with its host's name.
-pub fn ask(address: SocketAddr, patience: Duration) -> Option<String> {
-    let mut stream = TcpStream::connect_timeout(&address, patience).ok()?;
-    stream.set_read_timeout(Some(patience)).ok()?;
+pub fn http_get(address: SocketAddr, timeout: Duration) -> Option<String> {
+    let mut stream = TcpStream::connect_timeout(&address, timeout).ok()?;
+    stream.set_read_timeout(Some(timeout)).ok()?;
     stream.write_all(b"GET / HTTP/1.0\r\n\r\n").ok()?;
-    let mut said = String::new();
-    stream.read_to_string(&mut said).ok()?;
-    let (_, body) = said.split_once("\r\n\r\n")?;
+    let mut response = String::new();
+    stream.read_to_string(&mut response).ok()?;
+    let (_, body) = response.split_once("\r\n\r\n")?;
     (!body.is_empty()).then(|| body.trim().to_owned())
 }
 
@@ -140,9 +144,9 @@ mod tests {
     fn virtual_ip_forwards_to_the_web_service() {
         let web = TcpListener::bind("127.0.0.1:0").unwrap();
         let address = TcpListener::bind("127.0.0.1:0").unwrap();
-        let (to, known) = (web.local_addr().unwrap(), address.local_addr().unwrap());
-        std::thread::spawn(move || answer(web.accept().unwrap().0, "n2 answers\n"));
-        std::thread::spawn(move || hand_on(address.accept().unwrap().0, to));
-        assert_eq!(ask(known, PATIENCE).unwrap(), "n2 answers");
+        let (backend, virtual_ip) = (web.local_addr().unwrap(), address.local_addr().unwrap());
+        std::thread::spawn(move || write_http_response(web.accept().unwrap().0, "n2 answers\n"));
+        std::thread::spawn(move || proxy_connection(address.accept().unwrap().0, backend));
+        assert_eq!(http_get(virtual_ip, IO_TIMEOUT).unwrap(), "n2 answers");
     }
 }

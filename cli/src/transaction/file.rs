@@ -13,7 +13,7 @@ use crate::host::{files, input};
 /// A CIB file that has been read.
 pub struct CibFile<'p> {
     path: &'p str,
-    stored: String,
+    original_xml: String,
     /// What the acting user may read of it.
     pub cib: Cib,
 }
@@ -21,10 +21,11 @@ pub struct CibFile<'p> {
 impl<'p> CibFile<'p> {
     /// Reads a file. `-` is standard input.
     pub fn open(path: &'p str) -> Result<Self, Error> {
-        let stored = input::xml(path).map_err(|error| Error::unreadable(path, &error))?;
-        let cib = xml::read(acl::readable(stored.clone())?.as_bytes())
-            .map_err(|error| Error::document(path, &error))?;
-        Ok(Self { path, stored, cib })
+        let original_xml =
+            input::read_xml(path).map_err(|error| Error::unreadable_file(path, &error))?;
+        let cib = xml::read(acl::filter_readable(original_xml.clone())?.as_bytes())
+            .map_err(|error| Error::invalid_document(path, &error))?;
+        Ok(Self { path, original_xml, cib })
     }
 
     /// Applies all changes or none. Without changes the file is not written.
@@ -44,17 +45,17 @@ impl<'p> CibFile<'p> {
         self.cib.header = header;
         let text = match crate::host::acting_user() {
             // Rewriting the whole document would touch elements that the user may not write.
-            Some(_) => acl::writable(
-                &self.stored,
-                crate::document::edited(
-                    &acl::readable(self.stored.clone())?,
+            Some(_) => acl::authorize_write(
+                &self.original_xml,
+                crate::document::serialize_preserving_layout(
+                    &acl::filter_readable(self.original_xml.clone())?,
                     &xml::write(&before),
                     &self.cib,
                 ),
             )?,
             None => xml::write(&self.cib),
         };
-        files::write_whole(Path::new(self.path), &text)
+        files::replace_atomically(Path::new(self.path), &text)
             .map_err(|error| Error::File(format!("{}: {error}", self.path)))
     }
 }

@@ -8,133 +8,142 @@ use rota_cib::{Cib, Config, Text};
 
 use crate::error::Error;
 
+pub use crate::compat::transaction_merge_aliases::*;
+
 /// Why a merge failed.
 #[derive(Debug)]
-pub enum Unmerged {
+pub enum MergeError {
     /// Both sides changed the items with these ids.
     Both(String),
     /// The edits do not apply to the current configuration.
     Refused(String),
 }
 
-impl From<Unmerged> for Error {
-    fn from(why: Unmerged) -> Self {
-        Self::Refused(match why {
-            Unmerged::Both(ids) => format!(
+impl From<MergeError> for Error {
+    fn from(reason: MergeError) -> Self {
+        Self::Refused(match reason {
+            MergeError::Both(ids) => format!(
                 "another client has changed the same objects: {ids}. Nothing was changed; read the configuration \
                  again and repeat your change"
             ),
-            Unmerged::Refused(why) => why,
+            MergeError::Refused(reason) => reason,
         })
     }
 }
 
-/// `current` with the changes that lead from `original` to `mine`.
+/// `current` with the changes that lead from `original` to `ours`.
 ///
 /// # Errors
 /// When both changed the same item in different ways.
-pub fn merge(original: &Config, mine: &Config, current: &Cib) -> Result<Config, Unmerged> {
+pub fn merge(original: &Config, ours: &Config, current: &Cib) -> Result<Config, MergeError> {
     if *original == current.config {
-        return Ok(mine.clone());
+        return Ok(ours.clone());
     }
-    let (mut original, mut mine) = (original.clone(), mine.clone());
+    let (mut original, mut ours) = (original.clone(), ours.clone());
     // Merge properties individually, because unrelated ones share a set.
-    let properties = sets(&original.properties, &mine.properties, &current.config.properties)?;
+    let properties =
+        merge_sets(&original.properties, &ours.properties, &current.config.properties)?;
     original.properties.clone_from(&current.config.properties);
-    mine.properties = properties;
-    let wanted = diff(&original, &mine);
-    let by_others = touched(&diff(&original, &current.config));
-    let by_me = touched(&wanted);
-    let both = by_me.iter().filter(|(key, to)| by_others.get(*key).is_some_and(|o| o != *to));
-    let both: Vec<&str> = both.map(|((_, id), _)| id.as_str()).collect();
-    if !both.is_empty() {
-        return Err(conflict(&both));
+    ours.properties = properties;
+    let our_edits = diff(&original, &ours);
+    let their_items = edited_items(&diff(&original, &current.config));
+    let our_items = edited_items(&our_edits);
+    let conflicts =
+        our_items.iter().filter(|(key, to)| their_items.get(*key).is_some_and(|o| o != *to));
+    let conflicts: Vec<&str> = conflicts.map(|((_, id), _)| id.as_str()).collect();
+    if !conflicts.is_empty() {
+        return Err(conflict(&conflicts));
     }
     let mut merged = current.clone();
-    let edits = wanted.into_iter().filter(|edit| !is_done(edit, &by_others)).collect();
+    let edits =
+        our_edits.into_iter().filter(|edit| !is_already_removed(edit, &their_items)).collect();
     // The cluster validates the result.
     let change = Configure { base: None, edits, force: true, author: Author::default() };
     apply(&mut merged, &Change::Configure(change), crate::host::clock::now())
-        .map_err(|refused| Unmerged::Refused(refused.to_string()))?;
+        .map_err(|refused| MergeError::Refused(refused.to_string()))?;
     Ok(merged.config)
 }
 
-fn conflict(ids: &[&str]) -> Unmerged {
-    Unmerged::Both(ids.join(", "))
+fn conflict(ids: &[&str]) -> MergeError {
+    MergeError::Both(ids.join(", "))
 }
 
 /// The new value of each edited item; `None` if it is removed.
-type Touched = BTreeMap<(String, Text), Option<Item>>;
+type EditedItems = BTreeMap<(String, Text), Option<Item>>;
 
-fn touched(edits: &[Edit]) -> Touched {
-    let mut touched = Touched::new();
+fn edited_items(edits: &[Edit]) -> EditedItems {
+    let mut items = EditedItems::new();
     for edit in edits {
         match edit {
             Edit::Put { item, .. } => {
                 let (list, id) = item.key();
-                touched.insert((format!("{list:?}"), id), Some((**item).clone()));
+                items.insert((format!("{list:?}"), id), Some((**item).clone()));
             }
             Edit::Remove { list, id } => {
-                touched.insert((format!("{list:?}"), id.clone()), None);
+                items.insert((format!("{list:?}"), id.clone()), None);
             }
             // Neither comes out of a comparison of documents whose ids are unique.
             Edit::SetProperties { set, .. } => {
-                touched.insert((String::new(), set.clone()), None);
+                items.insert((String::new(), set.clone()), None);
             }
             Edit::ReplaceAll(_) => {
-                touched.insert((String::new(), "the whole configuration".into()), None);
+                items.insert((String::new(), "the whole configuration".into()), None);
             }
         }
     }
-    touched
+    items
 }
 
 /// Whether others have removed already what this edit removes.
-fn is_done(edit: &Edit, by_others: &Touched) -> bool {
+fn is_already_removed(edit: &Edit, their_items: &EditedItems) -> bool {
     match edit {
-        Edit::Remove { list, id } => by_others.contains_key(&(format!("{list:?}"), id.clone())),
+        Edit::Remove { list, id } => their_items.contains_key(&(format!("{list:?}"), id.clone())),
         Edit::Put { .. } | Edit::SetProperties { .. } | Edit::ReplaceAll(_) => false,
     }
 }
 
 /// Merges property sets value by value.
-fn sets(original: &[NvSet], mine: &[NvSet], theirs: &[NvSet]) -> Result<Vec<NvSet>, Unmerged> {
-    if mine == original || mine == theirs {
+fn merge_sets(
+    original: &[NvSet],
+    ours: &[NvSet],
+    theirs: &[NvSet],
+) -> Result<Vec<NvSet>, MergeError> {
+    if ours == original || ours == theirs {
         return Ok(theirs.to_vec());
     }
     let find = |sets: &[NvSet], id: &Option<Text>| sets.iter().find(|s| s.id == *id).cloned();
     let mut merged: Vec<NvSet> = Vec::new();
     for set in theirs {
-        match (find(original, &set.id), find(mine, &set.id)) {
-            (Some(old), Some(mine)) => merged.push(pairs(&old, &mine, set)?),
+        match (find(original, &set.id), find(ours, &set.id)) {
+            (Some(old), Some(ours)) => merged.push(merge_pairs(&old, &ours, set)?),
             (Some(old), None) if old == *set => {}
             (Some(_), None) => return Err(conflict(&[set.id.as_deref().unwrap_or_default()])),
-            (None, Some(mine)) => merged.push(pairs(&NvSet::default(), &mine, set)?),
+            (None, Some(ours)) => merged.push(merge_pairs(&NvSet::default(), &ours, set)?),
             (None, None) => merged.push(set.clone()),
         }
     }
     let is_new = |set: &&NvSet| {
         find(theirs, &set.id).is_none() && find(original, &set.id).is_none_or(|old| old != **set)
     };
-    merged.extend(mine.iter().filter(is_new).cloned());
+    merged.extend(ours.iter().filter(is_new).cloned());
     Ok(merged)
 }
 
-fn pairs(original: &NvSet, mine: &NvSet, theirs: &NvSet) -> Result<NvSet, Unmerged> {
+fn merge_pairs(original: &NvSet, ours: &NvSet, theirs: &NvSet) -> Result<NvSet, MergeError> {
     let mut merged = theirs.clone();
-    let names = original.pairs.iter().chain(&mine.pairs).filter_map(|pair| pair.name.as_deref());
+    let names = original.pairs.iter().chain(&ours.pairs).filter_map(|pair| pair.name.as_deref());
     for name in names {
-        let (old, new, now) = (original.get(name), mine.get(name), theirs.get(name));
-        if old == new || new == now {
+        let (old, new, current) = (original.get(name), ours.get(name), theirs.get(name));
+        if old == new || new == current {
             continue;
         }
-        if now != old {
+        if current != old {
             return Err(conflict(&[name]));
         }
-        let wanted = mine.pairs.iter().find(|pair| pair.name.as_deref() == Some(name));
+        let our_pair = ours.pairs.iter().find(|pair| pair.name.as_deref() == Some(name));
         match merged.pairs.iter().position(|pair| pair.name.as_deref() == Some(name)) {
-            Some(at) => merged.pairs.splice(at..=at, wanted.cloned()).for_each(drop),
-            None => merged.pairs.extend(wanted.cloned()),
+            Some(at) => merged.pairs.splice(at..=at, our_pair.cloned()).for_each(drop),
+            None => merged.pairs.extend(our_pair.cloned()),
         }
     }
     Ok(merged)

@@ -1,63 +1,65 @@
 //! Commits the outcome of a command to the cluster or a file, and waits for its effects.
 
+mod attribute_fallback;
 mod file;
 pub mod merge;
 mod restart;
-mod retry;
-mod temporary;
-pub mod verdict;
+mod temporary_constraints;
+pub mod verify;
 mod wait;
 
 use std::process::ExitCode;
 use std::time::Duration;
 
+pub use crate::compat::transaction_aliases::*;
 pub use file::CibFile;
 use rota_cib::Cib;
-use rota_cib::change::{Author, Change, Configure, Edit, Place, diff};
-use rota_status::Restraint;
+use rota_cib::change::{Author, Change, Configure, Edit, InsertPosition, diff};
+use rota_status::SchedulerContext;
 
 use crate::agents::HostAgents;
-use crate::args::Words;
-use crate::client::{Client, Histories};
-use crate::edit::{Context, Needs, Outcome, Request, Wait};
+use crate::args::CommandArgs;
+use crate::client::{Client, OpHistory};
+use crate::edit::{CibScope, Context, EditRequest, Outcome, WaitTimeout};
 use crate::error::Error;
 use crate::error::UserError;
 use crate::host::clock::now;
 
 /// The maximum number of attempts when other clients change the configuration concurrently.
-pub const ATTEMPTS: usize = 20;
+pub const MAX_ATTEMPTS: usize = 20;
 
 /// The exit code of a question whose answer is no.
-const NO: u8 = 2;
+const EXIT_QUERY_FALSE: u8 = 2;
 
 /// Runs a command on the configuration: of the file, if one is named, or else of the cluster.
 ///
 /// # Errors
 /// When the command fails.
-pub fn run(request: &Request) -> Result<ExitCode, Error> {
-    let outcome = match &request.arguments.words().file() {
-        Some(file) => on_file(file, request)?,
-        None if request.needs() == Needs::NoCluster => {
+pub fn run(request: &EditRequest) -> Result<ExitCode, Error> {
+    let outcome = match &request.arguments.view().cib_file() {
+        Some(file) => run_on_file(file, request)?,
+        None if request.required_cib_scope() == CibScope::NoCluster => {
             let outcome = evaluate(request, &Cib::default(), None)?;
-            crate::output::say(&outcome.text);
+            crate::output::print_block(&outcome.text);
             outcome
         }
-        None => on_cluster(request)?,
+        None => run_on_cluster(request)?,
     };
-    Ok(if outcome.is_no { ExitCode::from(NO) } else { ExitCode::SUCCESS })
+    Ok(if outcome.is_no { ExitCode::from(EXIT_QUERY_FALSE) } else { ExitCode::SUCCESS })
 }
 
-fn on_cluster(request: &Request) -> Result<Outcome, Error> {
+fn run_on_cluster(request: &EditRequest) -> Result<Outcome, Error> {
     let mut client = Client::connect()?;
     // Most commands read no operation history, but `--wait` needs it to tell old failures from new ones.
-    let waits = request.arguments.words().has("--wait");
-    let whole = if waits { Some(client.cib()?) } else { None };
+    let has_wait = request.arguments.view().has_option("--wait");
+    let full_cib = if has_wait { Some(client.cib()?) } else { None };
     // An invalid duration is reported when the command is evaluated.
-    client.set_write_timeout(request.arguments.words().wait().unwrap_or_default());
+    client.set_write_timeout(request.arguments.view().wait_timeout().unwrap_or_default());
     let (outcome, before) = commit(&mut client, request)?;
 
-    let before = whole.filter(|_| request.needs() != Needs::Histories).unwrap_or(before);
-    finish(&mut client, &outcome, request, &before)?;
+    let before =
+        full_cib.filter(|_| request.required_cib_scope() != CibScope::Histories).unwrap_or(before);
+    report_and_wait(&mut client, &outcome, request, &before)?;
     Ok(outcome)
 }
 
@@ -65,21 +67,21 @@ fn on_cluster(request: &Request) -> Result<Outcome, Error> {
 ///
 /// # Errors
 /// When it is refused.
-pub fn commit(client: &mut Client, request: &Request) -> Result<(Outcome, Cib), Error> {
+pub fn commit(client: &mut Client, request: &EditRequest) -> Result<(Outcome, Cib), Error> {
     // The base version does not cover operation history, so this node must be current.
-    if request.is_change() && request.needs() == Needs::Histories {
+    if request.is_change() && request.required_cib_scope() == CibScope::Histories {
         client.catch_up()?;
     }
     // The stop phase of a deletion removes constraints, which the next attempt would not report.
     let mut earlier_messages = Vec::new();
-    for attempt in 1..=ATTEMPTS {
-        let (mut outcome, cib) = match on_excerpt(client, request)? {
-            Some(worked_out) => worked_out,
-            None => on_whole(client, request)?,
+    for attempt in 1..=MAX_ATTEMPTS {
+        let (mut outcome, cib) = match evaluate_on_excerpt(client, request)? {
+            Some(evaluated) => evaluated,
+            None => evaluate_on_full_cib(client, request)?,
         };
         outcome.messages.retain(|message| !earlier_messages.contains(message));
         outcome.messages.splice(..0, earlier_messages.iter().cloned());
-        if wait::stop_first(client, &request.line(), &outcome, &cib)? {
+        if wait::stop_before_delete(client, &request.command_line(), &outcome, &cib)? {
             earlier_messages = outcome.messages;
             continue;
         }
@@ -87,20 +89,20 @@ pub fn commit(client: &mut Client, request: &Request) -> Result<(Outcome, Cib), 
             // Committed after a timeout, temporary constraints would stay until they expire.
             client.set_write_timeout(None);
         }
-        let mut changes = outcome.changes_for(&cib, Author::default());
+        let mut changes = outcome.changes_to_commit(&cib, Author::default());
         // The first change is the one with a base version.
-        if let Some(wanted) = outcome.config.as_ref().filter(|_| attempt == ATTEMPTS)
-            && let Some(attributes) = retry::as_attributes(&cib, wanted)
+        if let Some(new_config) = outcome.config.as_ref().filter(|_| attempt == MAX_ATTEMPTS)
+            && let Some(attributes) = attribute_fallback::to_attribute_changes(&cib, new_config)
         {
             changes.splice(..1, attributes);
         }
         if changes.is_empty() && request.is_change() {
-            changes.push(nothing_since(&cib));
+            changes.push(version_check_change(&cib));
         }
-        match changes.into_iter().try_for_each(|change| client.step(change)).err() {
+        match changes.into_iter().try_for_each(|change| client.commit_step(change)).err() {
             None => return Ok((outcome, cib)),
             // Another client committed first.
-            Some(Error::Stale(_)) if attempt < ATTEMPTS => {}
+            Some(Error::Stale(_)) if attempt < MAX_ATTEMPTS => {}
             Some(error) => return Err(error),
         }
     }
@@ -109,125 +111,138 @@ pub fn commit(client: &mut Client, request: &Request) -> Result<(Outcome, Cib), 
 
 /// An empty change that is refused as stale if the configuration has changed. Only the leader can confirm a no-op,
 /// because this node may be lagging.
-pub fn nothing_since(cib: &Cib) -> Change {
+pub fn version_check_change(cib: &Cib) -> Change {
     Change::Configure(Configure { base: Some(cib.header.version), ..Configure::default() })
 }
 
-fn on_whole(client: &mut Client, request: &Request) -> Result<(Outcome, Cib), Error> {
-    let (cib, via) = match request.needs() {
-        Needs::Nothing | Needs::NoCluster => (Cib::default(), None),
-        Needs::Named | Needs::Configuration => {
-            client.cib_and_name(Histories::LeftOut).map(known)?
+fn evaluate_on_full_cib(
+    client: &mut Client,
+    request: &EditRequest,
+) -> Result<(Outcome, Cib), Error> {
+    let (cib, local_node) = match request.required_cib_scope() {
+        CibScope::Nothing | CibScope::NoCluster => (Cib::default(), None),
+        CibScope::Named | CibScope::Configuration => {
+            client.cib_and_local_node(OpHistory::Omit).map(with_local_node)?
         }
-        Needs::Histories => client.cib_and_name(Histories::Wanted).map(known)?,
+        CibScope::Histories => {
+            client.cib_and_local_node(OpHistory::Include).map(with_local_node)?
+        }
     };
-    let restraint = restraint(client, &cib)?;
-    Ok((evaluate(request, &cib, via.as_deref().zip(Some(&restraint)))?, cib))
+    let restraint = fetch_fencing_restrictions(client, &cib)?;
+    Ok((evaluate(request, &cib, local_node.as_deref().zip(Some(&restraint)))?, cib))
 }
 
 /// Evaluates a command on an excerpt. Returns `None` if it needs the whole CIB or fails, since the failure may be
 /// caused by the omitted parts.
-fn on_excerpt(client: &mut Client, request: &Request) -> Result<Option<(Outcome, Cib)>, Error> {
-    let Some(ids) = request.about() else { return Ok(None) };
-    let (cib, via) = client.cib_about(ids)?;
-    let outcome = evaluate(request, &cib, Some((&via, &Restraint::default()))).ok();
+fn evaluate_on_excerpt(
+    client: &mut Client,
+    request: &EditRequest,
+) -> Result<Option<(Outcome, Cib)>, Error> {
+    let Some(ids) = request.excerpt_resource_ids() else { return Ok(None) };
+    let (cib, local_node) = client.cib_excerpt(ids)?;
+    let outcome = evaluate(request, &cib, Some((&local_node, &SchedulerContext::default()))).ok();
     // Any edit but an in-place replacement could delete omitted items.
     let is_safe = |outcome: &Outcome| {
         let edits = outcome.config.iter().flat_map(|config| diff(&cib.config, config));
-        edits.into_iter().all(|edit| matches!(edit, Edit::Put { place: Place::Same, .. }))
+        edits.into_iter().all(|edit| matches!(edit, Edit::Put { place: InsertPosition::Same, .. }))
     };
     Ok(outcome.filter(is_safe).map(|outcome| (outcome, cib)))
 }
 
 /// The DC's restrictions on fencing. The extra request is made only after a failure or a node's departure.
-fn restraint(client: &mut Client, cib: &Cib) -> Result<Restraint, Error> {
+fn fetch_fencing_restrictions(client: &mut Client, cib: &Cib) -> Result<SchedulerContext, Error> {
     let histories = cib.status.nodes.iter().flat_map(|node| &node.history);
     let mut records = histories.flat_map(|history| &history.operations);
     let has_failed = records.any(|record| record.id.ends_with("_last_failure_0"));
     let nodes = || cib.status.nodes.iter();
     let has_left = nodes().any(|node| !node.history.is_empty())
         && nodes().any(|node| node.expected.as_deref() == Some("down"));
-    Ok(if has_failed || has_left { client.status()?.restraint } else { Restraint::default() })
+    Ok(if has_failed || has_left {
+        client.status()?.restraint
+    } else {
+        SchedulerContext::default()
+    })
 }
 
-fn known((cib, via): (Cib, String)) -> (Cib, Option<String>) {
-    (cib, Some(via))
+fn with_local_node((cib, local_node): (Cib, String)) -> (Cib, Option<String>) {
+    (cib, Some(local_node))
 }
 
-fn finish(
+fn report_and_wait(
     client: &mut Client,
     outcome: &Outcome,
-    request: &Request,
+    request: &EditRequest,
     before: &Cib,
 ) -> Result<(), Error> {
     for message in &outcome.messages {
         eprintln!("{message}");
     }
-    crate::output::say(&outcome.text);
+    crate::output::print_block(&outcome.text);
     if let Some(node) = &outcome.new_node {
-        let token = client.remote_token(node, crate::client::TOKEN_VALID)?;
+        let token = client.create_remote_token(node, crate::client::DEFAULT_TOKEN_LIFETIME)?;
         eprintln!("Run this on {node} (the token can be used once, and expires after a day):");
         out!("rota-remoted join {token}");
     }
-    let asked = timeout(outcome);
-    let (is_passing, is_deletion) =
+    let wait_limit = wait_timeout(outcome);
+    let (has_temporary, is_deletion) =
         (!outcome.remove_when_settled.is_empty(), !outcome.deleted.is_empty());
-    if asked.is_none() && !is_passing && !is_deletion {
+    if wait_limit.is_none() && !has_temporary && !is_deletion {
         return Ok(());
     }
-    let before = verdict::Before {
+    let before = verify::StateBeforeCommand {
         cib: before,
         fenced: client.status().ok().map(|report| report.fencing_history),
     };
-    let check = |client: &mut Client| verdict::check(client, &request.line(), &before);
+    let check =
+        |client: &mut Client| verify::verify_and_print(client, &request.command_line(), &before);
     let constraints = &outcome.remove_when_settled;
     match &outcome.restart {
-        Some(restart) => return restart.see_through(client, constraints, asked, &check),
-        None if is_passing => {
-            return wait::wait_and_remove(client, outcome, asked, &check);
+        Some(restart) => return restart.run_to_completion(client, constraints, wait_limit, &check),
+        None if has_temporary => {
+            return wait::complete_move(client, outcome, wait_limit, &check);
         }
         None if is_deletion => {
-            return wait::wait_until_gone(client, &outcome.deleted, asked, &check);
+            return wait::wait_until_stopped(client, &outcome.deleted, wait_limit, &check);
         }
         None => {}
     }
-    client.wait_idle(asked.unwrap_or_default())?;
+    client.wait_idle(wait_limit.unwrap_or_default())?;
     check(client)
 }
 
 /// The timeout of `--wait`, if given.
-pub fn timeout(outcome: &Outcome) -> Option<Duration> {
+pub fn wait_timeout(outcome: &Outcome) -> Option<Duration> {
     outcome.wait.map(|wait| match wait {
-        Wait::Forever => Words::LONGEST_WAIT,
-        Wait::Seconds(seconds) => Duration::from_secs(seconds),
+        WaitTimeout::Forever => CommandArgs::DEFAULT_WAIT_TIMEOUT,
+        WaitTimeout::Seconds(seconds) => Duration::from_secs(seconds),
     })
 }
 
 /// Waits for the cluster to settle if the command has `--wait`.
-pub fn wait_if_asked(client: &mut Client, words: &Words<'_>) -> Result<(), Error> {
-    words.wait()?.map_or(Ok(()), |timeout| client.wait_idle(timeout))
+pub fn wait_if_requested(client: &mut Client, args: &CommandArgs<'_>) -> Result<(), Error> {
+    args.wait_timeout()?.map_or(Ok(()), |timeout| client.wait_idle(timeout))
 }
 
-fn on_file(path: &str, request: &Request) -> Result<Outcome, Error> {
+fn run_on_file(path: &str, request: &EditRequest) -> Result<Outcome, Error> {
     let file = CibFile::open(path)?;
     let outcome = evaluate(request, &file.cib, None)?;
     if !outcome.remove_when_settled.is_empty() {
         // Nothing moves in a file, and the constraints would stay.
-        return Err(UserError::OnlyLive(request.line().join(" ")).into());
+        return Err(UserError::OnlyLive(request.command_line().join(" ")).into());
     }
-    let changes = outcome.changes_for(&file.cib, Author::default());
+    let changes = outcome.changes_to_commit(&file.cib, Author::default());
     file.commit(&changes)?;
     for message in &outcome.messages {
         eprintln!("{message}");
     }
-    crate::output::say(&outcome.text);
+    crate::output::print_block(&outcome.text);
     Ok(outcome)
 }
 
 fn evaluate(
-    request: &Request,
+    request: &EditRequest,
     cib: &Cib,
-    live: Option<(&str, &Restraint)>,
+    live: Option<(&str, &SchedulerContext)>,
 ) -> Result<Outcome, Error> {
     let (local_node, restraint) = live.unzip();
     let agents = HostAgents::default();

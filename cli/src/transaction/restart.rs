@@ -9,28 +9,30 @@ use rota_status::{NodeCondition, ResourceReport, StatusReport};
 use crate::client::Client;
 use crate::edit::Restart;
 use crate::error::Error;
-use crate::transaction::temporary::Temporary;
-use crate::transaction::wait::{self, PATIENCE, look_until};
+use crate::transaction::temporary_constraints::TemporaryConstraints;
+use crate::transaction::wait::{self, DEFAULT_WAIT_TIMEOUT, poll_status_until};
 
 impl Restart {
-    /// Waits for the stop and the start, then runs `check`. `asked` limits the total time; with it, dependent resources
+    /// Waits for the stop and the start, then runs `check`. `wait_limit` limits the total time; with it, dependent resources
     /// are awaited too.
     ///
     /// # Errors
-    /// As [`Restart::stop`], [`Restart::start`] and `check`.
-    pub fn see_through(
+    /// As [`Restart::wait_for_stop`], [`Restart::wait_for_start`] and `check`.
+    pub fn run_to_completion(
         &self,
         client: &mut Client,
         constraints: &[String],
-        asked: Option<Duration>,
+        wait_limit: Option<Duration>,
         check: &dyn Fn(&mut Client) -> Result<(), Error>,
     ) -> Result<(), Error> {
-        let begun = Instant::now();
-        self.stop(client, constraints, asked.unwrap_or(PATIENCE))?;
-        let left = asked.map_or(PATIENCE, |asked| asked.saturating_sub(begun.elapsed()));
-        self.start(client, left)?;
-        if let Some(asked) = asked {
-            client.wait_idle(asked.saturating_sub(begun.elapsed()))?;
+        let started_at = Instant::now();
+        self.wait_for_stop(client, constraints, wait_limit.unwrap_or(DEFAULT_WAIT_TIMEOUT))?;
+        let remaining = wait_limit.map_or(DEFAULT_WAIT_TIMEOUT, |wait_limit| {
+            wait_limit.saturating_sub(started_at.elapsed())
+        });
+        self.wait_for_start(client, remaining)?;
+        if let Some(wait_limit) = wait_limit {
+            client.wait_idle(wait_limit.saturating_sub(started_at.elapsed()))?;
         }
         check(client)
     }
@@ -39,28 +41,28 @@ impl Restart {
     ///
     /// # Errors
     /// When the stop fails, times out or is interrupted. The constraints are still removed.
-    pub fn stop(
+    pub fn wait_for_stop(
         &self,
         client: &mut Client,
         constraints: &[String],
-        patience: Duration,
+        timeout: Duration,
     ) -> Result<(), Error> {
-        let ends = wait::ends(patience);
-        let mut put = Temporary::find(client, constraints)?;
-        let ended = look_until(client, &ends, &mut |client, report| {
-            put.keep(client);
-            !self.is_there(report)
+        let waiter = wait::spawn_interruptible_waiter(timeout);
+        let mut temporary = TemporaryConstraints::load(client, constraints)?;
+        let result = poll_status_until(client, &waiter, &mut |client, report| {
+            temporary.renew_if_due(client);
+            !self.is_still_active(report)
         });
         let report = client.status();
-        put.remove(client)?;
-        ended.map_err(|error| {
+        temporary.finish_and_remove(client)?;
+        result.map_err(|error| {
             Error::TimedOut(format!(
                 "{error}. The restart is cancelled: resource instances that are already stopping \
                  will be started again, and the others keep running. To allow more time, retry \
                  with --wait=SECONDS"
             ))
         })?;
-        if !self.is_there(&report?) {
+        if !self.is_still_active(&report?) {
             return Ok(());
         }
         let id = &self.resource;
@@ -72,44 +74,55 @@ impl Restart {
     /// Waits until as many instances run as before, or the cluster is idle.
     ///
     /// # Errors
-    /// When an action on the resource is still pending after `patience`.
-    pub fn start(&self, client: &mut Client, patience: Duration) -> Result<(), Error> {
-        let ended =
-            look_until(client, &wait::rests(patience), &mut |_, report| self.is_back(report));
+    /// When an action on the resource is still pending after `timeout`.
+    pub fn wait_for_start(&self, client: &mut Client, timeout: Duration) -> Result<(), Error> {
+        let result =
+            poll_status_until(client, &wait::spawn_idle_waiter(timeout), &mut |_, report| {
+                self.is_restarted(report)
+            });
         let report = client.status()?;
-        let is_busy =
-            |one: &ResourceReport| one.doing.is_some() && self.is_about(&one.id, &one.parents);
+        let is_busy = |instance: &ResourceReport| {
+            instance.doing.is_some() && self.includes_instance(&instance.id, &instance.parents)
+        };
         // The cluster may be busy with something else.
-        if report.resources.iter().any(is_busy) { ended } else { Ok(()) }
+        if report.resources.iter().any(is_busy) { result } else { Ok(()) }
     }
 
     /// The active instances with their nodes. Those on a lost node are recovered, not restarted.
-    fn active<'r>(&self, report: &'r StatusReport) -> Vec<(&'r ResourceReport, &'r NodeName)> {
+    fn active_instances<'r>(
+        &self,
+        report: &'r StatusReport,
+    ) -> Vec<(&'r ResourceReport, &'r NodeName)> {
         let is_lost = |name: &NodeName| {
-            let node = report.each_node().find(|node| node.name == *name);
+            let node = report.all_nodes().find(|node| node.name == *name);
             node.is_some_and(|node| {
                 matches!(node.state, NodeCondition::Unclean | NodeCondition::Offline)
             })
         };
-        let ours = report.resources.iter().filter(|one| self.is_about(&one.id, &one.parents));
-        let places = ours.flat_map(|one| one.nodes.iter().map(move |node| (one, node)));
-        places.filter(|(_, node)| !is_lost(node)).collect()
+        let instances = report
+            .resources
+            .iter()
+            .filter(|instance| self.includes_instance(&instance.id, &instance.parents));
+        let locations =
+            instances.flat_map(|instance| instance.nodes.iter().map(move |node| (instance, node)));
+        locations.filter(|(_, node)| !is_lost(node)).collect()
     }
 
     /// Whether an instance that must stop is still active.
-    fn is_there(&self, report: &StatusReport) -> bool {
-        let is_meant = |name: &NodeName| self.node.as_ref().is_none_or(|node| name.0 == *node);
-        self.active(report).into_iter().any(|(_, node)| is_meant(node))
+    fn is_still_active(&self, report: &StatusReport) -> bool {
+        let is_selected = |name: &NodeName| self.node.as_ref().is_none_or(|node| name.0 == *node);
+        self.active_instances(report).into_iter().any(|(_, node)| is_selected(node))
     }
 
     /// Whether as many instances are active and promoted as before.
-    fn is_back(&self, report: &StatusReport) -> bool {
-        let active = self.active(report);
-        let is_promoted = |one: &ResourceReport| Role::parse(&one.role) == Some(Role::Promoted);
-        let promoted = active.iter().filter(|(one, _)| is_promoted(one)).count();
-        let is_up = |one: &ResourceReport| one.doing.is_none() && !one.failed;
+    fn is_restarted(&self, report: &StatusReport) -> bool {
+        let active = self.active_instances(report);
+        let is_promoted =
+            |instance: &ResourceReport| Role::parse(&instance.role) == Some(Role::Promoted);
+        let promoted = active.iter().filter(|(instance, _)| is_promoted(instance)).count();
+        let is_up = |instance: &ResourceReport| instance.doing.is_none() && !instance.failed;
         active.len() >= self.places
             && promoted >= self.promoted
-            && active.iter().all(|(one, _)| is_up(one))
+            && active.iter().all(|(instance, _)| is_up(instance))
     }
 }

@@ -1,15 +1,15 @@
 //! `rota monitor`: a live terminal view. It shows the same state as `rota status`, and its keys run ordinary `rota`
 //! commands.
 //!
-//! [`screen`] holds the state, [`page`] renders it, and [`feed`] supplies events. This module drives the terminal.
+//! [`screen`] holds the state, [`render_screen`] renders it, and [`event_sources`] supplies events. This module drives the terminal.
 
-mod feed;
-mod look;
-mod page;
+mod event_sources;
+mod key_bindings;
+mod render;
 mod screen;
 #[cfg(test)]
 mod tests;
-mod verbs;
+mod theme;
 
 use std::io::IsTerminal;
 use std::sync::mpsc::{RecvTimeoutError, channel};
@@ -20,9 +20,9 @@ use ratatui::text::Text;
 
 use crate::args::Command;
 use crate::error::Error;
-use look::Look;
-use page::{Size, page};
+use render::{Size, render_screen};
 use screen::{Effect, Event, Screen};
+use theme::Theme;
 
 /// The commands of this module.
 pub const COMMANDS: &[Command] =
@@ -31,7 +31,7 @@ pub const COMMANDS: &[Command] =
     })];
 
 /// The redraw interval without events, which keeps the displayed age current.
-const TICK: Duration = Duration::from_secs(1);
+const REDRAW_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Shows the cluster until the user quits.
 ///
@@ -45,42 +45,45 @@ pub fn run() -> Result<(), Error> {
     }
     // This also installs a panic hook that restores the terminal.
     let terminal = ratatui::try_init();
-    let begun = terminal.map(|terminal| {
+    let result = terminal.map(|terminal| {
         // It fails only when the terminal is gone, so the error cannot be shown.
-        drop(show(terminal));
+        drop(run_event_loop(terminal));
     });
     drop(ratatui::try_restore());
-    begun.map_err(|error| Error::File(format!("the terminal cannot be used: {error}")))
+    result.map_err(|error| Error::File(format!("the terminal cannot be used: {error}")))
 }
 
-fn show(mut terminal: DefaultTerminal) -> std::io::Result<()> {
-    let (into, events) = channel();
-    feed::begin(&into);
-    let (mut screen, look) = (Screen::new(), Look::wanted());
-    let mut seen = Instant::now();
-    let mut todo = Vec::new();
+fn run_event_loop(mut terminal: DefaultTerminal) -> std::io::Result<()> {
+    let (sender, events) = channel();
+    event_sources::spawn_event_sources(&sender);
+    let (mut screen, theme) = (Screen::new(), Theme::from_env());
+    let mut last_status_at = Instant::now();
+    let mut effects = Vec::new();
     loop {
         terminal.draw(|frame| {
             let area = frame.area();
             let size = Size { width: area.width.into(), height: area.height.into() };
-            frame.render_widget(Text::from(page(&screen, size, seen.elapsed(), look)), area);
+            frame.render_widget(
+                Text::from(render_screen(&screen, size, last_status_at.elapsed(), theme)),
+                area,
+            );
         })?;
-        let first = match events.recv_timeout(TICK) {
+        let first = match events.recv_timeout(REDRAW_INTERVAL) {
             Ok(event) => event,
             Err(RecvTimeoutError::Timeout) => Event::Redraw,
-            Err(RecvTimeoutError::Disconnected) => Event::Ended,
+            Err(RecvTimeoutError::Disconnected) => Event::Terminated,
         };
         // Handle all queued events before redrawing.
         for event in [first].into_iter().chain(events.try_iter()) {
-            if matches!(event, Event::Seen(_)) {
-                seen = Instant::now();
+            if matches!(event, Event::StatusUpdated(_)) {
+                last_status_at = Instant::now();
             }
-            screen.step(event, &mut todo);
+            screen.handle_event(event, &mut effects);
         }
-        for effect in todo.drain(..) {
+        for effect in effects.drain(..) {
             match effect {
-                Effect::Run(words) => feed::run(words, &into),
-                Effect::Leave => return Ok(()),
+                Effect::RunCommand(args) => event_sources::spawn_command(args, &sender),
+                Effect::Quit => return Ok(()),
             }
         }
     }

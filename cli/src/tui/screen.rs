@@ -6,52 +6,52 @@ use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use rota_ids::Text;
 use rota_status::{Conditions, NodeCondition, NodeReport, ResourceReport, StatusReport};
 
-use super::verbs::{self, Verb};
+use super::key_bindings::{self, KeyBinding};
 use crate::commands::status;
 
 /// How many events are kept: more than any terminal is high.
 const EVENTS_MAX: usize = 200;
 
 /// The rows moved by PgUp and PgDn.
-const PAGE: usize = 15;
+const PAGE_ROWS: usize = 15;
 
 /// An input event.
 pub enum Event {
     /// A key was pressed.
     Key(KeyEvent),
     /// The state of the cluster.
-    Seen(Box<(StatusReport, Conditions)>),
+    StatusUpdated(Box<(StatusReport, Conditions)>),
     /// The status is unavailable, for this reason.
-    Silent(String),
+    StatusUnavailable(String),
     /// A new history line.
-    Happened(String),
+    HistoryLine(String),
     /// `rota WORDS…` has ended.
-    Answered {
+    CommandFinished {
         /// What was run.
-        words: Vec<String>,
+        args: Vec<String>,
         /// Its output.
-        text: String,
+        output: String,
         /// Whether its exit code was 0.
-        is_good: bool,
+        succeeded: bool,
     },
     /// The terminal has another size, or time went by.
     Redraw,
     /// The terminal closed, or the program was told to exit.
-    Ended,
+    Terminated,
 }
 
 /// An action for the caller to perform.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Effect {
     /// Run `rota WORDS…` and report its output.
-    Run(Vec<String>),
+    RunCommand(Vec<String>),
     /// Quit.
-    Leave,
+    Quit,
 }
 
 /// A list that can have the focus.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum List {
+pub enum Pane {
     /// The nodes.
     Nodes,
     /// The resources.
@@ -60,9 +60,9 @@ pub enum List {
 
 /// The overlay in front of the lists.
 #[derive(Debug, PartialEq, Eq)]
-pub enum Front {
+pub enum Overlay {
     /// Nothing.
-    Lists,
+    None,
     /// The filter is being typed.
     Filter,
     /// The keys are explained.
@@ -70,23 +70,23 @@ pub enum Front {
     /// A command, which is previewed and then run after confirmation.
     Command {
         /// What `rota` is given, without `--dry-run`.
-        words: Vec<String>,
+        args: Vec<String>,
         /// Its progress.
-        stage: Stage,
+        stage: CommandStage,
         /// How many lines of its text are above the screen.
-        above: usize,
+        scroll_offset: usize,
     },
 }
 
 /// The progress of a command.
 #[derive(Debug, PartialEq, Eq)]
-pub enum Stage {
+pub enum CommandStage {
     /// The dry run is in progress.
-    Planning,
+    Previewing,
     /// The preview, awaiting confirmation.
-    Planned(String),
+    AwaitingConfirmation(String),
     /// The command is running.
-    Doing,
+    Running,
     /// The command's output.
     Done(String),
 }
@@ -98,19 +98,19 @@ pub struct Screen {
     /// The facts behind the report's messages.
     pub conditions: Conditions,
     /// Why the status could not be refreshed.
-    pub silence: Option<String>,
+    pub status_error: Option<String>,
     /// Recent events, newest last.
     pub events: VecDeque<String>,
     /// The list that has the focus.
-    pub list: List,
+    pub focused_pane: Pane,
     /// The current overlay.
-    pub front: Front,
+    pub overlay: Overlay,
     /// The text that a resource's line must contain.
     pub filter: String,
     /// Whether only what needs attention is shown.
-    pub is_only_trouble: bool,
+    pub problems_only: bool,
     /// The selected node and resource.
-    chosen: [Option<Text>; 2],
+    selected_ids: [Option<Text>; 2],
 }
 
 impl Screen {
@@ -119,140 +119,163 @@ impl Screen {
         Self {
             report: None,
             conditions: Conditions::default(),
-            silence: None,
+            status_error: None,
             events: VecDeque::new(),
-            list: List::Resources,
-            front: Front::Lists,
+            focused_pane: Pane::Resources,
+            overlay: Overlay::None,
             filter: String::new(),
-            is_only_trouble: false,
-            chosen: [None, None],
+            problems_only: false,
+            selected_ids: [None, None],
         }
     }
 
-    /// Handles one event, and appends its effects to `todo`.
-    pub fn step(&mut self, event: Event, todo: &mut Vec<Effect>) {
+    /// Handles one event, and appends its effects to `effects`.
+    pub fn handle_event(&mut self, event: Event, effects: &mut Vec<Effect>) {
         match event {
-            Event::Key(key) => self.press(key, todo),
-            Event::Seen(status) => {
+            Event::Key(key) => self.handle_key(key, effects),
+            Event::StatusUpdated(status) => {
                 let (report, conditions) = *status;
                 (self.report, self.conditions) = (Some(report), conditions);
-                self.silence = None;
+                self.status_error = None;
             }
-            Event::Silent(why) => self.silence = Some(why),
-            Event::Happened(line) => {
+            Event::StatusUnavailable(reason) => self.status_error = Some(reason),
+            Event::HistoryLine(line) => {
                 self.events.push_back(line);
                 let too_many = self.events.len().saturating_sub(EVENTS_MAX);
                 self.events.drain(..too_many);
             }
-            Event::Answered { words, text, is_good } => self.answered(&words, text, is_good),
+            Event::CommandFinished { args, output, succeeded } => {
+                self.on_command_finished(&args, output, succeeded)
+            }
             Event::Redraw => {}
-            Event::Ended => todo.push(Effect::Leave),
+            Event::Terminated => effects.push(Effect::Quit),
         }
     }
 
     /// The nodes that are shown: unclean ones first, then other non-members.
-    pub fn nodes(&self) -> Vec<&NodeReport> {
-        let mut nodes: Vec<_> = self.report.iter().flat_map(StatusReport::each_node).collect();
+    pub fn visible_nodes(&self) -> Vec<&NodeReport> {
+        let mut nodes: Vec<_> = self.report.iter().flat_map(StatusReport::all_nodes).collect();
         nodes.sort_by_key(|node| (node.state != NodeCondition::Unclean, node.state.is_member()));
         nodes
     }
 
     /// The resources that are shown: services that need attention first, healthy fence devices last.
-    pub fn resources(&self) -> Vec<&ResourceReport> {
+    pub fn visible_resources(&self) -> Vec<&ResourceReport> {
         let Some(report) = &self.report else { return Vec::new() };
         let filter = self.filter.to_lowercase();
         let absent = report.absent_nodes();
-        let fits = |one: &&ResourceReport| {
-            let line = || format!("{} {}", name_of(one), status::of_resource(one, &absent));
-            (!self.is_only_trouble || one.health(&absent).needs_attention())
+        let is_visible = |resource: &&ResourceReport| {
+            let line = || {
+                format!(
+                    "{} {}",
+                    qualified_name(resource),
+                    status::describe_resource(resource, &absent)
+                )
+            };
+            (!self.problems_only || resource.health(&absent).needs_attention())
                 && (filter.is_empty() || line().to_lowercase().contains(&filter))
         };
-        let mut resources: Vec<_> = report.resources.iter().filter(fits).collect();
-        resources.sort_by_cached_key(|one| {
-            (!one.health(&absent).needs_attention(), one.agent.starts_with("stonith:"))
+        let mut resources: Vec<_> = report.resources.iter().filter(is_visible).collect();
+        resources.sort_by_cached_key(|resource| {
+            (!resource.health(&absent).needs_attention(), resource.agent.starts_with("stonith:"))
         });
         resources
     }
 
     /// The index of a list's selection, or 0 if it is not shown.
-    pub fn place(&self, list: List) -> usize {
-        let chosen = self.chosen[list as usize].as_ref();
-        let ids = self.ids(list);
-        chosen.and_then(|chosen| ids.iter().position(|id| id == chosen)).unwrap_or(0)
+    pub fn selected_index(&self, pane: Pane) -> usize {
+        let selected = self.selected_ids[pane as usize].as_ref();
+        let ids = self.visible_ids(pane);
+        selected.and_then(|selected| ids.iter().position(|id| id == selected)).unwrap_or(0)
     }
 
-    fn ids(&self, list: List) -> Vec<Text> {
-        match list {
-            List::Nodes => self.nodes().iter().map(|node| node.name.as_str().into()).collect(),
-            List::Resources => self.resources().iter().map(|one| one.id.clone()).collect(),
+    fn visible_ids(&self, pane: Pane) -> Vec<Text> {
+        match pane {
+            Pane::Nodes => {
+                self.visible_nodes().iter().map(|node| node.name.as_str().into()).collect()
+            }
+            Pane::Resources => {
+                self.visible_resources().iter().map(|resource| resource.id.clone()).collect()
+            }
         }
     }
 
-    fn choose(&mut self, place: impl FnOnce(usize, usize) -> usize) {
-        let ids = self.ids(self.list);
+    fn move_selection(&mut self, index: impl FnOnce(usize, usize) -> usize) {
+        let ids = self.visible_ids(self.focused_pane);
         let last = ids.len().saturating_sub(1);
-        let place = place(self.place(self.list), last).min(last);
-        self.chosen[self.list as usize] = ids.into_iter().nth(place);
+        let index = index(self.selected_index(self.focused_pane), last).min(last);
+        self.selected_ids[self.focused_pane as usize] = ids.into_iter().nth(index);
     }
 
-    fn press(&mut self, key: KeyEvent, todo: &mut Vec<Effect>) {
+    fn handle_key(&mut self, key: KeyEvent, effects: &mut Vec<Effect>) {
         if key.code == KeyCode::Char('c') && key.modifiers.contains(KeyModifiers::CONTROL) {
-            return todo.push(Effect::Leave);
+            return effects.push(Effect::Quit);
         }
-        match &mut self.front {
-            Front::Lists => self.press_in_lists(key.code, todo),
-            Front::Filter => self.press_in_filter(key.code),
-            Front::Help => self.front = Front::Lists,
-            Front::Command { words, stage, above } => match key.code {
-                KeyCode::Down | KeyCode::Char('j') => *above += 1,
-                KeyCode::Up | KeyCode::Char('k') => *above = above.saturating_sub(1),
-                KeyCode::Enter | KeyCode::Char('y') if matches!(stage, Stage::Planned(_)) => {
-                    todo.push(Effect::Run(words.clone()));
-                    (*stage, *above) = (Stage::Doing, 0);
+        match &mut self.overlay {
+            Overlay::None => self.handle_list_key(key.code, effects),
+            Overlay::Filter => self.handle_filter_key(key.code),
+            Overlay::Help => self.overlay = Overlay::None,
+            Overlay::Command { args, stage, scroll_offset } => match key.code {
+                KeyCode::Down | KeyCode::Char('j') => *scroll_offset += 1,
+                KeyCode::Up | KeyCode::Char('k') => {
+                    *scroll_offset = scroll_offset.saturating_sub(1)
+                }
+                KeyCode::Enter | KeyCode::Char('y')
+                    if matches!(stage, CommandStage::AwaitingConfirmation(_)) =>
+                {
+                    effects.push(Effect::RunCommand(args.clone()));
+                    (*stage, *scroll_offset) = (CommandStage::Running, 0);
                 }
                 // A running command continues, and its result appears among the events.
-                KeyCode::Esc | KeyCode::Char('q' | 'n') => self.front = Front::Lists,
-                KeyCode::Enter if matches!(stage, Stage::Done(_)) => self.front = Front::Lists,
+                KeyCode::Esc | KeyCode::Char('q' | 'n') => self.overlay = Overlay::None,
+                KeyCode::Enter if matches!(stage, CommandStage::Done(_)) => {
+                    self.overlay = Overlay::None
+                }
                 _ => {}
             },
         }
     }
 
-    fn press_in_filter(&mut self, key: KeyCode) {
+    fn handle_filter_key(&mut self, key: KeyCode) {
         match key {
             KeyCode::Char(letter) => self.filter.push(letter),
             KeyCode::Backspace => drop(self.filter.pop()),
-            KeyCode::Enter => self.front = Front::Lists,
+            KeyCode::Enter => self.overlay = Overlay::None,
             KeyCode::Esc => {
                 self.filter.clear();
-                self.front = Front::Lists;
+                self.overlay = Overlay::None;
             }
             _ => {}
         }
     }
 
-    fn press_in_lists(&mut self, key: KeyCode, todo: &mut Vec<Effect>) {
+    fn handle_list_key(&mut self, key: KeyCode, effects: &mut Vec<Effect>) {
         match key {
-            KeyCode::Char('q') => todo.push(Effect::Leave),
+            KeyCode::Char('q') => effects.push(Effect::Quit),
             KeyCode::Esc => {
                 self.filter.clear();
-                self.is_only_trouble = false;
+                self.problems_only = false;
             }
-            KeyCode::Char('?' | 'h') => self.front = Front::Help,
-            KeyCode::Char('/') => (self.front, self.list) = (Front::Filter, List::Resources),
-            KeyCode::Char('f') => self.is_only_trouble = !self.is_only_trouble,
+            KeyCode::Char('?' | 'h') => self.overlay = Overlay::Help,
+            KeyCode::Char('/') => {
+                (self.overlay, self.focused_pane) = (Overlay::Filter, Pane::Resources)
+            }
+            KeyCode::Char('f') => self.problems_only = !self.problems_only,
             KeyCode::Tab | KeyCode::BackTab => {
-                self.list = if self.list == List::Nodes { List::Resources } else { List::Nodes };
+                self.focused_pane =
+                    if self.focused_pane == Pane::Nodes { Pane::Resources } else { Pane::Nodes };
             }
-            KeyCode::Down | KeyCode::Char('j') => self.choose(|at, _| at + 1),
-            KeyCode::Up | KeyCode::Char('k') => self.choose(|at, _| at.saturating_sub(1)),
-            KeyCode::PageDown | KeyCode::Char(' ') => self.choose(|at, _| at + PAGE),
-            KeyCode::PageUp => self.choose(|at, _| at.saturating_sub(PAGE)),
-            KeyCode::Home => self.choose(|_, _| 0),
-            KeyCode::End => self.choose(|_, last| last),
+            KeyCode::Down | KeyCode::Char('j') => self.move_selection(|at, _| at + 1),
+            KeyCode::Up | KeyCode::Char('k') => self.move_selection(|at, _| at.saturating_sub(1)),
+            KeyCode::PageDown | KeyCode::Char(' ') => self.move_selection(|at, _| at + PAGE_ROWS),
+            KeyCode::PageUp => self.move_selection(|at, _| at.saturating_sub(PAGE_ROWS)),
+            KeyCode::Home => self.move_selection(|_, _| 0),
+            KeyCode::End => self.move_selection(|_, last| last),
             KeyCode::Char(letter) => {
-                if let Some(verb) = verbs::of(self.list).find(|verb| verb.key == letter) {
-                    self.ask(verb, todo);
+                if let Some(binding) = key_bindings::bindings_for(self.focused_pane)
+                    .find(|binding| binding.key == letter)
+                {
+                    self.start_command(binding, effects);
                 }
             }
             _ => {}
@@ -260,44 +283,53 @@ impl Screen {
     }
 
     /// Starts a command on the selection. A change is previewed first.
-    fn ask(&mut self, verb: &Verb, todo: &mut Vec<Effect>) {
-        let place = self.place(self.list);
-        let name = match self.list {
-            List::Nodes => self.nodes().get(place).map(|node| node.name.to_string()),
-            List::Resources => self.resources().get(place).map(|one| verb.object(one)),
+    fn start_command(&mut self, binding: &KeyBinding, effects: &mut Vec<Effect>) {
+        let index = self.selected_index(self.focused_pane);
+        let name = match self.focused_pane {
+            Pane::Nodes => self.visible_nodes().get(index).map(|node| node.name.to_string()),
+            Pane::Resources => {
+                self.visible_resources().get(index).map(|resource| binding.target_id(resource))
+            }
         };
         let Some(name) = name else { return };
-        let words: Vec<String> = verb.words.split(' ').map(str::to_owned).chain([name]).collect();
-        let stage = if verb.changes { Stage::Planning } else { Stage::Doing };
-        todo.push(Effect::Run(if verb.changes { planned(&words) } else { words.clone() }));
-        self.front = Front::Command { words, stage, above: 0 };
+        let args: Vec<String> =
+            binding.command.split(' ').map(str::to_owned).chain([name]).collect();
+        let stage =
+            if binding.changes_cluster { CommandStage::Previewing } else { CommandStage::Running };
+        effects.push(Effect::RunCommand(if binding.changes_cluster {
+            with_dry_run(&args)
+        } else {
+            args.clone()
+        }));
+        self.overlay = Overlay::Command { args, stage, scroll_offset: 0 };
     }
 
-    fn answered(&mut self, ran: &[String], text: String, is_good: bool) {
-        if let Front::Command { words, stage, above } = &mut self.front {
-            let is_plan = *stage == Stage::Planning && planned(words) == ran;
-            if is_plan && is_good {
-                return *stage = Stage::Planned(text);
+    fn on_command_finished(&mut self, finished_args: &[String], text: String, succeeded: bool) {
+        if let Overlay::Command { args, stage, scroll_offset } = &mut self.overlay {
+            let is_preview =
+                *stage == CommandStage::Previewing && with_dry_run(args) == finished_args;
+            if is_preview && succeeded {
+                return *stage = CommandStage::AwaitingConfirmation(text);
             }
             // A refused dry run ends the command.
-            if is_plan || (*stage == Stage::Doing && words == ran) {
-                return (*stage, *above) = (Stage::Done(text), 0);
+            if is_preview || (*stage == CommandStage::Running && args == finished_args) {
+                return (*stage, *scroll_offset) = (CommandStage::Done(text), 0);
             }
         }
         // The dialog was closed: discard a preview, but log the result of a change.
-        if !ran.iter().any(|word| word == verbs::DRY) {
+        if !finished_args.iter().any(|word| word == key_bindings::DRY_RUN_FLAG) {
             let last = text.lines().next().unwrap_or("done").to_owned();
-            self.events.push_back(format!("rota {}: {last}", ran.join(" ")));
+            self.events.push_back(format!("rota {}: {last}", finished_args.join(" ")));
         }
     }
 }
 
-fn planned(words: &[String]) -> Vec<String> {
-    words.iter().cloned().chain([verbs::DRY.to_owned()]).collect()
+fn with_dry_run(args: &[String]) -> Vec<String> {
+    args.iter().cloned().chain([key_bindings::DRY_RUN_FLAG.to_owned()]).collect()
 }
 
 /// A resource with what it is part of: `group/member`.
-pub fn name_of(resource: &ResourceReport) -> String {
+pub fn qualified_name(resource: &ResourceReport) -> String {
     let parents = resource.parents.iter().map(Text::as_str);
     parents.chain([resource.id.as_str()]).collect::<Vec<_>>().join("/")
 }

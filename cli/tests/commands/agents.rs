@@ -6,7 +6,7 @@ use std::path::Path;
 use std::process::Command;
 
 /// Mock metadata for the agents that the tests use.
-pub struct ByHeart;
+pub struct MockAgents;
 
 fn parameter(name: &str, required: bool) -> Parameter {
     Parameter { name: name.to_owned(), required, ..Parameter::default() }
@@ -25,7 +25,7 @@ fn spec(class: &str, provider: Option<&str>, agent: &str) -> AgentSpec {
     }
 }
 
-impl AgentMetadata for ByHeart {
+impl AgentMetadata for MockAgents {
     fn all(&self, class: &str) -> Vec<AgentSpec> {
         match class {
             "ocf" => [("heartbeat", "IPaddr2"), ("heartbeat", "Dummy"), ("pacemaker", "Dummy")]
@@ -69,7 +69,7 @@ impl AgentMetadata for ByHeart {
                 actions: basic("10s", "20s"),
                 ..AgentInfo::default()
             },
-            "remote" => rota_cli::edit::connection_agent(),
+            "remote" => rota_cli::edit::remote_agent_metadata(),
             "Dummy" => AgentInfo {
                 parameters: vec![parameter("state", false), parameter("fake", false)],
                 actions: basic("10s", "20s"),
@@ -121,11 +121,11 @@ impl AgentMetadata for ByHeart {
 }
 
 /// The agents of this machine, asked for their meta-data.
-pub struct Installed;
+pub struct InstalledAgents;
 
-impl Installed {
+impl InstalledAgents {
     /// Whether the agents that the golden files used are here.
-    pub fn is_complete() -> bool {
+    pub fn has_required_agents() -> bool {
         let folder = Path::new("/usr/lib/ocf/resource.d");
         ["heartbeat/IPaddr2", "heartbeat/galera", "heartbeat/redis", "pacemaker/remote"]
             .iter()
@@ -133,7 +133,7 @@ impl Installed {
     }
 }
 
-impl AgentMetadata for Installed {
+impl AgentMetadata for InstalledAgents {
     fn all(&self, _class: &str) -> Vec<AgentSpec> {
         Vec::new()
     }
@@ -162,12 +162,12 @@ impl AgentMetadata for Installed {
             .output()
             .ok()?;
         let text = String::from_utf8_lossy(&output.stdout).into_owned();
-        text.contains("<resource-agent").then(|| parse(&text))
+        text.contains("<resource-agent").then(|| parse_metadata(&text))
     }
 }
 
 /// Just enough of meta-data for tests: names of parameters and attributes of actions.
-fn parse(text: &str) -> AgentInfo {
+fn parse_metadata(text: &str) -> AgentInfo {
     let mut info = AgentInfo::default();
     for tag in text.split('<').skip(1) {
         let tag = tag.split('>').next().unwrap_or_default().trim_end_matches('/');

@@ -4,29 +4,29 @@ use std::time::Duration;
 
 use rota_cib::{Cib, xml};
 use rota_cli::app::{self, Invocation, help};
-use rota_cli::args::{Arguments, Style, Target};
-use rota_cli::edit::Request;
-use rota_cli::edit::{consequences, is_secret, members_of};
+use rota_cli::args::{Arguments, CommandTarget, ParseStyle};
+use rota_cli::edit::EditRequest;
+use rota_cli::edit::{expand_to_primitives, is_secret, preview_transition};
 use rota_cli::error::UserError;
 use rota_ids::WallTime;
 
 use super::run;
 
-fn line(words: &str) -> Vec<String> {
-    words.split_whitespace().map(str::to_owned).collect()
+fn split_args(command_line: &str) -> Vec<String> {
+    command_line.split_whitespace().map(str::to_owned).collect()
 }
 
-fn parsed(typed: &str) -> Result<Arguments, UserError> {
-    match app::parse(&line(typed))? {
-        Invocation::Edit(Request { arguments, .. }) | Invocation::Command(_, arguments) => {
+fn parse_arguments(command_line: &str) -> Result<Arguments, UserError> {
+    match app::parse(&split_args(command_line))? {
+        Invocation::Edit(EditRequest { arguments, .. }) | Invocation::Command(_, arguments) => {
             Ok(arguments)
         }
-        Invocation::Help(_) => panic!("'{typed}' prints help"),
+        Invocation::Help(_) => panic!("'{command_line}' prints help"),
     }
 }
 
 fn help_for(name: &str) -> String {
-    let Ok(Invocation::Help(text)) = app::parse(&line(&format!("help {name}"))) else {
+    let Ok(Invocation::Help(text)) = app::parse(&split_args(&format!("help {name}"))) else {
         panic!("no help for {name}")
     };
     text
@@ -38,8 +38,8 @@ fn every_command_has_a_name_of_its_own_and_help() {
         assert!(command.get_about().is_some(), "{command} has no description");
         command.get_subcommands().for_each(check);
     }
-    check(&help::tree());
-    help::tree().debug_assert();
+    check(&help::command_tree());
+    help::command_tree().debug_assert();
     let mut names = std::collections::BTreeSet::new();
     for syntax in app::syntaxes() {
         assert!(names.insert(Vec::from_iter(syntax.path())), "{}", syntax.name);
@@ -49,40 +49,44 @@ fn every_command_has_a_name_of_its_own_and_help() {
 #[test]
 fn cluster_commands_refuse_a_cib_file() {
     let mut exempt = Vec::new();
-    for syntax in help::visible() {
+    for syntax in help::visible_commands() {
         let name = Vec::from_iter(syntax.path()).join(" ");
-        let Invocation::Command(command, _) = app::parse(&line(&name)).unwrap() else { continue };
-        exempt.extend(syntax.path().next().filter(|_| command.target != Target::Cluster));
+        let Invocation::Command(command, _) = app::parse(&split_args(&name)).unwrap() else {
+            continue;
+        };
+        exempt.extend(syntax.path().next().filter(|_| command.target != CommandTarget::Cluster));
     }
     exempt.dedup();
     assert_eq!(exempt, ["compat", "completion", "man", "sandbox", "simulate", "topology"]);
-    let Ok(Invocation::Command(command, arguments)) = app::parse(&line("status -f c.xml")) else {
+    let Ok(Invocation::Command(command, arguments)) = app::parse(&split_args("status -f c.xml"))
+    else {
         panic!("not a command")
     };
-    assert_eq!(command.run(&arguments.words()).unwrap_err().code().name, "only-live");
+    assert_eq!(command.run(&arguments.view()).unwrap_err().code().name, "only-live");
 }
 
 #[test]
 fn quorum_unblock_suggests_alternatives() {
     let cib = Cib::default();
-    let context = super::on_file(&cib);
-    let said = run(&line("quorum unblock"), &context).expect_err("it is no command of ours");
+    let context = super::file_context(&cib);
+    let message =
+        run(&split_args("quorum unblock"), &context).expect_err("it is no command of ours");
     for way in ["cluster recover", "stonith confirm"] {
-        assert!(said.to_string().contains(way), "{said}");
+        assert!(message.to_string().contains(way), "{message}");
     }
 }
 
 #[test]
 fn options_are_parsed_per_command() {
-    let given = line("cluster cib F --config");
-    let words = |given: &[String]| -> Result<usize, UserError> {
-        let arguments = parsed(&given.join(" "))?;
-        let words = arguments.words();
-        Ok(words.words().len() + usize::from(words.has("--config")))
+    let args = split_args("cluster cib F --config");
+    let words = |args: &[String]| -> Result<usize, UserError> {
+        let arguments = parse_arguments(&args.join(" "))?;
+        let args = arguments.view();
+        Ok(args.positionals().len() + usize::from(args.has_option("--config")))
     };
     // `--config` is a flag in one command, and takes a directory in the other.
-    assert_eq!(words(&given), Ok(2));
-    assert_eq!(words(&line("cluster init c --config DIR")), Ok(2));
+    assert_eq!(words(&args), Ok(2));
+    assert_eq!(words(&split_args("cluster init c --config DIR")), Ok(2));
     for odd in [
         "cluster stop --now",
         "status --ful",
@@ -92,7 +96,7 @@ fn options_are_parsed_per_command() {
         "stonith histroy",
         "wait --timeout",
     ] {
-        let answer = words(&line(odd));
+        let answer = words(&split_args(odd));
         assert!(answer.is_err(), "{odd}: {answer:?}");
     }
 }
@@ -100,10 +104,10 @@ fn options_are_parsed_per_command() {
 #[test]
 fn foreign_commands_suggest_the_rota_equivalent() {
     for syntax in app::syntaxes() {
-        let Style::Renamed(new) = syntax.style else { continue };
+        let ParseStyle::Renamed(new) = syntax.style else { continue };
         assert!(help_for(new).replace(['[', ']'], "").contains(&format!("rota {new}")), "{new}");
     }
-    for (typed, answer) in [
+    for (command_line, answer) in [
         ("cluster standby n1 --wait=5", "write: rota node standby n1 --wait=5"),
         ("resource stop web", "write: rota resource disable web"),
         ("configure property a=b", "write: rota property set a=b"),
@@ -113,10 +117,10 @@ fn foreign_commands_suggest_the_rota_equivalent() {
         ("resource create x Dummy --clone", "write clone"),
         ("statsu", "did you mean 'status'?"),
     ] {
-        let refused = app::parse(&line(typed)).err().map(|error| error.to_string());
+        let refused = app::parse(&split_args(command_line)).err().map(|error| error.to_string());
         assert!(
             refused.as_ref().is_some_and(|text| text.ends_with(answer)),
-            "{typed}: {refused:?}"
+            "{command_line}: {refused:?}"
         );
     }
 }
@@ -124,7 +128,7 @@ fn foreign_commands_suggest_the_rota_equivalent() {
 /// Cleanup scripts use them, and abort on the first failure.
 #[test]
 fn unnecessary_commands_explain_and_succeed() {
-    for typed in [
+    for command_line in [
         "stonith history cleanup n2",
         "host deauth n1 n2",
         "cluster sync",
@@ -132,35 +136,40 @@ fn unnecessary_commands_explain_and_succeed() {
         "cluster reload corosync",
         "cluster cib-upgrade",
     ] {
-        let done = std::process::Command::new(env!("CARGO_BIN_EXE_rota"))
-            .args(line(typed))
+        let result = std::process::Command::new(env!("CARGO_BIN_EXE_rota"))
+            .args(split_args(command_line))
             .output()
             .unwrap();
-        assert!(done.status.success() && done.stdout.starts_with(b"Nothing to do: "), "{done:?}");
+        assert!(
+            result.status.success() && result.stdout.starts_with(b"Nothing to do: "),
+            "{result:?}"
+        );
     }
 }
 
 #[test]
 fn global_pcs_options_are_accepted() {
-    for typed in [
+    for command_line in [
         "--debug resource enable web --request-timeout=30",
         "--request-timeout 30 resource enable web",
     ] {
-        let arguments = parsed(typed).unwrap();
+        let arguments = parse_arguments(command_line).unwrap();
         assert_eq!(
             (arguments.request_timeout, arguments.tail),
-            (Some(Duration::from_secs(30)), line("web"))
+            (Some(Duration::from_secs(30)), split_args("web"))
         );
     }
-    let own = parsed("cluster stop --request-timeout=30").unwrap();
-    assert_eq!(own.words().value("--request-timeout"), Some("30"));
-    assert!(parsed("resource --request-timeout").is_err());
+    let own = parse_arguments("cluster stop --request-timeout=30").unwrap();
+    assert_eq!(own.view().value("--request-timeout"), Some("30"));
+    assert!(parse_arguments("resource --request-timeout").is_err());
 }
 
 #[test]
 fn a_line_without_a_command_is_an_error() {
-    for typed in ["--", "-f c.xml", "-f c.xml --", "--force", "resource -f", "--explain simulate"] {
-        assert!(parsed(typed).is_err(), "{typed}");
+    for command_line in
+        ["--", "-f c.xml", "-f c.xml --", "--force", "resource -f", "--explain simulate"]
+    {
+        assert!(parse_arguments(command_line).is_err(), "{command_line}");
     }
 }
 
@@ -177,28 +186,29 @@ fn tags_expand_to_primitives_and_unchanged_config_has_no_consequences() {
         <primitive id='b' class='ocf' provider='heartbeat' type='Dummy'/></group></resources>\
         <tags><tag id='t'><obj_ref id='g'/></tag></tags></configuration><status/></cib>";
     let cib = xml::read(DOCUMENT.as_bytes()).expect("a document");
-    assert_eq!(members_of(&cib.config, "t"), Ok(vec!["a".into(), "b".into()]));
-    assert_eq!(members_of(&cib.config, "b"), Ok(vec!["b".into()]));
-    assert!(members_of(&cib.config, "c").is_err());
-    let same = consequences(&cib, &cib.config, WallTime(0));
+    assert_eq!(expand_to_primitives(&cib.config, "t"), Ok(vec!["a".into(), "b".into()]));
+    assert_eq!(expand_to_primitives(&cib.config, "b"), Ok(vec!["b".into()]));
+    assert!(expand_to_primitives(&cib.config, "c").is_err());
+    let same = preview_transition(&cib, &cib.config, WallTime(0));
     assert!(same.contains("No resource would start"), "{same}");
 }
 
 /// The web UI runs `rota`, so a renamed option would break it unnoticed.
 #[test]
 fn web_ui_commands_parse() {
-    let commands = rota_lookout::web::commands::all();
-    let commands = commands.map(|words| words.iter().map(ToString::to_string).collect());
-    for given in commands.chain(rota_lookout::web::edits::examples()) {
-        let read = app::parse(&given);
-        assert!(read.is_ok(), "{}: {:?}", given.join(" "), read.err());
+    let commands = rota_monitoring::web::commands::example_commands();
+    let commands = commands.map(|args| args.iter().map(ToString::to_string).collect());
+    for args in commands.chain(rota_monitoring::web::edits::example_commands()) {
+        let read = app::parse(&args);
+        assert!(read.is_ok(), "{}: {:?}", args.join(" "), read.err());
     }
 }
 
 /// A query works without quorum, but confirming that a change is a no-op does not.
 #[test]
 fn changes_are_distinguished_from_queries() {
-    let is_change = |line: &str| Request::parse(&super::stories::words(line)).unwrap().is_change();
+    let is_change =
+        |line: &str| EditRequest::parse(&super::stories::split_args(line)).unwrap().is_change();
     for line in ["node standby", "resource clear a", "node attribute n1 a=", "stonith disable f"] {
         assert!(is_change(line), "{line}");
     }
@@ -215,7 +225,7 @@ fn changes_are_distinguished_from_queries() {
 
 #[test]
 fn the_separator_and_the_directory_leave_other_arguments_alone() {
-    for (typed, tail, directory) in [
+    for (command_line, tail, directory) in [
         ("--force -f c -- resource create a b --debug -f -h", "a b --debug -f -h", None),
         ("constraint --force colocation add a with b -INFINITY", "a with b -INFINITY", None),
         ("--config d -- cluster status", "", Some("d")),
@@ -225,10 +235,10 @@ fn the_separator_and_the_directory_leave_other_arguments_alone() {
         ("simulate -f n1 --explain", "-f n1 --explain", None),
         ("compat crm_error --help -- -5", "crm_error --help -- -5", None),
     ] {
-        let arguments = parsed(typed).unwrap();
-        assert_eq!((arguments.tail, arguments.directory.as_deref()), (line(tail), directory));
+        let arguments = parse_arguments(command_line).unwrap();
+        assert_eq!((arguments.tail, arguments.directory.as_deref()), (split_args(tail), directory));
     }
-    assert!(parsed("resource status --config d").is_err());
+    assert!(parse_arguments("resource status --config d").is_err());
 }
 
 #[test]
@@ -239,10 +249,10 @@ fn help_is_available_in_every_spelling() {
             && expected.contains("--wait[=<TIME>]"),
         "{expected}"
     );
-    for typed in ["node help standby", "node standby n1 --help", "-h node standby"] {
+    for command_line in ["node help standby", "node standby n1 --help", "-h node standby"] {
         assert!(
-            matches!(app::parse(&line(typed)), Ok(Invocation::Help(text)) if text == expected),
-            "{typed}"
+            matches!(app::parse(&split_args(command_line)), Ok(Invocation::Help(text)) if text == expected),
+            "{command_line}"
         );
     }
 }

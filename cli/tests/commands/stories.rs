@@ -9,15 +9,15 @@ use std::process::Command;
 
 use rota_cib::change::{Author, Change, Configure, apply};
 use rota_cib::{Cib, xml};
-use rota_cli::edit::{Context, Needs, Wait};
+use rota_cli::edit::{CibScope, Context, WaitTimeout};
 use rota_ids::WallTime;
 use rota_test_programs::skip;
 
-use super::agents::ByHeart;
-use super::{needs, run};
+use super::agents::MockAgents;
+use super::{cib_needs, run};
 
 /// Three nodes; `vip` ran on n1 in the past and failed there, as the status of stories says.
-const BASE: &str = r#"<cib validate-with="pacemaker-3.9" admin_epoch="0" epoch="1" num_updates="0" have-quorum="1" dc-uuid="2">
+const BASE_CIB: &str = r#"<cib validate-with="pacemaker-3.9" admin_epoch="0" epoch="1" num_updates="0" have-quorum="1" dc-uuid="2">
 <configuration><crm_config/><nodes><node id="1" uname="n1"/><node id="2" uname="n2"/><node id="3" uname="n3"/></nodes>
 <resources/><constraints/></configuration>
 <status><node_state id="1" uname="n1" in_ccm="true" crmd="online" join="member" expected="member"><transient_attributes id="1"><instance_attributes id="status-1">
@@ -34,8 +34,8 @@ const BASE: &str = r#"<cib validate-with="pacemaker-3.9" admin_epoch="0" epoch="
 const NOW: WallTime = WallTime(1_714_564_800);
 
 /// Words of a line; quotes keep blanks together.
-pub fn words(line: &str) -> Vec<String> {
-    let (mut words, mut word, mut quoted, mut any) = (Vec::new(), String::new(), false, false);
+pub fn split_args(line: &str) -> Vec<String> {
+    let (mut args, mut word, mut quoted, mut any) = (Vec::new(), String::new(), false, false);
     for c in line.chars() {
         match c {
             '\'' => {
@@ -44,7 +44,7 @@ pub fn words(line: &str) -> Vec<String> {
             }
             ' ' if !quoted => {
                 if any {
-                    words.push(std::mem::take(&mut word));
+                    args.push(std::mem::take(&mut word));
                 }
                 any = false;
             }
@@ -55,13 +55,13 @@ pub fn words(line: &str) -> Vec<String> {
         }
     }
     if any {
-        words.push(word);
+        args.push(word);
     }
-    words
+    args
 }
 
 /// Lines that differ, in order: a longest common subsequence of lines stays.
-fn differences(before: &str, after: &str) -> Vec<String> {
+fn diff_lines(before: &str, after: &str) -> Vec<String> {
     let (a, b): (Vec<&str>, Vec<&str>) = (before.lines().collect(), after.lines().collect());
     let mut common = vec![vec![0usize; b.len() + 1]; a.len() + 1];
     for i in (0..a.len()).rev() {
@@ -87,18 +87,18 @@ fn differences(before: &str, after: &str) -> Vec<String> {
     lines
 }
 
-fn answer(cib: &mut Cib, line: &str) -> String {
-    let words = words(line);
+fn run_and_render(cib: &mut Cib, line: &str) -> String {
+    let args = split_args(line);
     let context =
-        Context { cib, agents: &ByHeart, local_node: Some("n1"), now: NOW, restraint: None };
-    let answered = run(&words[1..], &context);
+        Context { cib, agents: &MockAgents, local_node: Some("n1"), now: NOW, restraint: None };
+    let answered = run(&args[1..], &context);
     // The result must be the same with only the part of the CIB that the command declares.
-    let less = match needs(&words[1..]) {
-        Needs::Nothing | Needs::NoCluster => Cib::default(),
-        Needs::Named | Needs::Configuration => cib.without_history(),
-        Needs::Histories => cib.clone(),
+    let less = match cib_needs(&args[1..]) {
+        CibScope::Nothing | CibScope::NoCluster => Cib::default(),
+        CibScope::Named | CibScope::Configuration => cib.without_history(),
+        CibScope::Histories => cib.clone(),
     };
-    let again = run(&words[1..], &Context { cib: &less, ..context });
+    let again = run(&args[1..], &Context { cib: &less, ..context });
     assert_eq!(format!("{answered:?}"), format!("{again:?}"), "{line}, with what it needs");
     let outcome = match answered {
         Ok(outcome) => outcome,
@@ -112,9 +112,9 @@ fn answer(cib: &mut Cib, line: &str) -> String {
     let edits = Configure { edits: outcome.edits.clone(), force: true, ..Configure::default() };
     apply(&mut wanted, &Change::Configure(edits), NOW).expect("edits that can be made");
     let (before, after) = (xml::write_config(&cib.config), xml::write_config(&wanted.config));
-    lines.extend(differences(&before, &after));
+    lines.extend(diff_lines(&before, &after));
     lines.extend(outcome.changes.iter().map(|change| format!("change: {change:?}")));
-    for change in outcome.changes_for(&cib.clone(), Author::default()) {
+    for change in outcome.changes_to_commit(&cib.clone(), Author::default()) {
         apply(cib, &change, NOW).expect("an applicable change");
     }
     assert_eq!(cib.config, wanted.config, "{line}");
@@ -126,8 +126,8 @@ fn answer(cib: &mut Cib, line: &str) -> String {
         .extend(outcome.remove_when_settled.iter().map(|id| format!("when settled, remove: {id}")));
     match outcome.wait {
         None => {}
-        Some(Wait::Forever) => lines.push("wait".to_owned()),
-        Some(Wait::Seconds(seconds)) => lines.push(format!("wait: {seconds} s")),
+        Some(WaitTimeout::Forever) => lines.push("wait".to_owned()),
+        Some(WaitTimeout::Seconds(seconds)) => lines.push(format!("wait: {seconds} s")),
     }
     if lines.is_empty() {
         lines.push("nothing".to_owned());
@@ -135,32 +135,32 @@ fn answer(cib: &mut Cib, line: &str) -> String {
     lines.join("\n") + "\n"
 }
 
-/// Replays a story, and returns it with the current answers. `see` gets the CIB after each command.
-fn replay(story: &str, mut see: impl FnMut(&Cib)) -> String {
-    let mut cib = xml::read(BASE.as_bytes()).expect("a readable base");
-    let (mut told, mut in_answer) = (String::new(), false);
-    let mut lines = story.lines().peekable();
+/// Replays a story, and returns it with the current answers. `on_cib` gets the CIB after each command.
+fn replay_transcript(transcript: &str, mut on_cib: impl FnMut(&Cib)) -> String {
+    let mut cib = xml::read(BASE_CIB.as_bytes()).expect("a readable base");
+    let (mut actual, mut in_answer) = (String::new(), false);
+    let mut lines = transcript.lines().peekable();
     while let Some(line) = lines.next() {
         match line {
             // Help output also begins with `rota`; only a command is followed by the separator.
             _ if line.starts_with("rota ") && lines.peek() == Some(&"----") => {
                 in_answer = false;
-                let answer = answer(&mut cib, line);
-                see(&cib);
-                told.push_str(&format!("{line}\n----\n{answer}\n"));
+                let answer = run_and_render(&mut cib, line);
+                on_cib(&cib);
+                actual.push_str(&format!("{line}\n----\n{answer}\n"));
             }
             "----" => in_answer = true,
             _ if in_answer || line.is_empty() => {}
-            _ => told.push_str(&format!("{line}\n")),
+            _ => actual.push_str(&format!("{line}\n")),
         }
         if line.starts_with('#') {
             in_answer = false;
         }
     }
-    told
+    actual
 }
 
-fn stories() -> Vec<PathBuf> {
+fn transcript_files() -> Vec<PathBuf> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/commands/stories");
     let entries = std::fs::read_dir(folder).expect("the folder of stories").flatten();
     let mut files: Vec<PathBuf> = entries.map(|entry| entry.path()).collect();
@@ -172,55 +172,55 @@ fn stories() -> Vec<PathBuf> {
 /// Appends a meaningless argument to each successful command of the stories.
 #[test]
 fn unexpected_argument_is_refused() {
-    let (mut tried, mut taken) = (0, Vec::new());
-    for path in stories() {
-        let story = std::fs::read_to_string(&path).expect("a readable story");
-        let mut lines = story.lines().peekable();
-        let mut cib = xml::read(BASE.as_bytes()).expect("a readable base");
+    let (mut tried, mut accepted) = (0, Vec::new());
+    for path in transcript_files() {
+        let transcript = std::fs::read_to_string(&path).expect("a readable story");
+        let mut lines = transcript.lines().peekable();
+        let mut cib = xml::read(BASE_CIB.as_bytes()).expect("a readable base");
         while let Some(line) = lines.next() {
             if !line.starts_with("rota ") || lines.peek() != Some(&"----") {
                 continue;
             }
-            let mut words = words(line);
-            words.push("%nobody%".to_owned());
+            let mut args = split_args(line);
+            args.push("%nobody%".to_owned());
             let before = cib.clone();
-            let is_good = !answer(&mut cib, line).starts_with("error: ");
+            let is_good = !run_and_render(&mut cib, line).starts_with("error: ");
             // `--force` and help accept arbitrary arguments.
-            let asks_help = words.iter().any(|word| word == "help" || word == "--help");
+            let asks_help = args.iter().any(|word| word == "help" || word == "--help");
             if is_good && !asks_help && !line.contains("--force") {
                 tried += 1;
                 let context = Context {
                     cib: &before,
-                    agents: &ByHeart,
+                    agents: &MockAgents,
                     local_node: Some("n1"),
                     now: NOW,
                     restraint: None,
                 };
-                if run(&words[1..], &context).is_ok() {
-                    taken.push(words.join(" "));
+                if run(&args[1..], &context).is_ok() {
+                    accepted.push(args.join(" "));
                 }
             }
         }
     }
     assert!(tried > 100, "{tried} commands");
-    assert!(taken.is_empty(), "taken:\n{}", taken.join("\n"));
+    assert!(accepted.is_empty(), "taken:\n{}", accepted.join("\n"));
 }
 
 #[test]
 fn stories_match_their_recorded_output() {
     let bless = std::env::var_os("ROTA_BLESS").is_some();
     let mut wrong = Vec::new();
-    for path in stories() {
+    for path in transcript_files() {
         let written = std::fs::read_to_string(&path).expect("a readable story");
-        let told = replay(&written, |_| {});
-        if told != written {
+        let actual = replay_transcript(&written, |_| {});
+        if actual != written {
             if bless {
-                std::fs::write(&path, &told).expect("a writable story");
+                std::fs::write(&path, &actual).expect("a writable story");
             } else {
                 wrong.push(format!(
                     "{}:\n{}",
                     path.display(),
-                    differences(&written, &told).join("\n")
+                    diff_lines(&written, &actual).join("\n")
                 ));
             }
         }
@@ -237,9 +237,9 @@ fn story_results_follow_the_pacemaker_schema() {
     }
     let folder = tempfile::tempdir().expect("a folder for documents");
     let mut documents: Vec<PathBuf> = Vec::new();
-    for path in stories() {
-        let story = std::fs::read_to_string(&path).expect("a readable story");
-        replay(&story, |cib| {
+    for path in transcript_files() {
+        let transcript = std::fs::read_to_string(&path).expect("a readable story");
+        replay_transcript(&transcript, |cib| {
             let file = folder.path().join(format!("{}.xml", documents.len()));
             std::fs::write(&file, xml::write(cib)).expect("a writable document");
             documents.push(file);

@@ -10,28 +10,28 @@ use rota_test_programs::write_program;
 
 use super::{Cluster, ROTA};
 
-fn rotad() -> std::path::PathBuf {
+fn rotad_path() -> std::path::PathBuf {
     std::path::Path::new(ROTA).with_file_name("rotad")
 }
 
 fn reload(hosts: &Cluster, host: &str) -> Output {
-    Command::new(rotad()).args(["reload", "--config"]).arg(hosts.path(host)).output().unwrap()
+    Command::new(rotad_path()).args(["reload", "--config"]).arg(hosts.path(host)).output().unwrap()
 }
 
-fn starts(hosts: &Cluster, host: &str) -> u32 {
+fn start_count(hosts: &Cluster, host: &str) -> u32 {
     fs::read_to_string(hosts.path(host).join("run/starts")).unwrap().trim().parse().unwrap()
 }
 
-fn wait_until(what: &str, is_done: impl Fn() -> bool) {
+fn wait_until(description: &str, is_done: impl Fn() -> bool) {
     let deadline = Instant::now() + Duration::from_secs(120);
     while !is_done() {
-        assert!(Instant::now() < deadline, "timed out waiting for {what}");
+        assert!(Instant::now() < deadline, "timed out waiting for {description}");
         std::thread::sleep(Duration::from_millis(20));
     }
 }
 
 /// Increments a counter and reads it back: a lost or repeated write, or a stale read, gives a wrong number.
-fn count(hosts: &Cluster, host: &str, name: &str, stop: &AtomicBool) {
+fn run_counter_writer(hosts: &Cluster, host: &str, name: &str, stop: &AtomicBool) {
     let counter = format!("compat crm_attribute -N {host} -l reboot -n {name}");
     hosts.run_ok_on(host, &format!("{counter} -v 0"));
     for expected in (1..).take_while(|_| !stop.load(Ordering::SeqCst)) {
@@ -49,7 +49,7 @@ fn reload_under_writers(reload_one: impl Fn(&Cluster, &str) + Sync) {
         let (hosts, stop) = (&hosts, &AtomicBool::new(false));
         std::thread::scope(|threads| {
             for name in ["a", "b", "c"] {
-                threads.spawn(move || count(hosts, host, name, stop));
+                threads.spawn(move || run_counter_writer(hosts, host, name, stop));
             }
             let reloads = threads.spawn(|| (0..3).for_each(|_| reload_one(hosts, host))).join();
             stop.store(true, Ordering::SeqCst);
@@ -61,9 +61,9 @@ fn reload_under_writers(reload_one: impl Fn(&Cluster, &str) + Sync) {
 #[test]
 fn writes_are_applied_exactly_once_across_sighup() {
     reload_under_writers(|hosts, host| {
-        let before = starts(hosts, host);
+        let before = start_count(hosts, host);
         kill(hosts.daemon_pids(host, "supervise")[0], Signal::SIGHUP).unwrap();
-        wait_until("the new daemon", || starts(hosts, host) > before);
+        wait_until("the new daemon", || start_count(hosts, host) > before);
         hosts.wait_for_output(host, "status", |status| status.contains("has quorum"));
     });
 }
@@ -71,17 +71,17 @@ fn writes_are_applied_exactly_once_across_sighup() {
 #[test]
 fn the_reload_command_returns_when_the_new_daemon_has_quorum() {
     reload_under_writers(|hosts, host| {
-        let before = starts(hosts, host);
-        let done = reload(hosts, host);
-        assert!(done.status.success(), "{done:?}");
-        assert_eq!(starts(hosts, host), before + 1);
+        let before = start_count(hosts, host);
+        let result = reload(hosts, host);
+        assert!(result.status.success(), "{result:?}");
+        assert_eq!(start_count(hosts, host), before + 1);
         let status = hosts.run_ok_on(host, "status");
         assert!(status.contains("has quorum"), "{status}");
     });
 }
 
 /// Starts one daemon through the link `rotad`, with an agent whose start waits for the file `go`.
-fn single_node(hosts: &Cluster) {
+fn start_single_node(hosts: &Cluster) {
     let link = format!("127.0.0.1:{}", hosts.ports[0]);
     hosts.run_ok_on("n1", &format!("cluster init --node n1 --link {link} --no-start"));
     fs::create_dir_all(hosts.path("resource.d/test")).unwrap();
@@ -94,7 +94,7 @@ fn single_node(hosts: &Cluster) {
     let settings = hosts.path("n1/rotad.toml");
     let text = fs::read_to_string(&settings).unwrap();
     fs::write(settings, format!("ocf_root = \"{root}\"\n{text}")).unwrap();
-    std::os::unix::fs::symlink(rotad(), hosts.path("rotad")).unwrap();
+    std::os::unix::fs::symlink(rotad_path(), hosts.path("rotad")).unwrap();
     let mut daemon = Command::new(hosts.path("rotad"));
     daemon.arg("--config").arg(hosts.path("n1")).stdout(Stdio::null());
     std::thread::spawn(move || daemon.status());
@@ -104,10 +104,10 @@ fn single_node(hosts: &Cluster) {
 #[test]
 fn waits_and_event_streams_continue_across_reloads() {
     let Some(hosts) = Cluster::unconfigured_hosts() else { return };
-    single_node(&hosts);
-    let spawn = |words: &str, log: &str| {
+    start_single_node(&hosts);
+    let spawn = |args: &str, log: &str| {
         let mut command = Command::new(hosts.path("rsh"));
-        command.args(["n1", "rota"]).args(words.split(' '));
+        command.args(["n1", "rota"]).args(args.split(' '));
         command.stdout(File::create(hosts.path(log)).unwrap()).spawn().unwrap()
     };
     let events = || fs::read_to_string(hosts.path("events")).unwrap();
@@ -135,14 +135,14 @@ fn waits_and_event_streams_continue_across_reloads() {
 #[test]
 fn the_reload_command_fails_with_the_reason() {
     let Some(hosts) = Cluster::unconfigured_hosts() else { return };
-    single_node(&hosts);
+    start_single_node(&hosts);
     let fails = |successor: &str, reason: &str| {
         fs::remove_file(hosts.path("rotad")).unwrap();
         write_program(&hosts.path("rotad"), &format!("#!/bin/sh\n{successor}\n"));
-        let done = reload(&hosts, "n1");
+        let result = reload(&hosts, "n1");
         assert!(
-            !done.status.success() && String::from_utf8_lossy(&done.stderr).contains(reason),
-            "{done:?}"
+            !result.status.success() && String::from_utf8_lossy(&result.stderr).contains(reason),
+            "{result:?}"
         );
     };
     fails("echo too old; exit 1", "too old");

@@ -31,7 +31,7 @@ fn the_systemd_watchdog_follows_the_detection_time() {
         }
     };
     assert_eq!(next_timeout(), "10000000");
-    hosts.wait_for_output("n1", "status", |said| said.contains("has quorum"));
+    hosts.wait_for_output("n1", "status", |output| output.contains("has quorum"));
     for (time, expected) in [("20400ms", "30000000"), ("default", "10000000")] {
         hosts.run_ok_on("n1", &format!("cluster timing {time}"));
         assert_eq!(next_timeout(), expected);

@@ -21,7 +21,7 @@ fn slow_cibadmin_waits_until_the_lost_peer_is_fenced() {
     std::fs::write(&other, xml.replace("handler", "other")).unwrap();
     let create_other = format!("cibadmin -C -o constraints -x {} -t 2", other.display());
     hosts.power_cut("n2");
-    hosts.wait_for_output("n1", "status", |said| said.contains("WITHOUT quorum"));
+    hosts.wait_for_output("n1", "status", |output| output.contains("WITHOUT quorum"));
 
     scope(|scope| {
         let handler = scope.spawn(|| hosts.run_tool(&create, None));

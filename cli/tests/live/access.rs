@@ -12,13 +12,18 @@ fn acls_apply_to_non_root_users() {
     for directory in ["", "etc"] {
         std::fs::set_permissions(cluster.path(directory), Permissions::from_mode(0o755)).unwrap();
     }
-    let may = |words: &str| {
+    let may = |args: &str| {
         // The program may be in a directory that only root can enter.
         let mut command = Command::new("/proc/self/fd/0");
-        command.arg0("rota").stdin(std::fs::File::open(ROTA).unwrap()).args(words.split(' '));
+        command.arg0("rota").stdin(std::fs::File::open(ROTA).unwrap()).args(args.split(' '));
         command.uid(user.uid.as_raw()).gid(group.gid.as_raw()).current_dir("/");
-        let done = command.env("ROTA_SOCKET", cluster.path("etc/run/rota.sock")).output().unwrap();
-        done.status.success().then_some(()).ok_or_else(|| String::from_utf8(done.stderr).unwrap())
+        let result =
+            command.env("ROTA_SOCKET", cluster.path("etc/run/rota.sock")).output().unwrap();
+        result
+            .status
+            .success()
+            .then_some(())
+            .ok_or_else(|| String::from_utf8(result.stderr).unwrap())
     };
     cluster.run_ok("resource create web ocf:test:None --force --disabled");
     assert_eq!(may("property set batch-limit=7"), Ok(()));
@@ -26,8 +31,8 @@ fn acls_apply_to_non_root_users() {
     cluster.run_ok("acl role create operator write id web");
     cluster.run_ok("acl user create nobody reader");
     cluster.run_ok("acl enable");
-    for words in ["property set batch-limit=8", "stonith fence n1", "resource unmanage web"] {
-        assert!(may(words).is_err_and(|why| why.contains("roles")), "{words}: {:?}", may(words));
+    for args in ["property set batch-limit=8", "stonith fence n1", "resource unmanage web"] {
+        assert!(may(args).is_err_and(|why| why.contains("roles")), "{args}: {:?}", may(args));
     }
     cluster.run_ok("acl role assign operator to nobody");
     assert_eq!(may("resource unmanage web"), Ok(()));

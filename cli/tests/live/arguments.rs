@@ -9,13 +9,13 @@ use super::{Cluster, ROTA};
 fn a_command_behind_the_separator_is_run() {
     let Some(cluster) = Cluster::start() else { return };
     cluster.run_ok("cluster cib c.xml");
-    for (words, value) in
+    for (args, value) in
         [("-- property set", 71), ("--force -- property set", 72), ("property -- set", 73)]
     {
         for file in ["", "-f c.xml"] {
-            cluster.run_ok(&format!("{file} {words} batch-limit={value}"));
-            let shown = cluster.run_ok(&format!("{file} property config"));
-            assert!(shown.contains(&value.to_string()), "{file} {words}: {shown}");
+            cluster.run_ok(&format!("{file} {args} batch-limit={value}"));
+            let output = cluster.run_ok(&format!("{file} property config"));
+            assert!(output.contains(&value.to_string()), "{file} {args}: {output}");
         }
     }
     assert!(cluster.run_ok("-- cluster token").contains("rota1-"));
@@ -27,9 +27,9 @@ fn a_command_behind_the_separator_is_run() {
 #[test]
 fn every_cluster_command_takes_the_configuration_directory() {
     let Some(cluster) = Cluster::start() else { return };
-    for words in ["status", "token", "timing", "verify", "cib c.xml", "cib-push c.xml"] {
-        cluster.run_ok(&format!("cluster {words} --config etc"));
-        cluster.run_ok(&format!("cluster {words} --config=etc"));
+    for args in ["status", "token", "timing", "verify", "cib c.xml", "cib-push c.xml"] {
+        cluster.run_ok(&format!("cluster {args} --config etc"));
+        cluster.run_ok(&format!("cluster {args} --config=etc"));
     }
     assert!(cluster.run_ok("cluster cib --config etc").contains("<status"));
     cluster.assert_fails("cluster node --config etc remove n9", "n9");

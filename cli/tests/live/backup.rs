@@ -19,7 +19,7 @@ fn detection_time_is_set_in_rota_and_pcs_syntax() {
     assert!(cluster.run_ok("cluster config --config etc").contains("token: 5000"));
     assert!(cluster.run_ok("cluster config update totem token=1500").contains("1.5s"));
     assert!(cluster.run_ok("cluster timing default").contains("400ms"));
-    let level = format!("is at feature level {}.", rota_protocol::level::LEVEL);
+    let level = format!("is at feature level {}.", rota_protocol::level::LATEST);
     assert!(cluster.run_ok("upgrade status").contains(&level));
 }
 
@@ -45,38 +45,38 @@ fn unsupported_features_are_refused_with_advice() {
 #[test]
 fn slow_backup_is_encrypted_and_restores_into_another_cluster() {
     let (Some(old), Some(new)) = (Cluster::start(), Cluster::start()) else { return };
-    let port = format!("127.0.0.1:{}", rota_test_programs::own_port());
+    let port = format!("127.0.0.1:{}", rota_test_programs::reserve_port());
     old.run_ok(&format!("cluster link add n1={port} options link_priority=7"));
     old.run_ok("cluster timing 3s");
     old.run_ok("cluster config update transport link_mode=active");
     let again = old.run_ok("cluster config --output-format cmd --config etc");
     assert!(again.contains("link_priority=7") && again.contains("token=3000"), "{again}");
-    let told = old.run_ok("cluster config --output-format json --config etc");
-    assert!(told.contains(r#""link_priority": "7""#) && told.contains(r#""token": "3000""#));
+    let output = old.run_ok("cluster config --output-format json --config etc");
+    assert!(output.contains(r#""link_priority": "7""#) && output.contains(r#""token": "3000""#));
     old.run_ok(&format!(
         "stonith create f fence_rota_ipmi ip=127.0.0.1 username=u password={SECRET} pcmk_host_list=n1 --disabled"
     ));
-    let words = "--passphrase-file words --config etc";
+    let args = "--passphrase-file words --config etc";
     std::fs::write(old.path("words"), "right horse\n").unwrap();
     old.assert_fails("config backup all --config etc", "no backup passphrase");
-    old.run_ok(&format!("config backup all {words}"));
-    old.assert_fails(&format!("config backup all {words}"), "--force");
+    old.run_ok(&format!("config backup all {args}"));
+    old.assert_fails(&format!("config backup all {args}"), "--force");
     let file = std::fs::read(old.path("all")).unwrap();
     assert!(!String::from_utf8_lossy(&file).contains(SECRET));
     assert_eq!(old.path("all").metadata().unwrap().permissions().mode() & 0o077, 0);
     let config = old.run_ok("config --show-secrets --output-format cmd");
     assert!(config.contains(SECRET), "{config}");
     old.run_ok("property set batch-limit=7");
-    old.assert_fails(&format!("config restore all {words}"), "differs from the cluster");
+    old.assert_fails(&format!("config restore all {args}"), "differs from the cluster");
     drop(old);
 
     std::fs::write(new.path("all"), file).unwrap();
     std::fs::write(new.path("words"), "wrong horse\n").unwrap();
-    new.assert_fails(&format!("config restore all {words}"), "passphrase is wrong");
+    new.assert_fails(&format!("config restore all {args}"), "passphrase is wrong");
     std::fs::write(new.path("words"), "right horse\n").unwrap();
-    assert!(new.run_ok(&format!("config restore all --dry-run {words}")).contains("cluster setup"));
+    assert!(new.run_ok(&format!("config restore all --dry-run {args}")).contains("cluster setup"));
     assert!(!new.run_ok("config").contains("fence_rota_ipmi"));
-    new.run_ok(&format!("config restore all {words}"));
+    new.run_ok(&format!("config restore all {args}"));
     assert_eq!(new.run_ok("config --show-secrets --output-format cmd"), config);
     let links = new.run_ok("cluster config --config etc");
     assert!(links.contains(&port.to_string()) && links.contains("token: 3000"), "{links}");

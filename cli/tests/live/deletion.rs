@@ -32,11 +32,11 @@ fn a_live_deletion_equals_one_in_a_file_and_stops_nothing_else() {
 
     cluster.run_ok("cluster cib c.xml");
     cluster.run_ok("-f c.xml resource delete a b");
-    let said = cluster.run_ok("resource delete a b --wait");
+    let output = cluster.run_ok("resource delete a b --wait");
     for query in ["constraint --full", "tag"] {
         assert_eq!(cluster.run_ok(query), cluster.run_ok(&format!("-f c.xml {query}")));
     }
-    assert!(said.contains("removed the constraint 'plain'"), "{said}");
+    assert!(output.contains("removed the constraint 'plain'"), "{output}");
     assert_eq!(fs::read_to_string(ocf.path().join("stops")).unwrap(), "b\na\n");
 }
 

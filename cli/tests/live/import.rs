@@ -13,12 +13,12 @@ fn push_warns_about_attributes_of_unknown_nodes() {
     // The document is from another cluster, and this one is still empty.
     let all = all.replace("</nodes>", n2).replace(" epoch=\"", " epoch=\"9");
     std::fs::write(cluster.path("all.xml"), all).unwrap();
-    let told = cluster.run_ok("cluster cib-push all.xml");
-    assert!(told.contains("are not in this cluster: n2"), "{told}");
+    let output = cluster.run_ok("cluster cib-push all.xml");
+    assert!(output.contains("are not in this cluster: n2"), "{output}");
 }
 
 /// A Pacemaker cluster of n1, n2 and a remote node, whose `web` runs on one of the two.
-fn pacemakers(runs_on: &str, maintenance: bool) -> String {
+fn pacemaker_cib(runs_on: &str, maintenance: bool) -> String {
     format!(
         "<cib validate-with='pacemaker-3.9' epoch='7' have-quorum='1'><configuration><crm_config>
            <cluster_property_set id='p'><nvpair id='p1' name='maintenance-mode' value='{maintenance}'/>
@@ -41,15 +41,15 @@ fn import_reports_differences_and_prevents_double_starts() {
     let Some(cluster) = Cluster::start() else { return };
     let import = "cluster import --cib old.xml";
     let write = |text: String| std::fs::write(cluster.path("old.xml"), text).unwrap();
-    write(pacemakers("n2", true));
+    write(pacemaker_cib("n2", true));
     cluster.assert_fails(import, "web runs on n2, which is not a cluster node");
-    write(pacemakers("n1", false));
+    write(pacemaker_cib("n1", false));
     cluster.assert_fails(import, "maintenance-mode=true");
     cluster.run_ok(&format!("{import} --dry-run"));
     assert!(!cluster.run_ok("cluster cib").contains("web"));
 
-    write(pacemakers("n1", true));
-    let said = cluster.run_ok(import);
+    write(pacemaker_cib("n1", true));
+    let output = cluster.run_ok(import);
     for line in [
         "needs rota-remoted: far",
         "left out: 'far-web'",
@@ -57,7 +57,7 @@ fn import_reports_differences_and_prevents_double_starts() {
         "ocf:shop:Web",
         "n2 has not joined",
     ] {
-        assert!(said.contains(line), "{line}: {said}");
+        assert!(output.contains(line), "{line}: {output}");
     }
     let kept = cluster.run_ok("cluster cib");
     assert!(
@@ -79,10 +79,10 @@ fn cluster_glue_plugins_that_cannot_fence_are_named() {
     let cib = r#"<cib><configuration><resources><primitive id="a" class="stonith" type="external/ipmi"/>
         <primitive id="b" class="stonith" type="external/sbd"/></resources></configuration></cib>"#;
     std::fs::write(cluster.path("glue.xml"), cib).unwrap();
-    let said = cluster.run_ok("cluster import --cib glue.xml --dry-run");
+    let output = cluster.run_ok("cluster import --cib glue.xml --dry-run");
     assert!(
-        said.contains("cannot fence: stonith:external/sbd") && !said.contains("external/ipmi"),
-        "{said}"
+        output.contains("cannot fence: stonith:external/sbd") && !output.contains("external/ipmi"),
+        "{output}"
     );
     cluster.run_ok("stonith create c external/ipmi hostname=n1 ipaddr=127.0.0.1 --disabled");
 }
@@ -93,8 +93,11 @@ fn tickets_and_transient_attributes_are_imported_once() {
     let state = "<transient_attributes id='t'><instance_attributes id='i'><nvpair id='a' name='site' value='east'/>\
         <nvpair id='b' name='shutdown' value='5'/></instance_attributes></transient_attributes></node_state>\
         <tickets><ticket_state id='main' granted='true'/></tickets>";
-    std::fs::write(cluster.path("old.xml"), pacemakers("n1", true).replace("</node_state>", state))
-        .unwrap();
+    std::fs::write(
+        cluster.path("old.xml"),
+        pacemaker_cib("n1", true).replace("</node_state>", state),
+    )
+    .unwrap();
     assert!(cluster.run_ok("cluster import --cib old.xml").contains("no automatic failover"));
     assert_eq!(cluster.run_ok("compat crm_attribute -t reboot -n site -G -q"), "east\n");
     cluster.assert_fails("compat crm_attribute -t reboot -n shutdown -G", "No such");

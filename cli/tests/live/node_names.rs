@@ -8,7 +8,7 @@ fn with_device(hosts: &str) -> Option<Cluster> {
     let cluster = Cluster::start()?;
     // The device is not started.
     cluster.run_ok("node standby n1 --force");
-    let port = rota_test_programs::own_port();
+    let port = rota_test_programs::reserve_port();
     cluster.run_ok(&format!("{DEVICE} ipport={port} pcmk_host_list={hosts}"));
     Some(cluster)
 }
@@ -40,17 +40,17 @@ fn a_level_or_host_list_that_matches_no_node_is_a_standing_warning() {
     cluster.run_ok("stonith level add 1 n1.example bmc --force");
     cluster.run_ok("stonith level add 1 regexp%^web bmc");
     cluster.run_ok("cluster cib c.xml");
-    for words in ["status", "cluster verify --full", "cluster import --cib c.xml --dry-run"] {
-        let said = cluster.run(words).1;
+    for args in ["status", "cluster verify --full", "cluster import --cib c.xml --dry-run"] {
+        let output = cluster.run(args).1;
         for name in ["n2", "n1.example", "^web"] {
-            assert!(said.contains(&format!("'{name}' matches no node")), "{words}: {said}");
+            assert!(output.contains(&format!("'{name}' matches no node")), "{args}: {output}");
         }
     }
 }
 
 #[test]
 fn commands_match_node_names_without_case() {
-    let Some(cluster) = super::shop() else { return };
+    let Some(cluster) = super::sample_cluster() else { return };
     cluster.run_ok("node attribute N1 rack=N1");
     assert!(cluster.run_ok("node attribute N1").contains("n1: rack=N1"));
     cluster.run_ok("constraint location a prefers N1=5");
@@ -62,7 +62,7 @@ fn commands_match_node_names_without_case() {
     );
     cluster.run_ok("resource clear g N1");
     assert!(!cluster.run_ok("constraint --full").contains("cli-ban"));
-    for words in [
+    for args in [
         "resource cleanup a node=N1",
         "resource failcount show a node=N1",
         "resource status node=N1",
@@ -70,7 +70,7 @@ fn commands_match_node_names_without_case() {
         "compat crmadmin -S N1",
         "node standby N1 --force",
     ] {
-        cluster.run_ok(words);
+        cluster.run_ok(args);
     }
     assert!(cluster.run_ok("status nodes").contains("Standby"));
     cluster.assert_fails(

@@ -3,7 +3,7 @@
 use super::*;
 
 /// An agent that can reload `tone`, and needs a restart for other parameters.
-const MODES: &str = r#"#!/bin/sh
+const RELOADABLE_AGENT: &str = r#"#!/bin/sh
 if [ "$1" = meta-data ]; then
     cat <<'END'
 <?xml version="1.0"?>
@@ -32,53 +32,57 @@ exit 0
 #[test]
 fn slow_parameter_change_reloads_if_possible_and_restarts_otherwise() {
     let sandbox = Sandbox::new();
-    sandbox.say(&["up"]);
+    sandbox.run_ok(&["up"]);
     let agent = sandbox.dir.join("ocf/resource.d/rota-sandbox/modes");
-    write_program(&agent, MODES);
+    write_program(&agent, RELOADABLE_AGENT);
     let log = sandbox.dir.join("modes.log");
-    let told = |log: &Path| std::fs::read_to_string(log).unwrap_or_default();
-    let on_n1 = |words: &[&str]| sandbox.say(&[&["exec", "n1"], words].concat());
+    let agent_log = |log: &Path| std::fs::read_to_string(log).unwrap_or_default();
+    let on_n1 = |args: &[&str]| sandbox.run_ok(&[&["exec", "n1"], args].concat());
 
     let at = format!("log={}", log.display());
     let create = ["resource", "create", "m", "ocf:rota-sandbox:modes", &at, "tone=low"];
     on_n1(&[&create[..], &["op", "monitor", "interval=10s", "--wait"]].concat());
     on_n1(&["resource", "update", "m", "tone=high", "--force", "--wait"]);
     on_n1(&["resource", "update", "m", "tone=higher", "--force", "--wait"]);
-    assert_eq!(told(&log), "start low\nreload-agent high\nreload-agent higher\n");
+    assert_eq!(agent_log(&log), "start low\nreload-agent high\nreload-agent higher\n");
     let history = on_n1(&["history", "m"]);
     assert_eq!(history.matches("reload-agent of m").count(), 2, "a reload is no start: {history}");
 
     // The reload is recorded, so a daemon crash does not repeat it.
-    sandbox.say(&["crash", "n1"]);
+    sandbox.run_ok(&["crash", "n1"]);
     on_n1(&["wait"]);
-    assert_eq!(told(&log), "start low\nreload-agent high\nreload-agent higher\n");
+    assert_eq!(agent_log(&log), "start low\nreload-agent high\nreload-agent higher\n");
 
     let other = sandbox.dir.join("other.log");
     on_n1(&["resource", "update", "m", &format!("log={}", other.display()), "--force", "--wait"]);
-    assert_eq!(told(&other), "start higher\n");
-    assert!(told(&log).ends_with("stop higher\n"), "stopped as what it was: {}", told(&log));
+    assert_eq!(agent_log(&other), "start higher\n");
+    assert!(
+        agent_log(&log).ends_with("stop higher\n"),
+        "stopped as what it was: {}",
+        agent_log(&log)
+    );
 
     // A restart must survive a daemon crash, or its bans would keep the service down until they expire.
     let hold = sandbox.dir.join("other.log.hold");
     std::fs::write(&hold, "").expect("a file");
     std::thread::scope(|threads| {
         let restart = threads.spawn(|| on_n1(&["resource", "restart", "m"]));
-        while !told(&other).contains("stop") && !restart.is_finished() {
+        while !agent_log(&other).contains("stop") && !restart.is_finished() {
             std::thread::sleep(Duration::from_millis(50));
         }
-        sandbox.say(&["crash", "n1"]);
+        sandbox.run_ok(&["crash", "n1"]);
         std::fs::remove_file(&hold).expect("it is there");
     });
     let restarted = "start higher\nstop higher\nstart higher\n";
-    assert_eq!(told(&other), restarted);
+    assert_eq!(agent_log(&other), restarted);
 
     on_n1(&["resource", "delete", "m"]);
     on_n1(&["wait"]);
-    assert_eq!(told(&other), format!("{restarted}stop higher\n"), "its definition is gone");
+    assert_eq!(agent_log(&other), format!("{restarted}stop higher\n"), "its definition is gone");
 }
 
 /// An agent with roles that rates n1 highest, and cannot be promoted on n3.
-const ROLES: &str = r#"#!/bin/sh
+const PROMOTABLE_AGENT: &str = r#"#!/bin/sh
 if [ "$1" = meta-data ]; then
     cat <<'END'
 <?xml version="1.0"?>
@@ -107,51 +111,51 @@ esac
 #[test]
 fn slow_role_move_reports_its_score_and_is_cancelled_if_promotion_fails() {
     let sandbox = Sandbox::new();
-    sandbox.say(&["up"]);
-    write_program(&sandbox.dir.join("ocf/resource.d/rota-sandbox/roles"), ROLES);
-    let on_n1 = |words: &str| sandbox.run(&Vec::from_iter(format!("exec n1 {words}").split(' ')));
-    let said = |words: &str| {
-        let done = on_n1(words);
-        String::from_utf8_lossy(&[done.stdout, done.stderr].concat()).into_owned()
+    sandbox.run_ok(&["up"]);
+    write_program(&sandbox.dir.join("ocf/resource.d/rota-sandbox/roles"), PROMOTABLE_AGENT);
+    let on_n1 = |args: &str| sandbox.run(&Vec::from_iter(format!("exec n1 {args}").split(' ')));
+    let output = |args: &str| {
+        let result = on_n1(args);
+        String::from_utf8_lossy(&[result.stdout, result.stderr].concat()).into_owned()
     };
     let state = sandbox.dir.join("db");
     let create = format!("resource create db ocf:rota-sandbox:roles state={}", state.display());
-    let created = said(&format!("{create} promotable --wait"));
+    let created = output(&format!("{create} promotable --wait"));
     assert!(created.contains("is promoted on n1"), "{created}");
 
-    let moved = said("resource move db-clone n2 --promoted");
+    let moved = output("resource move db-clone n2 --promoted");
     assert!(moved.contains("master-db on n2 to 100"), "{moved}");
 
-    let failed = said("resource move db-clone n3 --promoted --wait=60");
+    let failed = output("resource move db-clone n3 --promoted --wait=60");
     assert!(failed.contains("promoting db failed on n3"), "{failed}");
     assert!(on_n1("wait --timeout=60").status.success());
-    let status = said("resource status db-clone");
+    let status = output("resource status db-clone");
     assert!(status.contains(" Promoted n2"), "{status}");
 }
 
 #[test]
 fn slow_wait_reports_that_nothing_is_promoted() {
     let sandbox = Sandbox::new();
-    sandbox.say(&["up"]);
-    let unrated = ROLES.replace("crm_master", ":");
+    sandbox.run_ok(&["up"]);
+    let unrated = PROMOTABLE_AGENT.replace("crm_master", ":");
     write_program(&sandbox.dir.join("ocf/resource.d/rota-sandbox/roles"), &unrated);
     let state = format!("state={}", sandbox.dir.join("db").display());
     let create = ["exec", "n1", "resource", "create", "db", "ocf:rota-sandbox:roles", &state];
-    let said = sandbox.say(&[&create[..], &["promotable", "--wait"]].concat());
-    assert!(said.contains("db is not promoted anywhere"), "{said}");
+    let output = sandbox.run_ok(&[&create[..], &["promotable", "--wait"]].concat());
+    assert!(output.contains("db is not promoted anywhere"), "{output}");
 }
 
 #[test]
 fn slow_a_node_that_leaves_says_what_it_leaves_running() {
     let sandbox = Sandbox::new();
-    sandbox.say(&["up"]);
-    write_program(&sandbox.dir.join("ocf/resource.d/rota-sandbox/modes"), MODES);
-    let on_n1 = |words: &str| sandbox.say(&Vec::from_iter(format!("exec n1 {words}").split(' ')));
+    sandbox.run_ok(&["up"]);
+    write_program(&sandbox.dir.join("ocf/resource.d/rota-sandbox/modes"), RELOADABLE_AGENT);
+    let on_n1 = |args: &str| sandbox.run_ok(&Vec::from_iter(format!("exec n1 {args}").split(' ')));
     let log = sandbox.dir.join("modes.log");
     on_n1(&format!("resource create m ocf:rota-sandbox:modes log={} clone --wait", log.display()));
     on_n1("resource unmanage m --wait");
-    let said = on_n1("cluster stop n2");
-    assert!(said.contains("keep running on n2: m") && !said.contains("on n3"), "{said}");
+    let output = on_n1("cluster stop n2");
+    assert!(output.contains("keep running on n2: m") && !output.contains("on n3"), "{output}");
     assert!(sandbox.dir.join("modes.log.on-n2").exists(), "it was stopped after all");
     let why = sandbox.run(&["exec", "n1", "resource", "why", "m-clone"]);
     let why = String::from_utf8_lossy(&why.stderr);
@@ -162,12 +166,12 @@ fn slow_a_node_that_leaves_says_what_it_leaves_running() {
 #[test]
 fn slow_monitor_result_not_installed_does_not_mean_stopped() {
     let sandbox = Sandbox::new();
-    sandbox.say(&["up"]);
+    sandbox.run_ok(&["up"]);
     let blind = r#"[ "$1" = monitor ] && [ -e "$on" ] && rm "$OCF_RESKEY_log.blind" && exit 5"#;
-    let agent =
-        MODES.replace("if [ \"$1\" = monitor ]", &format!("{blind}\nif [ \"$1\" = monitor ]"));
+    let agent = RELOADABLE_AGENT
+        .replace("if [ \"$1\" = monitor ]", &format!("{blind}\nif [ \"$1\" = monitor ]"));
     write_program(&sandbox.dir.join("ocf/resource.d/rota-sandbox/modes"), &agent);
-    let on_n1 = |words: &str| sandbox.say(&Vec::from_iter(format!("exec n1 {words}").split(' ')));
+    let on_n1 = |args: &str| sandbox.run_ok(&Vec::from_iter(format!("exec n1 {args}").split(' ')));
     let log = sandbox.dir.join("modes.log");
     let create = format!("resource create m ocf:rota-sandbox:modes log={}", log.display());
     on_n1(&format!("{create} op monitor interval=1h --wait"));
@@ -177,7 +181,7 @@ fn slow_monitor_result_not_installed_does_not_mean_stopped() {
     std::fs::write(sandbox.dir.join("modes.log.blind"), "").unwrap();
     on_n1("resource refresh m");
     on_n1("wait --timeout=60");
-    let told = std::fs::read_to_string(log).unwrap();
-    assert!(told.starts_with("start \nstop \n"), "{told}");
-    assert_eq!(["n1", "n2", "n3"].into_iter().filter(is_on).count(), 1, "{told}");
+    let agent_log = std::fs::read_to_string(log).unwrap();
+    assert!(agent_log.starts_with("start \nstop \n"), "{agent_log}");
+    assert_eq!(["n1", "n2", "n3"].into_iter().filter(is_on).count(), 1, "{agent_log}");
 }

@@ -1,74 +1,79 @@
 //! The services that make up OpenStack, by their unit names in Debian.
 
-use crate::places::Job;
+use crate::placement::ServiceTier;
 use crate::spec::{Distribution, Service};
 
 /// A built-in service.
 #[derive(Debug)]
-pub struct Entry {
+pub struct CatalogEntry {
     /// The part of OpenStack that it belongs to.
     pub service: Service,
     /// Its name in a spec.
     pub name: &'static str,
     /// Which hosts run it.
-    pub job: Job,
+    pub job: ServiceTier,
     /// Its HTTP port.
     pub port: Option<u16>,
 }
 
 /// The dashboard is a site of the web server.
-pub const DASHBOARD: &str = "apache2";
+pub const DASHBOARD_UNIT: &str = "apache2";
 
 /// Only instances use this API, through Neutron.
-pub const METADATA: &str = "nova-api-metadata";
+pub const METADATA_API_UNIT: &str = "nova-api-metadata";
 
-const fn entry(service: Service, name: &'static str, job: Job, port: Option<u16>) -> Entry {
-    Entry { service, name, job, port }
+const fn entry(
+    service: Service,
+    name: &'static str,
+    tier: ServiceTier,
+    port: Option<u16>,
+) -> CatalogEntry {
+    CatalogEntry { service, name, job: tier, port }
 }
 
-/// All built-in services. Those of [`Job::Volume`] run once, the others on each host of their job.
-pub const ENTRIES: [Entry; 24] = {
+/// All built-in services. Those of [`ServiceTier::Volume`] run once, the others on each host of their job.
+pub const CATALOG: [CatalogEntry; 24] = {
     use Service::{
         Cinder, CinderBackup, Glance, Heat, Horizon, Keystone, Manila, Neutron, Nova, Placement,
     };
     [
-        entry(Keystone, "keystone", Job::Api, Some(5000)),
-        entry(Glance, "glance-api", Job::Api, Some(9292)),
-        entry(Placement, "placement-api", Job::Api, Some(8778)),
-        entry(Nova, "nova-api", Job::Api, Some(8774)),
-        entry(Nova, METADATA, Job::Api, Some(8775)),
-        entry(Nova, "nova-conductor", Job::Api, None),
-        entry(Nova, "nova-scheduler", Job::Api, None),
-        entry(Nova, "nova-novncproxy", Job::Api, Some(6080)),
-        entry(Neutron, "neutron-api", Job::Api, Some(9696)),
-        entry(Neutron, "neutron-rpc-server", Job::Api, None),
-        entry(Neutron, "neutron-openvswitch-agent", Job::Network, None),
-        entry(Neutron, "neutron-l3-agent", Job::Network, None),
-        entry(Neutron, "neutron-dhcp-agent", Job::Network, None),
-        entry(Neutron, "neutron-metadata-agent", Job::Network, None),
-        entry(Cinder, "cinder-api", Job::Api, Some(8776)),
-        entry(Cinder, "cinder-scheduler", Job::Api, None),
-        entry(Cinder, "cinder-volume", Job::Volume, None),
-        entry(CinderBackup, "cinder-backup", Job::Volume, None),
-        entry(Manila, "manila-api", Job::Api, Some(8786)),
-        entry(Manila, "manila-scheduler", Job::Api, None),
-        entry(Manila, "manila-share", Job::Volume, None),
-        entry(Heat, "heat-api", Job::Api, Some(8004)),
-        entry(Heat, "heat-engine", Job::Api, None),
-        entry(Horizon, DASHBOARD, Job::Api, Some(80)),
+        entry(Keystone, "keystone", ServiceTier::Api, Some(5000)),
+        entry(Glance, "glance-api", ServiceTier::Api, Some(9292)),
+        entry(Placement, "placement-api", ServiceTier::Api, Some(8778)),
+        entry(Nova, "nova-api", ServiceTier::Api, Some(8774)),
+        entry(Nova, METADATA_API_UNIT, ServiceTier::Api, Some(8775)),
+        entry(Nova, "nova-conductor", ServiceTier::Api, None),
+        entry(Nova, "nova-scheduler", ServiceTier::Api, None),
+        entry(Nova, "nova-novncproxy", ServiceTier::Api, Some(6080)),
+        entry(Neutron, "neutron-api", ServiceTier::Api, Some(9696)),
+        entry(Neutron, "neutron-rpc-server", ServiceTier::Api, None),
+        entry(Neutron, "neutron-openvswitch-agent", ServiceTier::Network, None),
+        entry(Neutron, "neutron-l3-agent", ServiceTier::Network, None),
+        entry(Neutron, "neutron-dhcp-agent", ServiceTier::Network, None),
+        entry(Neutron, "neutron-metadata-agent", ServiceTier::Network, None),
+        entry(Cinder, "cinder-api", ServiceTier::Api, Some(8776)),
+        entry(Cinder, "cinder-scheduler", ServiceTier::Api, None),
+        entry(Cinder, "cinder-volume", ServiceTier::Volume, None),
+        entry(CinderBackup, "cinder-backup", ServiceTier::Volume, None),
+        entry(Manila, "manila-api", ServiceTier::Api, Some(8786)),
+        entry(Manila, "manila-scheduler", ServiceTier::Api, None),
+        entry(Manila, "manila-share", ServiceTier::Volume, None),
+        entry(Heat, "heat-api", ServiceTier::Api, Some(8004)),
+        entry(Heat, "heat-engine", ServiceTier::Api, None),
+        entry(Horizon, DASHBOARD_UNIT, ServiceTier::Api, Some(80)),
     ]
 };
 
 /// The infrastructure units.
-pub const INFRASTRUCTURE: [&str; 4] = ["haproxy", "mariadb", "memcached", "rabbitmq-server"];
+pub const INFRASTRUCTURE_UNITS: [&str; 4] = ["haproxy", "mariadb", "memcached", "rabbitmq-server"];
 
 /// The names of all built-in services.
-pub fn names() -> impl Iterator<Item = &'static str> {
-    ENTRIES.iter().map(|entry| entry.name).chain(INFRASTRUCTURE)
+pub fn service_names() -> impl Iterator<Item = &'static str> {
+    CATALOG.iter().map(|entry| entry.name).chain(INFRASTRUCTURE_UNITS)
 }
 
 /// The name of a service's configuration directory, system group and database.
-pub fn project(service: Service) -> Option<&'static str> {
+pub fn project_name(service: Service) -> Option<&'static str> {
     Some(match service {
         Service::Keystone => "keystone",
         Service::Glance => "glance",
@@ -82,18 +87,18 @@ pub fn project(service: Service) -> Option<&'static str> {
     })
 }
 
-impl Entry {
+impl CatalogEntry {
     /// Its systemd unit; `None` if the distribution runs it inside another service.
-    pub fn unit(&self, distribution: Distribution) -> Option<String> {
+    pub fn systemd_unit(&self, distribution: Distribution) -> Option<String> {
         use Distribution::{Debian, Rhel, Ubuntu};
         let name = match (distribution, self.name) {
             (Debian, name) => name,
             (_, "neutron-rpc-server") => return None,
             (_, "neutron-api") => "neutron-server",
             (Ubuntu, "keystone" | "placement-api" | "cinder-api") => "apache2",
-            (Ubuntu, METADATA) => "nova-api",
-            (Rhel, "keystone" | "placement-api" | DASHBOARD) => "httpd",
-            (Rhel, METADATA) => "openstack-nova-api",
+            (Ubuntu, METADATA_API_UNIT) => "nova-api",
+            (Rhel, "keystone" | "placement-api" | DASHBOARD_UNIT) => "httpd",
+            (Rhel, METADATA_API_UNIT) => "openstack-nova-api",
             (Rhel, name) if self.service != Service::Neutron => {
                 return Some(format!("openstack-{name}"));
             }
@@ -103,9 +108,9 @@ impl Entry {
     }
 
     /// The path of HAProxy's health check; `None` for a TCP check.
-    pub fn check(&self, distribution: Option<Distribution>) -> Option<&'static str> {
+    pub fn health_check_path(&self, distribution: Option<Distribution>) -> Option<&'static str> {
         match self.name {
-            DASHBOARD | "nova-novncproxy" => None,
+            DASHBOARD_UNIT | "nova-novncproxy" => None,
             "keystone" | "glance-api" => Some("/healthcheck"),
             // These depend on the package's api-paste.ini, and a 404 would disable every server.
             "cinder-api" | "neutron-api" | "heat-api" | "manila-api"

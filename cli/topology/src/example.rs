@@ -1,6 +1,6 @@
 //! The example specs from docs/topologies.
 
-use crate::places::Topology;
+use crate::placement::Topology;
 
 /// A spec for a topology.
 pub fn example(topology: Topology) -> &'static str {

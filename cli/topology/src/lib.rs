@@ -3,41 +3,42 @@
 //! [`generate`] reads a spec (hosts, addresses, services) and returns the commands for each cluster in the topology and
 //! the files for its services. It writes no file and contacts no cluster.
 //!
-//! [`spec`](mod@spec) is the file's syntax, [`site`](mod@site) its validated form, and [`places`] assigns services to
+//! [`spec`](mod@spec) is the file's syntax, [`site`](mod@site) its validated form, and [`placement`] assigns services to
 //! hosts and clusters. `services` and `files` produce the output.
 
 mod catalog;
 pub mod check;
 mod command;
 mod compat;
+mod error;
 mod example;
 mod files;
-mod mistake;
+mod host_range;
 mod notices;
-pub mod places;
-mod range;
+pub mod placement;
 mod services;
 pub mod site;
 pub mod spec;
 
+pub use crate::compat::root_aliases::*;
 pub use command::Command;
+pub use error::SpecError;
 pub use example::example;
-pub use files::{File, is_generated};
-pub use mistake::Mistake;
+pub use files::{GeneratedFile, is_generated};
 pub use notices::{Migration, migrations};
-pub use places::Topology;
+pub use placement::Topology;
 pub use services::{OPENSTACK_TAG, TAG};
 
-use places::Places;
+use placement::Placement;
 use site::Site;
 
 /// The whole configuration, of one cluster or several.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Plan {
+pub struct DeploymentPlan {
     /// The clusters. Only a segregated topology has more than one.
     pub clusters: Vec<Cluster>,
     /// The configuration files for all hosts.
-    pub files: Vec<File>,
+    pub files: Vec<GeneratedFile>,
     /// Notes for the operator: the endpoints to configure in OpenStack, and the hosts that are not members.
     pub notes: Vec<String>,
 }
@@ -57,22 +58,26 @@ pub struct Cluster {
 ///
 /// # Errors
 /// The first error in the spec, with its line and a remedy.
-pub fn generate(topology: Topology, spec: &str) -> Result<Plan, Mistake> {
-    let site = Site::read(spec)?;
-    let places = Places::new(topology, &site)?;
-    let clusters = places.clusters().iter().map(|part| Cluster {
-        name: part.name.clone(),
-        members: part.members.iter().map(|host| host.name.clone()).collect(),
-        commands: services::commands(&places, part),
+pub fn generate(topology: Topology, spec: &str) -> Result<DeploymentPlan, SpecError> {
+    let site = Site::parse(spec)?;
+    let placement = Placement::new(topology, &site)?;
+    let clusters = placement.clusters().iter().map(|cluster| Cluster {
+        name: cluster.name.clone(),
+        members: cluster.members.iter().map(|host| host.name.clone()).collect(),
+        commands: services::commands(&placement, cluster),
     });
-    Ok(Plan { clusters: clusters.collect(), files: files::all(&places)?, notes: places.notes() })
+    Ok(DeploymentPlan {
+        clusters: clusters.collect(),
+        files: files::generate_all(&placement)?,
+        notes: placement.notes(),
+    })
 }
 
 /// Where a spec falls short of high availability, with the remedies.
 ///
 /// # Errors
 /// With the first mistake in the spec.
-pub fn warnings(topology: Topology, spec: &str) -> Result<Vec<String>, Mistake> {
-    let site = Site::read(spec)?;
-    Ok(notices::warnings(&Places::new(topology, &site)?))
+pub fn warnings(topology: Topology, spec: &str) -> Result<Vec<String>, SpecError> {
+    let site = Site::parse(spec)?;
+    Ok(notices::warnings(&Placement::new(topology, &site)?))
 }

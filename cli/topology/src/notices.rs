@@ -5,13 +5,13 @@ use std::fmt;
 use rota_oslo_config::Config;
 
 use crate::compat::is_from_earlier_release;
-use crate::files::File;
-use crate::places::{Job, Places, role_name};
-use crate::spec::{Kind, QueueType, Sst};
+use crate::files::GeneratedFile;
+use crate::placement::{Placement, ServiceTier, role_name};
+use crate::spec::{DatabaseKind, QueueType, SstMethod};
 
 /// Where the spec falls short of high availability.
-pub fn warnings(places: &Places<'_>) -> Vec<String> {
-    let (site, mut warnings) = (places.site, Vec::new());
+pub fn warnings(placement: &Placement<'_>) -> Vec<String> {
+    let (site, mut warnings) = (placement.site, Vec::new());
     if site.settings.distribution.is_none() {
         warnings.push(
             "'distribution' is not set, so the listen addresses of Apache and Erlang are not \
@@ -27,24 +27,24 @@ pub fn warnings(places: &Places<'_>) -> Vec<String> {
                 .to_owned(),
         );
     }
-    if site.database.kind == Kind::Galera && site.settings.sst == Sst::Rsync {
+    if site.database.kind == DatabaseKind::Galera && site.settings.sst == SstMethod::Rsync {
         warnings.push(
             "a rejoining Galera node takes its donor out of service. Install mariabackup on all \
              database hosts, and set sst = \"mariabackup\" in [database]"
                 .to_owned(),
         );
     }
-    for part in places.clusters() {
-        let voters = part.jobs.iter().filter(|job| places.has_votes(**job));
-        let voters = voters.map(|job: &Job| {
-            (places.hosts(*job).len(), format!("{} hosts", role_name(places.role(*job))))
+    for cluster in placement.clusters() {
+        let voters = cluster.jobs.iter().filter(|tier| placement.needs_quorum(**tier));
+        let voters = voters.map(|tier: &ServiceTier| {
+            (placement.hosts(*tier).len(), format!("{} hosts", role_name(placement.role(*tier))))
         });
-        let mut groups = voters.chain([(part.members.len(), "members".to_owned())]);
+        let mut groups = voters.chain([(cluster.members.len(), "members".to_owned())]);
         if let Some((count, kind)) = groups.find(|(count, _)| count % 2 == 0) {
             warnings.push(format!(
                 "'{}' has {count} {kind}, which tolerate no more failures than {}, and have no \
                  majority if they split evenly. Use an even number only while replacing a host",
-                part.name,
+                cluster.name,
                 count - 1
             ));
         }
@@ -66,7 +66,7 @@ pub enum Migration {
 }
 
 /// The migrations that are needed when `file` replaces the text `old`.
-pub fn migrations(old: &str, file: &File) -> Vec<Migration> {
+pub fn migrations(old: &str, file: &GeneratedFile) -> Vec<Migration> {
     let (before, after) = (Config::parse([old]), Config::parse([file.text.as_str()]));
     let hosts = (before.get("DEFAULT", "host"), after.get("DEFAULT", "host"));
     let is_quorum =

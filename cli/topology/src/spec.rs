@@ -8,31 +8,32 @@ use std::collections::BTreeMap;
 use serde::Deserialize;
 use toml::Spanned;
 
+pub use crate::compat::spec_aliases::*;
 pub use basic::{Database, Spec};
 pub use values::Seconds;
 
 /// A string with its position, for error messages.
-pub type Placed = Spanned<String>;
+pub type SpannedString = Spanned<String>;
 
 /// The whole file.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
-pub struct Document {
+pub struct SpecDocument {
     /// The cluster's name.
-    pub name: Placed,
+    pub name: SpannedString,
     /// Whose agents run the services.
     #[serde(default)]
-    pub agents: Agents,
+    pub agents: AgentProvider,
     /// The hosts' distribution. If it is not set, Debian's unit names and paths are used.
     pub distribution: Option<Distribution>,
     /// The selected parts of OpenStack.
     pub openstack: Vec<Service>,
     /// Networks by name, as `10.3.1.0/24`.
-    pub networks: BTreeMap<String, Placed>,
+    pub networks: BTreeMap<String, SpannedString>,
     /// Virtual IPs by name; several as `10.3.1.[100,200]`.
     #[serde(deserialize_with = "values::table_of_lists")]
-    pub vips: BTreeMap<String, Placed>,
+    pub vips: BTreeMap<String, SpannedString>,
     /// Hosts by role.
     pub hosts: BTreeMap<Role, Hosts>,
     /// The agent and account for the hosts' BMCs.
@@ -44,34 +45,34 @@ pub struct Document {
     pub database: DatabaseTable,
     /// The systemd unit of a service, by the service's name in Debian. Empty if it is omitted.
     #[serde(default, deserialize_with = "values::unit_names")]
-    pub units: BTreeMap<String, Placed>,
+    pub units: BTreeMap<String, SpannedString>,
     /// RabbitMQ's queues.
     #[serde(default)]
-    pub queue: Queue,
+    pub queue: QueueSettings,
     /// HAProxy's certificate file, by the name of the VIP.
     #[serde(default)]
-    pub tls: BTreeMap<String, Placed>,
+    pub tls: BTreeMap<String, SpannedString>,
     /// The passwords of OpenStack's accounts: `database`, `rabbitmq`, or a project's name.
     #[serde(default)]
-    pub passwords: BTreeMap<String, Placed>,
+    pub passwords: BTreeMap<String, SpannedString>,
     /// Neutron's settings.
     pub neutron: Option<Neutron>,
     /// Cinder's settings.
     pub cinder: Option<Cinder>,
     /// The compute hosts' settings.
     #[serde(default)]
-    pub compute: Compute,
+    pub compute: ComputeSettings,
     /// Timeouts of all OpenStack services.
     pub timeouts: Option<Spanned<Timeouts>>,
     /// Additional services, and settings of single services.
     #[serde(default)]
-    pub services: BTreeMap<Placed, ServiceSettings>,
+    pub services: BTreeMap<SpannedString, ServiceSettings>,
     /// Text to append to a generated file, by the file's path.
     #[serde(default)]
-    pub append: BTreeMap<Placed, String>,
+    pub append: BTreeMap<SpannedString, String>,
 }
 
-impl Document {
+impl SpecDocument {
     /// The values of `[timeouts]`.
     pub(crate) fn common_timeouts(&self) -> Timeouts {
         self.timeouts.as_ref().map(|timeouts| *timeouts.get_ref()).unwrap_or_default()
@@ -94,7 +95,7 @@ pub enum Distribution {
 /// RabbitMQ's queues.
 #[derive(Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Queue {
+pub struct QueueSettings {
     /// The type of OpenStack's request queues.
     #[serde(default, rename = "type")]
     pub kind: QueueType,
@@ -115,7 +116,7 @@ pub enum QueueType {
 #[derive(Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
-pub struct Compute {
+pub struct ComputeSettings {
     /// Whether they are remote nodes, which the cluster monitors and fences.
     #[serde(default)]
     pub remote: bool,
@@ -144,10 +145,10 @@ pub enum NeutronBackend {
 #[serde(deny_unknown_fields)]
 pub struct Cinder {
     /// The host name that owns the volumes; by default the spec's `name`.
-    pub host: Option<Placed>,
+    pub host: Option<SpannedString>,
     /// The backend sections that get `backend_host`.
     #[serde(default, deserialize_with = "values::optional_list")]
-    pub backends: Option<Placed>,
+    pub backends: Option<SpannedString>,
 }
 
 /// Timeouts; those that are not set have a default.
@@ -179,19 +180,19 @@ pub struct ServiceSettings {
     /// Whether the port is on all VIPs, and not only the internal ones.
     pub public: Option<bool>,
     /// The path of HAProxy's health check.
-    pub check: Option<Placed>,
+    pub check: Option<SpannedString>,
     /// Overrides `[timeouts]`.
     #[serde(default)]
     pub timeouts: Timeouts,
     /// Additional lines for the service's section in `haproxy.cfg`.
     #[serde(default)]
-    pub haproxy: Vec<Placed>,
+    pub haproxy: Vec<SpannedString>,
 }
 
 /// Whose agents run the services.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub enum Agents {
+pub enum AgentProvider {
     /// Those of resource-agents, and the services' own units.
     #[default]
     Upstream,
@@ -246,16 +247,16 @@ pub enum Role {
 pub struct Hosts {
     /// The names as printed by `uname -n`: `ctl[1-3]`.
     #[serde(deserialize_with = "values::list")]
-    pub names: Placed,
+    pub names: SpannedString,
     /// The addresses that other hosts use: `10.3.1.[11-13]`.
     #[serde(deserialize_with = "values::list")]
-    pub addresses: Placed,
+    pub addresses: SpannedString,
     /// The BMC addresses.
     #[serde(default, deserialize_with = "values::optional_list")]
-    pub bmcs: Option<Placed>,
+    pub bmcs: Option<SpannedString>,
     /// The PDU outlets.
     #[serde(default, deserialize_with = "values::optional_list")]
-    pub outlets: Option<Placed>,
+    pub outlets: Option<SpannedString>,
 }
 
 /// The agent and account for the hosts' BMCs (iDRAC, iLO or any IPMI BMC).
@@ -264,7 +265,7 @@ pub struct Hosts {
 pub struct Bmc {
     /// The fence agent.
     #[serde(default = "ipmi")]
-    pub agent: Placed,
+    pub agent: SpannedString,
     /// The login name.
     #[serde(deserialize_with = "values::line")]
     pub username: String,
@@ -276,7 +277,7 @@ pub struct Bmc {
     pub options: BTreeMap<String, String>,
 }
 
-fn ipmi() -> Placed {
+fn ipmi() -> SpannedString {
     Spanned::new(0..0, "fence_ipmilan".to_owned())
 }
 
@@ -285,7 +286,7 @@ fn ipmi() -> Placed {
 #[serde(deny_unknown_fields)]
 pub struct Pdu {
     /// The fence agent.
-    pub agent: Placed,
+    pub agent: SpannedString,
     /// The PDU's address.
     #[serde(deserialize_with = "values::line")]
     pub address: String,
@@ -304,13 +305,13 @@ pub struct Pdu {
 pub struct DatabaseTable {
     /// How the database survives the loss of a host.
     #[serde(default)]
-    pub kind: Kind,
+    pub kind: DatabaseKind,
     /// `shared`: the disk that all its hosts see. `drbd`: the disk that each of them has.
-    pub device: Option<Placed>,
+    pub device: Option<SpannedString>,
     /// `replication`: the password of the user `replication`.
     pub password: Option<String>,
     /// `galera`: how a node receives a full copy of the data; by default with rsync.
-    pub sst: Option<Spanned<Sst>>,
+    pub sst: Option<Spanned<SstMethod>>,
     /// `galera`: additional `wsrep_provider_options`.
     #[serde(default, deserialize_with = "values::placed_options")]
     pub provider_options: Option<Spanned<BTreeMap<String, String>>>,
@@ -319,7 +320,7 @@ pub struct DatabaseTable {
 /// Galera's method of state snapshot transfer.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub enum Sst {
+pub enum SstMethod {
     /// Blocks the donor. It is the default because it needs no further package.
     #[default]
     Rsync,
@@ -330,7 +331,7 @@ pub enum Sst {
 /// How the database survives the loss of a host.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub enum Kind {
+pub enum DatabaseKind {
     /// Each host has all data and takes writes.
     #[default]
     Galera,

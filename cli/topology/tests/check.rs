@@ -3,45 +3,50 @@
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 
-use rota_topology::check::{System, UnitFile, problems};
+use rota_topology::check::{HostInspector, UnitFileState, find_problems};
 use rota_topology::{Topology, example, generate};
 
-const GLANCE: &str = "/etc/glance/glance-api.conf";
+const GLANCE_CONFIG: &str = "/etc/glance/glance-api.conf";
 
 #[derive(Default)]
-struct Host {
+struct MockHost {
     files: BTreeMap<String, String>,
-    units: BTreeMap<&'static str, UnitFile>,
+    units: BTreeMap<&'static str, UnitFileState>,
     missing_program: &'static str,
     loopback_name: &'static str,
     queues: &'static str,
 }
 
-impl Host {
+impl MockHost {
     /// ctl1 of the collapsed example, correctly installed.
     fn installed() -> Self {
         let plan = generate(Topology::Collapsed, example(Topology::Collapsed)).unwrap();
         let own = plan.files.into_iter().filter(|file| file.host == "ctl1");
         let files = own.map(|file| (file.path.to_owned(), file.text)).collect();
         let mounts = "/dev/sda / ext4 rw 0 0\nnas:/images /var/lib/glance nfs4 rw 0 0\n";
-        Self { files, ..Self::default() }.with("/proc/mounts", mounts)
+        Self { files, ..Self::default() }.with_file("/proc/mounts", mounts)
     }
 
-    fn with(mut self, path: &str, text: &str) -> Self {
+    fn with_file(mut self, path: &str, text: &str) -> Self {
         self.files.insert(path.to_owned(), text.to_owned());
         self
     }
 
-    fn listening(self, socket: &str) -> Self {
-        self.with("/proc/net/tcp", &format!("sl local rem st\n 0: {socket} 00000000:0000 0A 0:0\n"))
+    fn with_listener(self, socket: &str) -> Self {
+        self.with_file(
+            "/proc/net/tcp",
+            &format!("sl local rem st\n 0: {socket} 00000000:0000 0A 0:0\n"),
+        )
     }
 
     fn problems(&self) -> Vec<String> {
-        problems(Topology::Collapsed, example(Topology::Collapsed), "ctl1", self).unwrap().unwrap()
+        find_problems(Topology::Collapsed, example(Topology::Collapsed), "ctl1", self)
+            .unwrap()
+            .unwrap()
     }
 }
 
-impl System for Host {
+impl HostInspector for MockHost {
     fn read(&self, path: &str) -> Result<Option<String>, String> {
         Ok(self.files.get(path).cloned())
     }
@@ -59,8 +64,8 @@ impl System for Host {
         name != self.missing_program
     }
 
-    fn unit(&self, name: &str) -> Result<UnitFile, String> {
-        Ok(self.units.get(name).copied().unwrap_or(UnitFile::Disabled))
+    fn unit(&self, name: &str) -> Result<UnitFileState, String> {
+        Ok(self.units.get(name).copied().unwrap_or(UnitFileState::Disabled))
     }
 
     fn resolve(&self, name: &str) -> Vec<IpAddr> {
@@ -78,9 +83,11 @@ fn a_correct_host_has_no_problems() {
     let queues = "a\tquorum\t\nreply_1\tclassic\t\na_fanout_2\tclassic\t\nb\tclassic\t[<rabbit@ctl2.1.2.0>]\n";
     let ceph = "[DEFAULT]\nenabled_backends = fast:rbd\nbind_host = 10.3.1.11\n";
     for host in [
-        Host::installed().listening("0B01030A:1388"),
-        Host { queues, ..Host::installed() }.listening("0B01030A:1628"),
-        Host::installed().with("/proc/mounts", "/dev/sda / ext4 rw 0 0\n").with(GLANCE, ceph),
+        MockHost::installed().with_listener("0B01030A:1388"),
+        MockHost { queues, ..MockHost::installed() }.with_listener("0B01030A:1628"),
+        MockHost::installed()
+            .with_file("/proc/mounts", "/dev/sda / ext4 rw 0 0\n")
+            .with_file(GLANCE_CONFIG, ceph),
     ] {
         assert_eq!(host.problems(), [""; 0]);
     }
@@ -88,30 +95,36 @@ fn a_correct_host_has_no_problems() {
 
 #[test]
 fn each_fault_is_reported_once() {
-    let unit = |name, state| Host { units: [(name, state)].into(), ..Host::installed() };
-    let file = |path, text| Host::installed().with(path, text);
-    let mut without_file = Host::installed();
+    let unit = |name, state| MockHost { units: [(name, state)].into(), ..MockHost::installed() };
+    let file = |path, text| MockHost::installed().with_file(path, text);
+    let mut without_file = MockHost::installed();
     without_file.files.remove("/etc/default/keystone");
-    let classic = Host { queues: "scheduler\tclassic\t[]\n", ..Host::installed() };
+    let classic = MockHost { queues: "scheduler\tclassic\t[]\n", ..MockHost::installed() };
     let local_store =
         "[DEFAULT]\nenabled_backends = a:file\n[a]\nfilesystem_store_datadir = /var/lib/glance2";
     for (host, expected) in [
         (without_file, "/etc/default/keystone is missing"),
         (file("/etc/haproxy/haproxy.cfg", "global"), "haproxy.cfg differs"),
-        (unit("nova-api", UnitFile::Missing), "nova-api is missing"),
-        (unit("mariadb", UnitFile::Enabled), "mariadb starts at boot"),
-        (unit("keystone", UnitFile::Masked), "keystone is masked"),
-        (Host { missing_program: "socat", ..Host::installed() }, "needs socat"),
-        (Host { loopback_name: "ctl1", ..Host::installed() }, "ctl1 does not resolve to 10.3.1.11"),
+        (unit("nova-api", UnitFileState::Missing), "nova-api is missing"),
+        (unit("mariadb", UnitFileState::Enabled), "mariadb starts at boot"),
+        (unit("keystone", UnitFileState::Masked), "keystone is masked"),
+        (MockHost { missing_program: "socat", ..MockHost::installed() }, "needs socat"),
         (
-            Host::installed().listening("00000000:1388"),
+            MockHost { loopback_name: "ctl1", ..MockHost::installed() },
+            "ctl1 does not resolve to 10.3.1.11",
+        ),
+        (
+            MockHost::installed().with_listener("00000000:1388"),
             "port 5000 of all addresses, which collides",
         ),
-        (Host::installed().listening("00000000:11D7"), "port 4567 of all addresses, which exposes"),
+        (
+            MockHost::installed().with_listener("00000000:11D7"),
+            "port 4567 of all addresses, which exposes",
+        ),
         (file("/etc/apache2/sites-enabled/a.conf", "#Listen 81\nListen 80\n"), "'Listen 80' in"),
-        (classic.listening("0B01030A:1628"), "queues: 1, such as 'scheduler'"),
+        (classic.with_listener("0B01030A:1628"), "queues: 1, such as 'scheduler'"),
         (file("/proc/mounts", "/dev/sda / ext4 rw 0 0\n"), "images in /var/lib/glance/images"),
-        (file(GLANCE, local_store), "images in /var/lib/glance2"),
+        (file(GLANCE_CONFIG, local_store), "images in /var/lib/glance2"),
         (file("/etc/nova/nova.conf", "[database]\nconnection = sqlite://"), "sets 'connection'"),
         (file("/etc/cinder/cinder.conf", "[DEFAULT]\nhost = cloud"), "all schedulers one name"),
         (

@@ -1,10 +1,10 @@
 //! Code that was written against earlier releases. The patterns name every field, so a new field
 //! fails to compile here.
 
-use rota_topology::places::Places;
+use rota_topology::placement::Placement;
 use rota_topology::site::Site;
-use rota_topology::spec::{Database, Kind, Service, Spec};
-use rota_topology::{File, Plan, Topology, example, generate};
+use rota_topology::spec::{Database, DatabaseKind, Service, Spec};
+use rota_topology::{DeploymentPlan, GeneratedFile, Topology, example, generate};
 
 const TOPOLOGY: Topology = Topology::Collapsed;
 
@@ -15,10 +15,10 @@ fn public_structs_keep_their_fields() {
     let Database { kind, device, password } = database;
     let database = Database { kind, device, password };
     let spec = Spec { name, agents, openstack, networks, vips, hosts, bmc, pdu, database, units };
-    assert_eq!((spec.name.get_ref().as_str(), spec.database.kind), ("cloud", Kind::Galera));
+    assert_eq!((spec.name.get_ref().as_str(), spec.database.kind), ("cloud", DatabaseKind::Galera));
 
-    let Plan { clusters, files, notes } = generate(TOPOLOGY, example(TOPOLOGY)).unwrap();
-    let File { host, path, text } = &files[0];
+    let DeploymentPlan { clusters, files, notes } = generate(TOPOLOGY, example(TOPOLOGY)).unwrap();
+    let GeneratedFile { host, path, text } = &files[0];
     assert_eq!((host.as_str(), *path), ("ctl1", "/etc/haproxy/haproxy.cfg"));
     assert!(clusters.len() == 1 && !notes.is_empty() && text.contains("listen keystone"));
 }
@@ -26,9 +26,9 @@ fn public_structs_keep_their_fields() {
 #[test]
 fn units_outlive_their_site() {
     let first = {
-        let site = Site::read(example(TOPOLOGY)).unwrap();
-        let places = Places::new(TOPOLOGY, &site).unwrap();
-        places.units().next().unwrap()
+        let site = Site::parse(example(TOPOLOGY)).unwrap();
+        let placement = Placement::new(TOPOLOGY, &site).unwrap();
+        placement.units().next().unwrap()
     };
     let (name, service): (&'static str, Service) = (first.name, first.service);
     assert_eq!((name, service), ("keystone", Service::Keystone));

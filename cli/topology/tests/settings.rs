@@ -4,33 +4,36 @@ use std::process::Command;
 
 use rota_oslo_config::Config;
 use rota_test_programs::skip;
-use rota_topology::{File, Migration, Plan, Topology, example, generate, migrations, warnings};
+use rota_topology::{
+    DeploymentPlan, GeneratedFile, Migration, Topology, example, generate, migrations, warnings,
+};
 
-use crate::spec::objection;
+use crate::spec::haproxy_errors;
 
-const HAPROXY: &str = "/etc/haproxy/haproxy.cfg";
-const CINDER: &str = "/etc/cinder/cinder.conf.d/60-rota.conf";
-const VOLUME: &str = "/etc/cinder/cinder-volume.conf.d/60-rota.conf";
+const HAPROXY_CONFIG: &str = "/etc/haproxy/haproxy.cfg";
+const CINDER_CONFIG: &str = "/etc/cinder/cinder.conf.d/60-rota.conf";
+const CINDER_VOLUME_CONFIG: &str = "/etc/cinder/cinder-volume.conf.d/60-rota.conf";
 
 /// The collapsed example with these replacements and this text at its end.
-fn plan(replacements: &[(&str, &str)], more: &str) -> Plan {
+fn plan(replacements: &[(&str, &str)], extra_spec: &str) -> DeploymentPlan {
     let spec = replacements.iter().fold(example(Topology::Collapsed).to_owned(), |spec, (a, b)| {
         assert!(spec.contains(a), "{a}");
         spec.replace(a, b)
     });
-    generate(Topology::Collapsed, &(spec + more)).unwrap()
+    generate(Topology::Collapsed, &(spec + extra_spec)).unwrap()
 }
 
-fn file<'p>(plan: &'p Plan, path: &str) -> &'p File {
+fn file<'p>(plan: &'p DeploymentPlan, path: &str) -> &'p GeneratedFile {
     plan.files.iter().find(|file| file.path == path).unwrap_or_else(|| panic!("no {path}"))
 }
 
-fn commands(plan: &Plan) -> String {
+fn commands(plan: &DeploymentPlan) -> String {
     plan.clusters[0].commands.iter().map(|command| format!("{command}\n")).collect()
 }
 
-fn section<'p>(plan: &'p Plan, name: &str) -> &'p str {
-    let (_, rest) = file(plan, HAPROXY).text.split_once(&format!("listen {name}\n")).unwrap();
+fn haproxy_section<'p>(plan: &'p DeploymentPlan, name: &str) -> &'p str {
+    let (_, rest) =
+        file(plan, HAPROXY_CONFIG).text.split_once(&format!("listen {name}\n")).unwrap();
     rest.split("\n\n").next().unwrap()
 }
 
@@ -69,12 +72,12 @@ fn a_spec_of_an_earlier_release_needs_no_queue_migration_and_gets_warnings() {
     let warnings = warnings(Topology::Collapsed, &old).unwrap();
     assert_eq!(warnings.len(), 3, "{warnings:?}");
     let plan = generate(Topology::Collapsed, &old).unwrap();
-    for file @ File { path, text, .. } in &plan.files {
+    for file @ GeneratedFile { path, text, .. } in &plan.files {
         assert!(!text.contains("quorum") && !text.contains("mariabackup"), "{path}");
-        assert!(file.private_to().is_none() && !path.contains("apache"), "{path}");
+        assert!(file.reader_group().is_none() && !path.contains("apache"), "{path}");
     }
     let earlier = "# Made by 'rota topology generate'.\n[DEFAULT]\nhost = cloud\n";
-    let needed = migrations(earlier, file(&plan, CINDER));
+    let needed = migrations(earlier, file(&plan, CINDER_CONFIG));
     assert_eq!(needed, [Migration::EarlierRelease, Migration::SchedulerNames]);
 }
 
@@ -83,17 +86,17 @@ fn changes_of_queue_type_and_volume_host_are_announced() {
     let (before, after) =
         (plan(&[("\"quorum\"", "\"classic\"")], ""), plan(&[], "[cinder]\nhost = \"rbd:volumes\""));
     let needed = |path| migrations(&file(&before, path).text, file(&after, path));
-    assert_eq!(needed(CINDER), [Migration::QueueType]);
-    assert_eq!(needed(VOLUME), [Migration::VolumeHost]);
-    assert_eq!(needed(HAPROXY), []);
+    assert_eq!(needed(CINDER_CONFIG), [Migration::QueueType]);
+    assert_eq!(needed(CINDER_VOLUME_CONFIG), [Migration::VolumeHost]);
+    assert_eq!(needed(HAPROXY_CONFIG), []);
     assert_eq!(warnings(Topology::Collapsed, example(Topology::Collapsed)).unwrap(), [""; 0]);
 }
 
 #[test]
 fn only_the_volume_service_has_the_shared_name() {
     let plan = plan(&[], "[cinder]\nbackends = [\"ceph\", \"lvm-1\"]");
-    assert_eq!(Config::parse([&*file(&plan, CINDER).text]).get("DEFAULT", "host"), None);
-    let volume = Config::parse([&*file(&plan, VOLUME).text]);
+    assert_eq!(Config::parse([&*file(&plan, CINDER_CONFIG).text]).get("DEFAULT", "host"), None);
+    let volume = Config::parse([&*file(&plan, CINDER_VOLUME_CONFIG).text]);
     for (section, name) in
         [("DEFAULT", "host"), ("ceph", "backend_host"), ("lvm-1", "backend_host")]
     {
@@ -105,13 +108,13 @@ fn only_the_volume_service_has_the_shared_name() {
 fn passwords_are_encoded_and_only_in_private_files() {
     let rabbitmq = ("rabbitmq = \"CHANGE-ME", "rabbitmq = \"CHANGE-ME@$ #,\\nü");
     let plan = plan(&[rabbitmq], "cinder = \"pa/$s#1\"");
-    let config = Config::parse([&*file(&plan, CINDER).text]);
+    let config = Config::parse([&*file(&plan, CINDER_CONFIG).text]);
     let url = "mysql+pymysql://cinder:pa/$$s#1@10.3.1.100/cinder";
     assert_eq!(config.get("database", "connection"), Some(url));
     let broker = "rabbit://openstack:CHANGE-ME%40%24%20%23%2C%0A%C3%BC@10.3.1.11:5672,";
     assert!(config.get("DEFAULT", "transport_url").unwrap().starts_with(broker));
-    for file @ File { path, text, .. } in &plan.files {
-        assert_eq!(text.contains("CHANGE-ME"), file.private_to().is_some(), "{path}");
+    for file @ GeneratedFile { path, text, .. } in &plan.files {
+        assert_eq!(text.contains("CHANGE-ME"), file.reader_group().is_some(), "{path}");
     }
     assert!(!commands(&plan).contains("CHANGE-ME"));
 }
@@ -119,9 +122,9 @@ fn passwords_are_encoded_and_only_in_private_files() {
 #[test]
 fn compute_hosts_get_the_queue_settings_but_no_database_password() {
     let plan = generate(Topology::Mixed, example(Topology::Mixed)).unwrap();
-    let files: Vec<&File> = plan.files.iter().filter(|file| file.host == "cmp1").collect();
+    let files: Vec<&GeneratedFile> = plan.files.iter().filter(|file| file.host == "cmp1").collect();
     assert_eq!(files.len(), 3);
-    for File { text, .. } in files {
+    for GeneratedFile { text, .. } in files {
         assert!(text.contains("rabbit_quorum_queue = true") && !text.contains("mysql"), "{text}");
     }
 }
@@ -172,19 +175,20 @@ check = "/healthcheck"
     }
     assert!(commands.contains("systemd:keystone op start timeout=300s op stop timeout=150s"));
     assert!(commands.contains("systemd:barbican-api op start timeout=300s op stop timeout=100s"));
-    let (keystone, barbican) = (section(&plan, "keystone"), section(&plan, "barbican"));
+    let (keystone, barbican) =
+        (haproxy_section(&plan, "keystone"), haproxy_section(&plan, "barbican"));
     assert!(keystone.contains("timeout server 30s\n") && keystone.contains("maxconn 500\n"));
     assert!(barbican.contains("bind 10.3.1.100:9311\n") && !barbican.contains("10.3.2.100"));
-    assert_eq!(objection(file(&plan, HAPROXY)), None);
+    assert_eq!(haproxy_errors(file(&plan, HAPROXY_CONFIG)), None);
 }
 
 #[test]
 fn appended_text_survives_and_reloads_haproxy() {
     let own = [("agents = \"upstream\"", "agents = \"rota\"")];
     let stats = "listen stats\n    bind 127.0.0.1:8404\n    stats enable\n";
-    let appended = plan(&own, &format!("[append]\n\"{HAPROXY}\" = {stats:?}"));
-    assert!(file(&appended, HAPROXY).text.ends_with(stats));
-    assert_eq!(objection(file(&appended, HAPROXY)), None);
+    let appended = plan(&own, &format!("[append]\n\"{HAPROXY_CONFIG}\" = {stats:?}"));
+    assert!(file(&appended, HAPROXY_CONFIG).text.ends_with(stats));
+    assert_eq!(haproxy_errors(file(&appended, HAPROXY_CONFIG)), None);
     assert_ne!(commands(&appended), commands(&plan(&own, "")));
 }
 
@@ -202,10 +206,10 @@ fn haproxy_accepts_tls_on_a_vip() {
     }
     let plan = plan(&[], &format!("[tls]\npublic = \"{path}\""));
     let binds = format!("    bind 10.3.1.100:5000\n    bind 10.3.2.100:5000 ssl crt {path}\n");
-    assert!(section(&plan, "keystone").starts_with(&binds));
-    assert!(section(&plan, "apache2").contains("bind 10.3.2.100:443 ssl"));
-    assert!(file(&plan, CINDER).text.contains("enable_proxy_headers_parsing = true"));
-    assert_eq!(objection(file(&plan, HAPROXY)), None);
+    assert!(haproxy_section(&plan, "keystone").starts_with(&binds));
+    assert!(haproxy_section(&plan, "apache2").contains("bind 10.3.2.100:443 ssl"));
+    assert!(file(&plan, CINDER_CONFIG).text.contains("enable_proxy_headers_parsing = true"));
+    assert_eq!(haproxy_errors(file(&plan, HAPROXY_CONFIG)), None);
 }
 
 #[test]

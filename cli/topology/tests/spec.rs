@@ -5,10 +5,10 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 
 use rota_test_programs::skip;
-use rota_topology::{File, Plan, Topology, example, generate};
+use rota_topology::{DeploymentPlan, GeneratedFile, Topology, example, generate};
 
 /// Renders a whole plan as text.
-fn written(plan: &Plan) -> String {
+fn render_plan(plan: &DeploymentPlan) -> String {
     let mut text = String::new();
     for cluster in &plan.clusters {
         text += &format!("== {}: {}\n", cluster.name, cluster.members.join(" "));
@@ -16,7 +16,7 @@ fn written(plan: &Plan) -> String {
     }
     for file in &plan.files {
         // Print a file that is identical on several hosts only once.
-        let is_known = |other: &&File| other.path == file.path;
+        let is_known = |other: &&GeneratedFile| other.path == file.path;
         match plan.files.iter().find(is_known) {
             Some(first) if first != file && first.text == file.text => {
                 text += &format!("== {}:{}: as {}'s\n", file.host, file.path, first.host);
@@ -29,7 +29,7 @@ fn written(plan: &Plan) -> String {
 }
 
 /// Compares with a golden file. `ROTA_BLESS=1` rewrites the file, for review as a diff.
-fn compare(name: &str, text: &str) {
+fn assert_matches_golden(name: &str, text: &str) {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden").join(name);
     if std::env::var_os("ROTA_BLESS").is_some() {
         std::fs::write(&path, text).expect("a golden file");
@@ -42,7 +42,7 @@ fn compare(name: &str, text: &str) {
 fn examples_match_their_golden_files() {
     for topology in Topology::ALL {
         let plan = generate(topology, example(topology)).unwrap();
-        compare(&format!("{}.txt", topology.name()), &written(&plan));
+        assert_matches_golden(&format!("{}.txt", topology.name()), &render_plan(&plan));
     }
 }
 
@@ -65,7 +65,10 @@ fn one_spec_serves_several_topologies() {
 #[test]
 fn rota_agents_match_their_golden_file() {
     let spec = example(Topology::Collapsed).replace("agents = \"upstream\"", "agents = \"rota\"");
-    compare("collapsed-rota.txt", &written(&generate(Topology::Collapsed, &spec).unwrap()));
+    assert_matches_golden(
+        "collapsed-rota.txt",
+        &render_plan(&generate(Topology::Collapsed, &spec).unwrap()),
+    );
 }
 
 /// Each case replaces one string in an example. The golden file has the line, the error and the remedy.
@@ -125,11 +128,11 @@ fn errors_match_their_golden_file() {
     for (topology, right, wrong) in cases {
         let spec = example(topology);
         assert!(spec.contains(right), "the example has no {right}");
-        let mistake = generate(topology, &spec.replacen(right, wrong, 1)).unwrap_err();
-        let (shown, line) = (wrong.replace('\n', " "), mistake.line);
-        text += &format!("{right} -> {shown}\n    line {line}: {mistake}\n");
+        let error = generate(topology, &spec.replacen(right, wrong, 1)).unwrap_err();
+        let (shown, line) = (wrong.replace('\n', " "), error.line);
+        text += &format!("{right} -> {shown}\n    line {line}: {error}\n");
     }
-    compare("mistakes.txt", &text);
+    assert_matches_golden("mistakes.txt", &text);
 }
 
 #[test]
@@ -148,7 +151,7 @@ fn even_member_count_gets_a_warning() {
 }
 
 /// HAProxy's errors and warnings for a generated file, or `None` if it is valid.
-pub fn objection(file: &File) -> Option<String> {
+pub fn haproxy_errors(file: &GeneratedFile) -> Option<String> {
     let mut child = match Command::new("haproxy")
         .args(["-c", "-dW", "-L", &file.host, "-f", "/dev/stdin"])
         .stdin(Stdio::piped())
@@ -165,8 +168,8 @@ pub fn objection(file: &File) -> Option<String> {
     let mut input = child.stdin.take().expect("a pipe");
     input.write_all(file.text.as_bytes()).expect("it reads");
     drop(input);
-    let said = child.wait_with_output().expect("its end");
-    (!said.status.success()).then(|| String::from_utf8_lossy(&said.stderr).into_owned())
+    let output = child.wait_with_output().expect("its end");
+    (!output.status.success()).then(|| String::from_utf8_lossy(&output.stderr).into_owned())
 }
 
 #[test]
@@ -175,9 +178,9 @@ fn haproxy_accepts_the_generated_configuration() {
         for agents in ["upstream", "rota"] {
             let spec = example(topology).replace("\"upstream\"", &format!("\"{agents}\""));
             let plan = generate(topology, &spec).unwrap();
-            let is_proxy = |file: &&File| file.path.ends_with("haproxy.cfg");
+            let is_proxy = |file: &&GeneratedFile| file.path.ends_with("haproxy.cfg");
             let proxy = plan.files.iter().find(is_proxy).unwrap();
-            assert_eq!(objection(proxy), None);
+            assert_eq!(haproxy_errors(proxy), None);
         }
     }
 }
@@ -194,11 +197,11 @@ fn database_kinds_match_their_golden_files() {
             .replace("sst = \"mariabackup\"", "")
             .replace("[vips]", "[vips]\ndatabase = \"10.3.1.101\"");
         let plan = generate(Topology::Collapsed, &spec).unwrap();
-        compare(&format!("database-{kind}.txt"), &written(&only_database(plan)));
+        assert_matches_golden(&format!("database-{kind}.txt"), &render_plan(&only_database(plan)));
     }
 }
 
-fn only_database(mut plan: Plan) -> Plan {
+fn only_database(mut plan: DeploymentPlan) -> DeploymentPlan {
     for cluster in &mut plan.clusters {
         cluster.commands.retain(|command| {
             let text = command.to_string();

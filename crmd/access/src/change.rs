@@ -2,20 +2,20 @@
 
 use std::fmt;
 
-use rota_tree::Element;
+use rota_xml::Element;
 
-use crate::marks::{Marks, Permission};
+use crate::permissions::{Permission, PermissionMap};
 
 /// An element that the user may not change.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Forbidden {
+pub struct ForbiddenChange {
     /// The name of the element.
     pub element: String,
     /// Its id, if it has one.
     pub id: Option<String>,
 }
 
-impl fmt::Display for Forbidden {
+impl fmt::Display for ForbiddenChange {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "your ACL roles do not permit changes to <{}", self.element)?;
         if let Some(id) = &self.id {
@@ -25,75 +25,80 @@ impl fmt::Display for Forbidden {
     }
 }
 
-impl Forbidden {
-    fn of(element: &Element) -> Self {
+impl ForbiddenChange {
+    fn for_element(element: &Element) -> Self {
         Self { element: element.name.clone(), id: element.get("id").map(str::to_owned) }
     }
 }
 
 /// A document with its permissions.
-type Marked<'d> = (&'d Element, &'d Marks);
+type MarkedDocument<'d> = (&'d Element, &'d PermissionMap);
 
 /// An element's path and its inherited permission.
 #[derive(Clone)]
-struct Spot {
+struct ElementPosition {
     path: Vec<usize>,
-    around: Permission,
+    inherited: Permission,
 }
 
-impl Spot {
-    fn inside(&self, at: usize, here: Permission) -> Self {
-        Self { path: [self.path.as_slice(), &[at]].concat(), around: here }
+impl ElementPosition {
+    fn child(&self, index: usize, permission: Permission) -> Self {
+        Self { path: [self.path.as_slice(), &[index]].concat(), inherited: permission }
     }
 }
 
 /// Compares the two, element by element.
-pub fn check(before: Marked<'_>, after: Marked<'_>) -> Result<(), Forbidden> {
-    let top = Spot { path: Vec::new(), around: Permission::Deny };
-    compare(before, &top, after, &top)
+pub fn check(before: MarkedDocument<'_>, after: MarkedDocument<'_>) -> Result<(), ForbiddenChange> {
+    let root = ElementPosition { path: Vec::new(), inherited: Permission::Deny };
+    check_element(before, &root, after, &root)
 }
 
-fn compare(
-    before: Marked<'_>,
-    old_spot: &Spot,
-    after: Marked<'_>,
-    new_spot: &Spot,
-) -> Result<(), Forbidden> {
+fn check_element(
+    before: MarkedDocument<'_>,
+    old_position: &ElementPosition,
+    after: MarkedDocument<'_>,
+    new_position: &ElementPosition,
+) -> Result<(), ForbiddenChange> {
     let ((old, old_marks), (new, new_marks)) = (before, after);
     if old == new {
         return Ok(());
     }
-    let old_here = old_marks.at(&old_spot.path, old_spot.around);
-    let new_here = new_marks.at(&new_spot.path, new_spot.around);
-    let may_write = old_here == Permission::Write && new_here == Permission::Write;
+    let old_permission = old_marks.permission_at(&old_position.path, old_position.inherited);
+    let new_permission = new_marks.permission_at(&new_position.path, new_position.inherited);
+    let may_write = old_permission == Permission::Write && new_permission == Permission::Write;
     // The root's version attributes change with every edit.
-    let is_document = new_spot.path.is_empty();
+    let is_document = new_position.path.is_empty();
     if old.attributes != new.attributes && !is_document && !may_write {
-        return Err(Forbidden::of(new));
+        return Err(ForbiddenChange::for_element(new));
     }
     let is_same = |a: &Element, b: &Element| a.name == b.name && a.get("id") == b.get("id");
-    let order = |of: &Element, other: &Element| -> Vec<(String, Option<String>)> {
+    let order = |parent: &Element, other: &Element| -> Vec<(String, Option<String>)> {
         let common =
-            of.children.iter().filter(|one| other.children.iter().any(|o| is_same(one, o)));
+            parent.children.iter().filter(|one| other.children.iter().any(|o| is_same(one, o)));
         common.map(|one| (one.name.clone(), one.get("id").map(str::to_owned))).collect()
     };
     // Reordering is a change: the order of resources and constraints breaks ties.
     if !may_write && order(old, new) != order(new, old) {
-        return Err(Forbidden::of(new));
+        return Err(ForbiddenChange::for_element(new));
     }
-    for (at, child) in old.children.iter().enumerate() {
-        let spot = old_spot.inside(at, old_here);
+    for (index, child) in old.children.iter().enumerate() {
+        let position = old_position.child(index, old_permission);
         match new.children.iter().position(|other| is_same(child, other)) {
-            Some(place) => {
-                let other = new_spot.inside(place, new_here);
-                compare((child, old_marks), &spot, (&new.children[place], new_marks), &other)?;
+            Some(new_index) => {
+                let other = new_position.child(new_index, new_permission);
+                check_element(
+                    (child, old_marks),
+                    &position,
+                    (&new.children[new_index], new_marks),
+                    &other,
+                )?;
             }
-            None => whole(child, old_marks, &spot)?,
+            None => check_subtree(child, old_marks, &position)?,
         }
     }
-    for (at, child) in new.children.iter().enumerate() {
+    for (index, child) in new.children.iter().enumerate() {
         if !old.children.iter().any(|other| is_same(child, other)) {
-            whole(child, new_marks, &new_spot.inside(at, new_here))?;
+            check_subtree(child, new_marks, &new_position.child(index, new_permission))?;
         }
     }
     Ok(())
@@ -101,13 +106,19 @@ fn compare(
 
 /// Checks that an element and its descendants may be created or deleted. A container with only an id needs no
 /// permission of its own.
-fn whole(element: &Element, marks: &Marks, spot: &Spot) -> Result<(), Forbidden> {
-    let here = marks.at(&spot.path, spot.around);
+fn check_subtree(
+    element: &Element,
+    marks: &PermissionMap,
+    position: &ElementPosition,
+) -> Result<(), ForbiddenChange> {
+    let permission = marks.permission_at(&position.path, position.inherited);
     let is_scaffold =
         !element.children.is_empty() && element.attributes.iter().all(|(name, _)| name == "id");
-    if here != Permission::Write && !is_scaffold {
-        return Err(Forbidden::of(element));
+    if permission != Permission::Write && !is_scaffold {
+        return Err(ForbiddenChange::for_element(element));
     }
     let mut children = element.children.iter().enumerate();
-    children.try_for_each(|(at, child)| whole(child, marks, &spot.inside(at, here)))
+    children.try_for_each(|(index, child)| {
+        check_subtree(child, marks, &position.child(index, permission))
+    })
 }

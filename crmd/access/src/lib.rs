@@ -1,22 +1,24 @@
 //! Access control lists ("Pacemaker Explained", "Access Control Lists"): which parts of the CIB a user may read and
 //! change (pure).
 //!
-//! [`Rights::of`] collects the permissions of a user and their groups. [`Rights::visible`] filters a document, and
+//! [`Rights::for_user`] collects the permissions of a user and their groups. [`Rights::filter_readable`] filters a document, and
 //! [`Rights::check`] verifies a change. Access is denied by default. Root and `hacluster` are unrestricted and have no
 //! [`Rights`].
 
 mod change;
-mod marks;
-pub mod veil;
-mod whole;
+mod compat;
+mod hidden_elements;
+mod permissions;
+pub mod redaction;
 
 use rota_cib::Config;
 use rota_cib::acl::{AclSubject, are_enforced};
-use rota_tree::{Element, XPath};
+use rota_xml::{Element, XPath};
 
-pub use change::Forbidden;
-use marks::{Marks, Permission};
-pub use whole::keep_hidden_members;
+pub use crate::compat::root_aliases::*;
+pub use change::ForbiddenChange;
+pub use hidden_elements::keep_hidden_members;
+use permissions::{Permission, PermissionMap};
 
 /// The gRPC metadata key by which root names the user whose ACLs are to apply (`CIB_user`).
 pub const ACTING_USER_KEY: &str = "rota-user-bin";
@@ -49,50 +51,55 @@ enum Target {
 impl Rights {
     /// The rights of a user with these groups. `None` means unrestricted: ACLs are disabled, or the user is root or
     /// `hacluster`.
-    pub fn of(config: &Config, user: &str, groups: &[String]) -> Option<Self> {
+    pub fn for_user(config: &Config, user: &str, groups: &[String]) -> Option<Self> {
         if UNRESTRICTED_USERS.contains(&user) || !are_enforced(config) {
             return None;
         }
-        let is_meant = |subject: &&AclSubject| {
+        let matches_user = |subject: &&AclSubject| {
             let name = subject.name.as_ref().unwrap_or(&subject.id).as_str();
             if subject.is_group { groups.iter().any(|group| group == name) } else { name == user }
         };
-        let subjects = config.acls.subjects.iter().filter(is_meant);
+        let subjects = config.acls.subjects.iter().filter(matches_user);
         let roles = subjects.flat_map(|subject| &subject.roles);
         let roles = roles.filter_map(|id| config.acls.roles.iter().find(|role| role.id == *id));
-        Some(Self(roles.flat_map(|role| &role.permissions).filter_map(|p| Rule::read(p)).collect()))
+        Some(Self(
+            roles.flat_map(|role| &role.permissions).filter_map(|p| Rule::parse(p)).collect(),
+        ))
     }
 
     /// The readable part of a document, if any. A hidden element with readable descendants keeps its name and id,
     /// provided that it is still valid.
-    pub fn visible(&self, document: &Element) -> Option<Element> {
-        let mut seen = Marks::of(self, document).visible(document)?;
-        whole::leave_out_shells(&mut seen);
-        Some(seen)
+    pub fn filter_readable(&self, document: &Element) -> Option<Element> {
+        let mut readable = PermissionMap::new(self, document).filter_readable(document)?;
+        hidden_elements::remove_incomplete(&mut readable);
+        Some(readable)
     }
 
     /// Whether the user may read the whole document.
-    pub fn see_all(&self, document: &Element) -> bool {
-        Marks::of(self, document).all(|permission| permission != Permission::Deny)
+    pub fn can_read_all(&self, document: &Element) -> bool {
+        PermissionMap::new(self, document).all(|permission| permission != Permission::Deny)
     }
 
     /// Whether the user may change the whole document, which makes them an administrator.
-    pub fn change_all(&self, document: &Element) -> bool {
-        Marks::of(self, document).all(|permission| permission == Permission::Write)
+    pub fn can_write_all(&self, document: &Element) -> bool {
+        PermissionMap::new(self, document).all(|permission| permission == Permission::Write)
     }
 
     /// Checks that the user may change `before` into `after`.
     ///
     /// # Errors
-    /// [`Forbidden`], with the first element that they may not change.
-    pub fn check(&self, before: &Element, after: &Element) -> Result<(), Forbidden> {
-        change::check((before, &Marks::of(self, before)), (after, &Marks::of(self, after)))
+    /// [`ForbiddenChange`], with the first element that they may not change.
+    pub fn check(&self, before: &Element, after: &Element) -> Result<(), ForbiddenChange> {
+        change::check(
+            (before, &PermissionMap::new(self, before)),
+            (after, &PermissionMap::new(self, after)),
+        )
     }
 }
 
 impl Rule {
     /// Parses an `acl_permission`. A deny with an invalid target denies everything, so that a typo exposes nothing.
-    fn read(pairs: &[(rota_cib::Text, rota_cib::Text)]) -> Option<Self> {
+    fn parse(pairs: &[(rota_cib::Text, rota_cib::Text)]) -> Option<Self> {
         let get = |name: &str| {
             pairs.iter().find(|(known, _)| known == name).map(|(_, value)| value.as_str())
         };

@@ -3,5 +3,5 @@
 // Tells clippy that helper functions are test code too.
 #![cfg(test)]
 
+mod redaction;
 mod roles;
-mod veil;

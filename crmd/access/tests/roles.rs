@@ -2,7 +2,7 @@
 
 use rota_access::Rights;
 use rota_cib::{Config, xml};
-use rota_tree::Element;
+use rota_xml::Element;
 
 const ACLS: &str = r#"<acls>
   <acl_role id="read_all"><acl_permission id="p1" kind="read" xpath="/cib"/></acl_role>
@@ -24,7 +24,7 @@ const ACLS: &str = r#"<acls>
   <acl_group id="webbers"><role id="web_only"/></acl_group>
 </acls>"#;
 
-const BEFORE: &str = r#"<cib epoch="1"><configuration><crm_config>
+const BASE_CIB: &str = r#"<cib epoch="1"><configuration><crm_config>
   <cluster_property_set id="o"><nvpair id="o-a" name="enable-acl" value="true"/></cluster_property_set></crm_config>
   <nodes/><resources>
   <primitive id="web" class="ocf" provider="heartbeat" type="Dummy">
@@ -33,16 +33,16 @@ const BEFORE: &str = r#"<cib epoch="1"><configuration><crm_config>
   <primitive id="db" class="ocf" provider="heartbeat" type="Dummy"/></resources><constraints/></configuration><status/></cib>"#;
 
 fn config() -> Config {
-    let document = BEFORE.replace("</configuration>", &format!("{ACLS}</configuration>"));
+    let document = BASE_CIB.replace("</configuration>", &format!("{ACLS}</configuration>"));
     xml::read(document.as_bytes()).unwrap().config
 }
 
 fn rights(user: &str) -> Rights {
     let groups = if user == "wilma" { vec!["webbers".to_owned()] } else { Vec::new() };
-    Rights::of(&config(), user, &groups).unwrap()
+    Rights::for_user(&config(), user, &groups).unwrap()
 }
 
-fn tree(text: &str) -> Element {
+fn parse_element(text: &str) -> Element {
     Element::from_xml(text).unwrap()
 }
 
@@ -76,20 +76,21 @@ fn each_role_permits_exactly_its_changes() {
         ),
         ("nothing", r#"epoch="1""#, r#"epoch="2""#, &USERS),
     ];
-    let before = tree(BEFORE);
-    for (what, old, new, expected) in table {
-        assert!(BEFORE.contains(old), "{what}");
-        let after = tree(&BEFORE.replacen(old, new, 1));
-        let may: Vec<&str> =
+    let before = parse_element(BASE_CIB);
+    for (case, old, new, expected) in table {
+        assert!(BASE_CIB.contains(old), "{case}");
+        let after = parse_element(&BASE_CIB.replacen(old, new, 1));
+        let permitted: Vec<&str> =
             USERS.into_iter().filter(|user| rights(user).check(&before, &after).is_ok()).collect();
-        assert_eq!(may, expected, "{what}");
+        assert_eq!(permitted, expected, "{case}");
     }
 }
 
 #[test]
 fn denied_elements_are_hidden() {
-    let sees = |user: &str| rights(user).visible(&tree(BEFORE)).map(|seen| seen.text());
-    assert_eq!(sees("bob").unwrap(), tree(BEFORE).text());
+    let sees =
+        |user: &str| rights(user).filter_readable(&parse_element(BASE_CIB)).map(|seen| seen.text());
+    assert_eq!(sees("bob").unwrap(), parse_element(BASE_CIB).text());
     let carol = sees("carol").unwrap();
     assert!(carol.contains("Started") && !carol.contains("geheim"), "{carol}");
     let wilma = sees("wilma").unwrap();
@@ -100,19 +101,19 @@ fn denied_elements_are_hidden() {
     assert_eq!(sees("nobody"), None);
     // An invalid deny rule hides everything.
     assert_eq!(sees("frank"), None);
-    let document = tree(BEFORE);
+    let document = parse_element(BASE_CIB);
     let all = |test: &dyn Fn(&Rights) -> bool| -> Vec<&str> {
         USERS.into_iter().filter(|user| test(&rights(user))).collect()
     };
-    assert_eq!(all(&|rights| rights.see_all(&document)), ["bob", "dave"]);
-    assert_eq!(all(&|rights| rights.change_all(&document)), ["dave"]);
+    assert_eq!(all(&|rights| rights.can_read_all(&document)), ["bob", "dave"]);
+    assert_eq!(all(&|rights| rights.can_write_all(&document)), ["dave"]);
 }
 
 #[test]
 fn root_hacluster_and_disabled_acls_are_unrestricted() {
-    assert_eq!(Rights::of(&config(), "root", &[]), None);
-    assert_eq!(Rights::of(&config(), "hacluster", &[]), None);
+    assert_eq!(Rights::for_user(&config(), "root", &[]), None);
+    assert_eq!(Rights::for_user(&config(), "hacluster", &[]), None);
     let mut off = config();
     off.properties.clear();
-    assert_eq!(Rights::of(&off, "nobody", &[]), None);
+    assert_eq!(Rights::for_user(&off, "nobody", &[]), None);
 }

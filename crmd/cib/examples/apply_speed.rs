@@ -2,7 +2,7 @@
 
 use std::time::Instant;
 
-use rota_cib::change::{Change, Configure, Recorded, apply, diff};
+use rota_cib::change::{Change, Configure, RecordedOperation, apply, diff};
 use rota_cib::resource::{AgentClass, Operations, Primitive, Resource};
 use rota_cib::status::{OperationRecord, ResourceHistory};
 use rota_cib::{Cib, xml};
@@ -35,13 +35,14 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
             let record = OperationRecord { operation: "monitor".into(), ..Default::default() };
             let resource = ResourceHistory { id: format!("r{n}").into(), ..Default::default() };
             let node = node.to_string().into();
-            let change = Change::RecordOperation(Box::new(Recorded { node, resource, record }));
+            let change =
+                Change::RecordOperation(Box::new(RecordedOperation { node, resource, record }));
             apply(&mut cib, &change, WallTime(0))?;
             records += 1;
         }
     }
-    let each = start.elapsed() / records;
-    println!("{records} operation records: {each:?} each");
+    let per_record = start.elapsed() / records;
+    println!("{records} operation records: {per_record:?} each");
     let start = Instant::now();
     let mut wanted = cib.config.clone();
     wanted.resources.swap(0, resources / 2);

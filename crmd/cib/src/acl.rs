@@ -3,13 +3,13 @@
 use serde::{Deserialize, Serialize};
 
 use crate::nvset::NvSet;
-use crate::options::{CLUSTER, Known, find};
+use crate::options::{CLUSTER, OptionSpec, find};
 use crate::value::parse_bool;
 use crate::{Config, Text};
 
 /// Whether ACLs are enabled (`enable-acl`).
 pub fn are_enforced(config: &Config) -> bool {
-    let names = find(CLUSTER, "enable-acl").into_iter().flat_map(Known::names);
+    let names = find(CLUSTER, "enable-acl").into_iter().flat_map(OptionSpec::names);
     let sets = &config.properties;
     let mut values = names.filter_map(|name| sets.iter().find_map(|set| set.get(name)));
     values.next().and_then(|value| parse_bool(value)) == Some(true)

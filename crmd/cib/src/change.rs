@@ -5,23 +5,24 @@
 //! name; fields and variants are only ever added.
 
 mod attribute;
-mod doubled;
+mod duplicate_ids;
 mod edit;
+mod noop;
 mod record;
 mod rules;
-mod same;
-mod texts;
+mod text_validation;
 
 use rota_ids::WallTime;
 use serde::{Deserialize, Serialize};
 
+pub use crate::compat::change_aliases::*;
 pub use attribute::{AttributeChange, AttributeKind, Lifetime, NewValue, xml_id};
-pub use doubled::doubled;
-pub use edit::{Edit, Item, List, Place, diff};
-pub use record::{NodeUpdate, OperationFilter, Recorded, TicketAction};
+pub use duplicate_ids::new_duplicate_ids;
+pub use edit::{ConfigSection, Edit, InsertPosition, Item, diff};
+pub use noop::is_noop;
+pub use record::{NodeUpdate, OperationFilter, RecordedOperation, TicketAction};
 pub use rules::Rules;
-pub use same::is_noop;
-pub use texts::{REASON_CHARS_MAX, readable_reason};
+pub use text_validation::{REASON_CHARS_MAX, sanitize_exit_reason};
 
 use crate::validate::Finding;
 use crate::{Cib, Config, Header, Text, Version};
@@ -59,7 +60,7 @@ pub enum Change {
         history: bool,
     },
     /// An operation began or ended.
-    RecordOperation(Box<Recorded>),
+    RecordOperation(Box<RecordedOperation>),
     /// Deletes operation records.
     ForgetOperations {
         /// The resource; its name without instance number means all instances.
@@ -130,16 +131,16 @@ pub struct Author {
     pub user: Text,
 }
 
-/// The prefix of the [`Refused::Stale`] message, which identifies the error where only its text is available.
-pub const STALE: &str = "the configuration has changed since it was read";
+/// The prefix of the [`ChangeError::Stale`] message, which identifies the error where only its text is available.
+pub const STALE_MESSAGE_PREFIX: &str = "the configuration has changed since it was read";
 
 /// A change that was refused; the Cib is as before.
 #[derive(Clone, Debug, PartialEq, thiserror::Error)]
-pub enum Refused {
+pub enum ChangeError {
     /// The configuration has changed since the edits were made.
     #[error(
         "{} (from {}.{} to {}.{}); read the current configuration and repeat the change",
-        STALE, base.admin_epoch, base.epoch, current.admin_epoch, current.epoch
+        STALE_MESSAGE_PREFIX, base.admin_epoch, base.epoch, current.admin_epoch, current.epoch
     )]
     Stale {
         /// The version that the edits were made for.
@@ -152,7 +153,7 @@ pub enum Refused {
     Invalid(Vec<Finding>),
     /// The change contains text that XML cannot represent.
     #[error("the change cannot be stored as XML: {0}")]
-    Unwritable(crate::xml::Unwritable),
+    Unwritable(crate::xml::UnwritableText),
     /// The change uses an unsupported feature. Forcing does not override this.
     #[error("the change cannot be applied, even with --force: {}", summary(.0))]
     NotBuilt(Vec<Finding>),
@@ -160,7 +161,7 @@ pub enum Refused {
     #[error("there is no '{id}' to remove; it may have been removed already")]
     NoSuchItem {
         /// The list.
-        list: List,
+        list: ConfigSection,
         /// The id.
         id: Text,
     },
@@ -177,7 +178,7 @@ fn summary(findings: &[Finding]) -> String {
 }
 
 /// Which part of the version a change raises.
-enum Effect {
+enum VersionBump {
     Nothing,
     Status,
     /// A permanent node attribute.
@@ -185,76 +186,83 @@ enum Effect {
     Config(Author),
 }
 
-/// Applies a change that was proposed at time `at`. Returns the resulting version, which is unchanged after a no-op.
+/// Applies a change that was proposed at time `now`. Returns the resulting version, which is unchanged after a no-op.
 ///
 /// # Errors
-/// [`Refused`], which leaves the CIB unchanged.
-pub fn apply(cib: &mut Cib, change: &Change, at: WallTime) -> Result<Version, Refused> {
-    apply_with(cib, change, at, Rules::File)
+/// [`ChangeError`], which leaves the CIB unchanged.
+pub fn apply(cib: &mut Cib, change: &Change, now: WallTime) -> Result<Version, ChangeError> {
+    apply_with(cib, change, now, Rules::File)
 }
 
 /// [`apply`] under the given rules.
 ///
 /// # Errors
-/// [`Refused`]; the Cib is unchanged then.
+/// [`ChangeError`]; the Cib is unchanged then.
 pub fn apply_with(
     cib: &mut Cib,
     change: &Change,
-    at: WallTime,
+    now: WallTime,
     rules: Rules,
-) -> Result<Version, Refused> {
+) -> Result<Version, ChangeError> {
     if rules.checks_text(change) {
-        texts::check(cib, change)?;
+        text_validation::check(cib, change)?;
     }
-    let status = |changed| if changed { Effect::Status } else { Effect::Nothing };
+    let status = |changed| if changed { VersionBump::Status } else { VersionBump::Nothing };
     let effect = match change {
-        Change::Configure(asked) => {
-            check_base_of_edits(cib, asked)?;
+        Change::Configure(request) => {
+            check_base_of_edits(cib, request)?;
             let mut config = cib.config.clone();
-            edit::apply(&mut config, &asked.edits)
-                .map_err(|(list, id)| Refused::NoSuchItem { list, id })?;
+            edit::apply(&mut config, &request.edits)
+                .map_err(|(list, id)| ChangeError::NoSuchItem { list, id })?;
             rules.check_support(&cib.config, &config)?;
-            replace_config(cib, config, asked.force, &asked.author, rules)?
+            replace_config(cib, config, request.force, &request.author, rules)?
         }
-        Change::ReplaceConfig(asked) => {
-            check_base(cib, asked.base)?;
-            rules.check_support(&cib.config, &asked.config)?;
-            let done =
-                replace_config(cib, (*asked.config).clone(), asked.force, &asked.author, rules)?;
-            match &asked.validate_with {
+        Change::ReplaceConfig(request) => {
+            check_base(cib, request.base)?;
+            rules.check_support(&cib.config, &request.config)?;
+            let done = replace_config(
+                cib,
+                (*request.config).clone(),
+                request.force,
+                &request.author,
+                rules,
+            )?;
+            match &request.validate_with {
                 Some(schema) if *schema != cib.header.validate_with => {
                     cib.header.validate_with = schema.clone();
-                    Effect::Config(asked.author.clone())
+                    VersionBump::Config(request.author.clone())
                 }
                 _ => done,
             }
         }
-        Change::RaiseAdminEpoch(to) => raise_admin_epoch(cib, *to)?,
+        Change::RaiseAdminEpoch(new_epoch) => raise_admin_epoch(cib, *new_epoch)?,
         Change::Leader { dc_uuid, have_quorum } => {
             let before = (cib.header.dc_uuid.clone(), cib.header.have_quorum);
             cib.header.dc_uuid.clone_from(dc_uuid);
             cib.header.have_quorum = have_quorum.or(cib.header.have_quorum);
             status(before != (cib.header.dc_uuid.clone(), cib.header.have_quorum))
         }
-        Change::NodeState(update) => status(record::node_update(cib, update)),
-        Change::NodeGone { node } => status(record::node_gone(cib, node)),
+        Change::NodeState(update) => status(record::update_node(cib, update)),
+        Change::NodeGone { node } => status(record::remove_node_state(cib, node)),
         Change::ClearTransient { node, attributes, history } => {
-            status(record::clear(cib, node, *attributes, *history, rules))
+            status(record::clear_transient(cib, node, *attributes, *history, rules))
         }
-        Change::RecordOperation(recorded) => status(record::record(cib, recorded, rules)),
+        Change::RecordOperation(recorded) => status(record::record_operation(cib, recorded, rules)),
         Change::ForgetOperations { resource, node, filter } => {
-            status(record::forget(cib, resource, node.as_deref(), filter, rules))
+            status(record::delete_operations(cib, resource, node.as_deref(), filter, rules))
         }
-        Change::SetAttribute(asked) => {
-            match (attribute::change(cib, asked, rules)?, asked.lifetime) {
-                (false, _) => Effect::Nothing,
-                (true, Lifetime::Forever) => Effect::NodeAttribute,
-                (true, Lifetime::UntilReboot) => Effect::Status,
+        Change::SetAttribute(request) => {
+            match (attribute::apply_change(cib, request, rules)?, request.lifetime) {
+                (false, _) => VersionBump::Nothing,
+                (true, Lifetime::Forever) => VersionBump::NodeAttribute,
+                (true, Lifetime::UntilReboot) => VersionBump::Status,
             }
         }
-        Change::Ticket { id, action } => status(record::ticket(cib, id, action, at, rules)),
+        Change::Ticket { id, action } => {
+            status(record::apply_ticket_action(cib, id, action, now, rules))
+        }
     };
-    let version = raise_version(cib, effect, at);
+    let version = raise_version(cib, effect, now);
     if rules == Rules::Unversioned {
         // That release refused every edit of an older epoch, even after mere attribute updates.
         cib.header.edited = None;
@@ -262,21 +270,21 @@ pub fn apply_with(
     Ok(version)
 }
 
-/// [`apply`] for a live cluster, which also refuses unsupported features ([`crate::validate::closed`]). A file may
+/// [`apply`] for a live cluster, which also refuses unsupported features ([`crate::validate::unsupported`]). A file may
 /// contain them, because other programs may use it.
 ///
 /// # Errors
-/// [`Refused`], which leaves the CIB unchanged.
-pub fn apply_live(cib: &mut Cib, change: &Change, at: WallTime) -> Result<Version, Refused> {
-    apply_with(cib, change, at, Rules::Live)
+/// [`ChangeError`], which leaves the CIB unchanged.
+pub fn apply_live(cib: &mut Cib, change: &Change, now: WallTime) -> Result<Version, ChangeError> {
+    apply_with(cib, change, now, Rules::Live)
 }
 
-fn check_base(cib: &Cib, base: Option<Version>) -> Result<(), Refused> {
+fn check_base(cib: &Cib, base: Option<Version>) -> Result<(), ChangeError> {
     let current = cib.header.version;
     match base {
         // Status updates do not conflict with configuration edits.
         Some(base) if (base.admin_epoch, base.epoch) != (current.admin_epoch, current.epoch) => {
-            Err(Refused::Stale { base, current })
+            Err(ChangeError::Stale { base, current })
         }
         _ => Ok(()),
     }
@@ -284,15 +292,15 @@ fn check_base(cib: &Cib, base: Option<Version>) -> Result<(), Refused> {
 
 /// Like [`check_base`], but permanent node attribute updates conflict only with edits of nodes. Agents write promotion
 /// scores constantly, so other edits might never succeed otherwise.
-fn check_base_of_edits(cib: &Cib, asked: &Configure) -> Result<(), Refused> {
+fn check_base_of_edits(cib: &Cib, request: &Configure) -> Result<(), ChangeError> {
     let current = cib.header.version;
-    let only_attributes = asked.base.zip(cib.header.edited).is_some_and(|(base, edited)| {
+    let only_attributes = request.base.zip(cib.header.edited).is_some_and(|(base, edited)| {
         base.admin_epoch == current.admin_epoch && (edited..=current.epoch).contains(&base.epoch)
     });
-    if only_attributes && !asked.edits.iter().any(Edit::concerns_nodes) {
+    if only_attributes && !request.edits.iter().any(Edit::concerns_nodes) {
         return Ok(());
     }
-    check_base(cib, asked.base)
+    check_base(cib, request.base)
 }
 
 fn replace_config(
@@ -301,54 +309,54 @@ fn replace_config(
     force: bool,
     author: &Author,
     rules: Rules,
-) -> Result<Effect, Refused> {
+) -> Result<VersionBump, ChangeError> {
     if config == cib.config {
-        return Ok(Effect::Nothing);
+        return Ok(VersionBump::Nothing);
     }
     if !force {
         rules.check_errors(&cib.config, &config)?;
     }
     cib.config = config;
-    Ok(Effect::Config(author.clone()))
+    Ok(VersionBump::Config(author.clone()))
 }
 
-fn raise_admin_epoch(cib: &mut Cib, to: u64) -> Result<Effect, Refused> {
+fn raise_admin_epoch(cib: &mut Cib, new_epoch: u64) -> Result<VersionBump, ChangeError> {
     let version = &mut cib.header.version;
-    if to <= version.admin_epoch {
-        return Err(Refused::NotRaised(version.admin_epoch));
+    if new_epoch <= version.admin_epoch {
+        return Err(ChangeError::NotRaised(version.admin_epoch));
     }
-    *version = Version { admin_epoch: to, epoch: 0, num_updates: 0 };
+    *version = Version { admin_epoch: new_epoch, epoch: 0, num_updates: 0 };
     cib.header.edited = Some(0);
-    Ok(Effect::Nothing)
+    Ok(VersionBump::Nothing)
 }
 
-fn raise_version(cib: &mut Cib, effect: Effect, at: WallTime) -> Version {
+fn raise_version(cib: &mut Cib, effect: VersionBump, now: WallTime) -> Version {
     let header = &mut cib.header;
     match effect {
-        Effect::Nothing => {}
-        Effect::Status => {
+        VersionBump::Nothing => {}
+        VersionBump::Status => {
             header.version.num_updates = header.version.num_updates.saturating_add(1);
         }
-        Effect::NodeAttribute => raise_epoch(header, &Author::default(), at),
-        Effect::Config(author) => {
-            raise_epoch(header, &author, at);
+        VersionBump::NodeAttribute => raise_epoch(header, &Author::default(), now),
+        VersionBump::Config(author) => {
+            raise_epoch(header, &author, now);
             header.edited = Some(header.version.epoch);
         }
     }
     header.version
 }
 
-fn raise_epoch(header: &mut Header, author: &Author, at: WallTime) {
+fn raise_epoch(header: &mut Header, author: &Author, now: WallTime) {
     header.version.epoch = header.version.epoch.saturating_add(1);
     header.version.num_updates = 0;
-    let written = crate::date::ctime(at.0).map(Text::from);
-    record::set_other(&mut header.other, "cib-last-written", written.as_ref());
+    let written = crate::date::ctime(now.0).map(Text::from);
+    record::set_extra_attribute(&mut header.other, "cib-last-written", written.as_ref());
     for (name, value) in [
         ("update-origin", &author.origin),
         ("update-client", &author.client),
         ("update-user", &author.user),
     ] {
         let value = (!value.is_empty()).then_some(value);
-        record::set_other(&mut header.other, name, value);
+        record::set_extra_attribute(&mut header.other, name, value);
     }
 }

@@ -7,9 +7,9 @@ use crate::value::parse_bool;
 
 impl Config {
     /// The sets that a clone takes its options from: its own, those of what it clones, and the defaults.
-    pub fn clone_sets<'a>(&'a self, clone: &'a Clone_) -> impl Iterator<Item = &'a NvSet> {
+    pub fn clone_meta_sets<'a>(&'a self, clone: &'a Clone_) -> impl Iterator<Item = &'a NvSet> {
         let child = match &clone.child {
-            CloneChild::Primitive(one) => &one.meta,
+            CloneChild::Primitive(primitive) => &primitive.meta,
             CloneChild::Group(group) => &group.meta,
         };
         clone.meta.iter().chain(child).chain(&self.rsc_defaults)
@@ -17,13 +17,14 @@ impl Config {
 
     /// Whether any of a clone's sets enables a boolean option, ignoring rules. A false positive costs only a short
     /// wait.
-    pub fn clone_says(&self, clone: &Clone_, name: &str) -> bool {
-        let says = |set: &NvSet| set.get(name).and_then(|word| parse_bool(word)).unwrap_or(false);
-        self.clone_sets(clone).any(says)
+    pub fn is_clone_flag_set(&self, clone: &Clone_, name: &str) -> bool {
+        let is_set =
+            |set: &NvSet| set.get(name).and_then(|value| parse_bool(value)).unwrap_or(false);
+        self.clone_meta_sets(clone).any(is_set)
     }
 
     /// Whether a clone has roles: by an option, or because it is a `<master>` of an older schema.
     pub fn is_promotable(&self, clone: &Clone_) -> bool {
-        clone.written_as_master || self.clone_says(clone, "promotable")
+        clone.written_as_master || self.is_clone_flag_set(clone, "promotable")
     }
 }

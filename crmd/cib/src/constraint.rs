@@ -1,6 +1,6 @@
 //! Location, colocation, order and ticket constraints.
 
-pub(crate) mod spelling;
+pub(crate) mod old_role_names;
 
 use rota_ids::OpKind;
 use serde::{Deserialize, Serialize};
@@ -48,8 +48,8 @@ pub enum Role {
 
 impl Role {
     /// Parses a role name case-insensitively, including the old names Master and Slave.
-    pub fn parse(word: &str) -> Option<Self> {
-        let is = |name: &str| word.eq_ignore_ascii_case(name);
+    pub fn parse(text: &str) -> Option<Self> {
+        let is = |name: &str| text.eq_ignore_ascii_case(name);
         match () {
             () if is("Started") => Some(Self::Started),
             () if is("Stopped") => Some(Self::Stopped),
@@ -101,7 +101,7 @@ pub struct Location {
 impl Location {
     /// Whether it sets `resource-discovery=never` without a ban. A live cluster still probes a resource wherever it may
     /// run.
-    pub fn forbids_looks_in_vain(&self) -> bool {
+    pub fn disables_probes_without_ban(&self) -> bool {
         let mut scores = self.rules.iter().map(|rule| rule.score).chain([self.score]);
         self.discovery.as_deref() == Some("never")
             && scores.all(|score| score != Some(Score::NEG_INFINITY))
@@ -187,8 +187,8 @@ pub fn opposite_action(action: &str) -> Option<&'static str> {
 
 impl OrderKind {
     /// Parses the XML attribute value.
-    pub fn parse(word: &str) -> Option<Self> {
-        match word {
+    pub fn parse(text: &str) -> Option<Self> {
+        match text {
             "Optional" => Some(Self::Optional),
             "Mandatory" => Some(Self::Mandatory),
             "Serialize" => Some(Self::Serialize),
@@ -277,8 +277,8 @@ pub enum LossPolicy {
 
 impl LossPolicy {
     /// Parses the XML attribute value.
-    pub fn parse(word: &str) -> Option<Self> {
-        match word {
+    pub fn parse(text: &str) -> Option<Self> {
+        match text {
             "stop" => Some(Self::Stop),
             "demote" => Some(Self::Demote),
             "fence" => Some(Self::Fence),

@@ -8,12 +8,14 @@ use jiff::civil::{Date, ISOWeekDate, Weekday};
 use crate::Text;
 use crate::zone::Zone;
 
-const DAY_S: i64 = 86_400;
+pub use crate::compat::date_aliases::*;
+
+const SECONDS_PER_DAY: i64 = 86_400;
 const EPOCH: Date = Date::constant(1970, 1, 1);
 
 /// Parses an ISO 8601 calendar date (`2024-05-01`, `20240501`), ordinal date (`2024-122`) or week date (`2024-W18-3`)
 /// into Unix time. A time (after `T` or a space) and a zone (`Z`, `+02:00`, `-0500`) are optional.
-pub fn parse(text: &str, zone_meant: &Zone) -> Option<i64> {
+pub fn parse(text: &str, default_zone: &Zone) -> Option<i64> {
     let text = text.trim();
     let (date, rest) = match text.find(['T', ' ']) {
         Some(at) => (&text[..at], text[at + 1..].trim()),
@@ -23,19 +25,20 @@ pub fn parse(text: &str, zone_meant: &Zone) -> Option<i64> {
             None => (text, ""),
         },
     };
-    let (clock, zone) = match rest.find(['Z', '+', '-']) {
+    let (time_of_day, zone) = match rest.find(['Z', '+', '-']) {
         Some(at) => rest.split_at(at),
         None => (rest, ""),
     };
-    let seconds = if clock.trim().is_empty() { 0 } else { parse_clock(clock.trim())? };
+    let seconds =
+        if time_of_day.trim().is_empty() { 0 } else { parse_time_of_day(time_of_day.trim())? };
     let local = day_start(parse_date(date)?) + seconds;
     if zone.is_empty() {
-        return Some(zone_meant.moment(local));
+        return Some(default_zone.to_unix(local));
     }
     Some(local - parse_zone(zone)?)
 }
 
-fn number<T: std::str::FromStr>(digits: &str) -> Option<T> {
+fn parse_digits<T: std::str::FromStr>(digits: &str) -> Option<T> {
     digits.bytes().all(|b| b.is_ascii_digit()).then(|| digits.parse().ok())?
 }
 
@@ -44,35 +47,35 @@ fn parse_date(text: &str) -> Option<Date> {
         return None;
     }
     let (year, rest) = text.split_at(4);
-    let year: i16 = number(year)?;
+    let year: i16 = parse_digits(year)?;
     let rest = rest.strip_prefix('-').unwrap_or(rest);
     if let Some(week) = rest.strip_prefix('W') {
         let (week, day) = week.split_at_checked(2)?;
         let day: i8 = match day.strip_prefix('-').unwrap_or(day) {
             "" => 1,
-            day => number(day)?,
+            day => parse_digits(day)?,
         };
         let weekday = Weekday::from_monday_one_offset(day).ok()?;
-        return ISOWeekDate::new(year, number(week)?, weekday).ok().map(ISOWeekDate::date);
+        return ISOWeekDate::new(year, parse_digits(week)?, weekday).ok().map(ISOWeekDate::date);
     }
-    let from_month = |month: &str, day: i8| Date::new(year, number(month)?, day).ok();
+    let from_month = |month: &str, day: i8| Date::new(year, parse_digits(month)?, day).ok();
     match rest.len() {
         0 => from_month("1", 1),
         2 => from_month(rest, 1),
-        3 => from_month("1", 1)?.with().day_of_year(number(rest)?).build().ok(),
-        4 => from_month(&rest[..2], number(&rest[2..])?),
-        5 if rest.as_bytes()[2] == b'-' => from_month(&rest[..2], number(&rest[3..])?),
+        3 => from_month("1", 1)?.with().day_of_year(parse_digits(rest)?).build().ok(),
+        4 => from_month(&rest[..2], parse_digits(&rest[2..])?),
+        5 if rest.as_bytes()[2] == b'-' => from_month(&rest[..2], parse_digits(&rest[3..])?),
         _ => None,
     }
 }
 
 /// Seconds since midnight of `12:30`, `12:30:15`, `1230` or `123015`; a fraction is cut off.
-fn parse_clock(text: &str) -> Option<i64> {
+fn parse_time_of_day(text: &str) -> Option<i64> {
     let text = text.split(['.', ',']).next()?;
     let digits: String = text.chars().filter(|c| *c != ':').collect();
     let part = |at: usize, max: i64| -> Option<i64> {
         let value = match digits.get(at..at + 2) {
-            Some(part) => number(part)?,
+            Some(part) => parse_digits(part)?,
             None if digits.len() == at => 0,
             None => return None,
         };
@@ -86,18 +89,18 @@ fn parse_clock(text: &str) -> Option<i64> {
     let minutes = if digits.len() > 2 { minutes } else { 0 };
     let seconds = if digits.len() > 4 { seconds } else { 0 };
     let total = hours * 3600 + minutes * 60 + seconds;
-    (total <= DAY_S).then_some(total)
+    (total <= SECONDS_PER_DAY).then_some(total)
 }
 
 /// Seconds east of UTC.
 fn parse_zone(text: &str) -> Option<i64> {
-    let (sign, clock) = match text.split_at_checked(1)? {
+    let (sign, time_of_day) = match text.split_at_checked(1)? {
         ("Z", "") => return Some(0),
-        ("+", clock) => (1, clock),
-        ("-", clock) => (-1, clock),
+        ("+", time_of_day) => (1, time_of_day),
+        ("-", time_of_day) => (-1, time_of_day),
         _ => return None,
     };
-    Some(sign * parse_clock(clock.trim())?)
+    Some(sign * parse_time_of_day(time_of_day.trim())?)
 }
 
 /// The Unix time of midnight UTC on a date.
@@ -106,59 +109,64 @@ fn day_start(date: Date) -> i64 {
 }
 
 /// Splits a Unix time into its UTC date and the seconds since midnight.
-fn split(moment: i64) -> Option<(Date, i64)> {
-    let days = i32::try_from(moment.div_euclid(DAY_S)).ok()?;
+fn split_date_time(timestamp: i64) -> Option<(Date, i64)> {
+    let days = i32::try_from(timestamp.div_euclid(SECONDS_PER_DAY)).ok()?;
     let date = EPOCH.checked_add(SignedDuration::from_hours(i64::from(days) * 24)).ok()?;
-    Some((date, moment.rem_euclid(DAY_S)))
+    Some((date, timestamp.rem_euclid(SECONDS_PER_DAY)))
 }
 
-/// `moment` plus the parts of a duration: years, months, weeks, days, hours, minutes, seconds.
+/// `timestamp` plus the parts of a duration: years, months, weeks, days, hours, minutes, seconds.
 ///
 /// Months keep the day of the month, or take the last one of a shorter month. None if a part is
 /// no number or the result is beyond the calendar.
-pub fn add(moment: i64, duration: &[(Text, Text)]) -> Option<i64> {
+pub fn add_duration(timestamp: i64, duration: &[(Text, Text)]) -> Option<i64> {
     let part = |name: &str| -> Option<i64> {
         duration.iter().find(|(n, _)| n == name).map_or(Some(0), |(_, v)| v.trim().parse().ok())
     };
     let months = part("years")?.checked_mul(12)?.checked_add(part("months")?)?;
-    let (date, clock) = split(moment)?;
+    let (date, time_of_day) = split_date_time(timestamp)?;
     let month = i64::from(date.year()) * 12 + i64::from(date.month()) - 1 + months;
     let (year, month) = (month.div_euclid(12), month.rem_euclid(12));
     let first = Date::new(year.try_into().ok()?, (month + 1).try_into().ok()?, 1).ok()?;
     let day = date.day().min(first.days_in_month());
-    let shifted = day_start(first) + i64::from(day - 1) * DAY_S + clock;
-    let units =
-        [("weeks", 7 * DAY_S), ("days", DAY_S), ("hours", 3600), ("minutes", 60), ("seconds", 1)];
+    let shifted = day_start(first) + i64::from(day - 1) * SECONDS_PER_DAY + time_of_day;
+    let units = [
+        ("weeks", 7 * SECONDS_PER_DAY),
+        ("days", SECONDS_PER_DAY),
+        ("hours", 3600),
+        ("minutes", 60),
+        ("seconds", 1),
+    ];
     units
         .iter()
         .try_fold(shifted, |sum, (name, unit)| sum.checked_add(part(name)?.checked_mul(*unit)?))
 }
 
 /// Formats a Unix time as `Fri Jul 13 13:51:17 2012` in UTC; `None` if it is out of range.
-pub fn ctime(moment: i64) -> Option<String> {
-    let (date, clock) = split(moment)?;
+pub fn ctime(timestamp: i64) -> Option<String> {
+    let (date, time_of_day) = split_date_time(timestamp)?;
     Some(format!(
         "{} {:2} {:02}:{:02}:{:02} {}",
         date.strftime("%a %b"),
         date.day(),
-        clock / 3600,
-        clock / 60 % 60,
-        clock % 60,
+        time_of_day / 3600,
+        time_of_day / 60 % 60,
+        time_of_day % 60,
         date.year()
     ))
 }
 
 /// Formats a Unix time as `2012-07-13 13:51:17Z`; `None` if it is out of range.
-pub fn iso(moment: i64) -> Option<String> {
-    let (date, clock) = split(moment)?;
-    let (hours, minutes, seconds) = (clock / 3600, clock / 60 % 60, clock % 60);
+pub fn format_iso8601(timestamp: i64) -> Option<String> {
+    let (date, time_of_day) = split_date_time(timestamp)?;
+    let (hours, minutes, seconds) = (time_of_day / 3600, time_of_day / 60 % 60, time_of_day % 60);
     let sign = if date.year() < 0 { "-" } else { "" };
     let (year, month, day) = (date.year().abs(), date.month(), date.day());
     Some(format!("{sign}{year:04}-{month:02}-{day:02} {hours:02}:{minutes:02}:{seconds:02}Z"))
 }
 
 /// A parsed `date_spec`, which matches the times that are within all of its ranges.
-pub struct Calendar {
+pub struct DateSpec {
     ranges: Vec<(Field, i64, i64)>,
 }
 
@@ -177,10 +185,10 @@ enum Field {
     Year,
 }
 
-/// The number of steps after which [`Calendar::next_change`] stops searching.
+/// The number of steps after which [`DateSpec::next_change`] stops searching.
 const CALENDAR_STEPS_MAX: usize = 20_000;
 
-impl Calendar {
+impl DateSpec {
     /// The calendar of a `date_spec`; none if a range is not understood.
     pub fn parse(spec: &[(Text, Text)]) -> Option<Self> {
         let mut ranges = Vec::new();
@@ -206,17 +214,18 @@ impl Calendar {
     }
 
     /// Whether a time matches in the given zone.
-    pub fn holds(&self, moment: i64, zone: &Zone) -> bool {
-        split(zone.local(moment)).is_some_and(|(date, clock)| self.misfit(date, clock).is_none())
+    pub fn matches(&self, timestamp: i64, zone: &Zone) -> bool {
+        split_date_time(zone.to_local(timestamp))
+            .is_some_and(|(date, time_of_day)| self.coarsest_mismatch(date, time_of_day).is_none())
     }
 
     /// The coarsest field that does not match.
-    fn misfit(&self, date: Date, clock: i64) -> Option<Field> {
+    fn coarsest_mismatch(&self, date: Date, time_of_day: i64) -> Option<Field> {
         let week_date = date.iso_week_date();
         let value = |field| match field {
-            Field::Second => clock % 60,
-            Field::Minute => clock / 60 % 60,
-            Field::Hour => clock / 3600,
+            Field::Second => time_of_day % 60,
+            Field::Minute => time_of_day / 60 % 60,
+            Field::Hour => time_of_day / 3600,
             Field::Weekday => i64::from(date.weekday().to_monday_one_offset()),
             Field::Monthday => i64::from(date.day()),
             Field::Yearday => i64::from(date.day_of_year()),
@@ -225,42 +234,42 @@ impl Calendar {
             Field::Weekyear => i64::from(week_date.year()),
             Field::Year => i64::from(date.year()),
         };
-        let misfits = self.ranges.iter().filter(|(field, low, high)| {
+        let mismatches = self.ranges.iter().filter(|(field, low, high)| {
             let value = value(*field);
             value < *low || value > *high
         });
-        misfits.map(|(field, ..)| *field).max()
+        mismatches.map(|(field, ..)| *field).max()
     }
 
-    /// The next time at which the result of [`Self::holds`] may change; `None` if it is constant for decades.
-    pub fn next_change(&self, moment: i64, zone: &Zone) -> Option<i64> {
+    /// The next time at which the result of [`Self::matches`] may change; `None` if it is constant for decades.
+    pub fn next_change(&self, timestamp: i64, zone: &Zone) -> Option<i64> {
         let finest = self.ranges.iter().map(|(field, ..)| *field).min()?;
-        let (mut at, mut unit) = (moment, 0);
-        let held = self.holds(moment, zone);
+        let (mut at, mut unit) = (timestamp, 0);
+        let matched = self.matches(timestamp, zone);
         for _ in 0..CALENDAR_STEPS_MAX {
-            let local = zone.local(at);
-            let (date, clock) = split(local)?;
-            let misfit = self.misfit(date, clock);
-            if misfit.is_none() != held {
+            let local = zone.to_local(at);
+            let (date, time_of_day) = split_date_time(local)?;
+            let mismatch = self.coarsest_mismatch(date, time_of_day);
+            if mismatch.is_none() != matched {
                 return Some(at);
             }
             // While a coarse field does not match, nothing changes until that field does.
-            unit = step(misfit.unwrap_or(finest));
+            unit = step_seconds(mismatch.unwrap_or(finest));
             let next = at.checked_add(unit - local.rem_euclid(unit))?;
             // Stop at daylight saving changes, where hours are skipped or repeated.
-            at = zone.next_change(at).map_or(next, |moved| moved.min(next));
+            at = zone.next_change(at).map_or(next, |zone_change| zone_change.min(next));
         }
         // Fine steps cover little time, so recheck at the point reached. Coarse steps have covered decades.
-        (unit < DAY_S).then_some(at)
+        (unit < SECONDS_PER_DAY).then_some(at)
     }
 }
 
-fn step(field: Field) -> i64 {
+fn step_seconds(field: Field) -> i64 {
     match field {
         Field::Second => 1,
         Field::Minute => 60,
         Field::Hour => 3600,
-        _ => DAY_S,
+        _ => SECONDS_PER_DAY,
     }
 }
 
@@ -307,7 +316,7 @@ mod tests {
 
     #[test]
     fn timestamps_round_trip() {
-        assert_eq!(iso(1_342_187_477).as_deref(), Some("2012-07-13 13:51:17Z"));
+        assert_eq!(format_iso8601(1_342_187_477).as_deref(), Some("2012-07-13 13:51:17Z"));
         assert_eq!(parse("2012-07-13 13:51:17Z", &Zone::fixed(99)), Some(1_342_187_477));
         assert_eq!(ctime(1_342_187_477).as_deref(), Some("Fri Jul 13 13:51:17 2012"));
     }
@@ -316,20 +325,20 @@ mod tests {
     fn adding_months_clamps_to_the_last_day_of_the_month() {
         let at = |text| parse(text, &UTC).unwrap();
         let months = spec(&[("id", "d"), ("months", "1")]);
-        assert_eq!(add(at("2024-01-31"), &months), Some(at("2024-02-29")));
+        assert_eq!(add_duration(at("2024-01-31"), &months), Some(at("2024-02-29")));
         let mixed = spec(&[("years", "1"), ("weeks", "1"), ("hours", "2")]);
-        assert_eq!(add(at("2023-12-30"), &mixed), Some(at("2025-01-06 02:00")));
-        assert_eq!(add(0, &spec(&[("hours", "many")])), None);
+        assert_eq!(add_duration(at("2023-12-30"), &mixed), Some(at("2025-01-06 02:00")));
+        assert_eq!(add_duration(0, &spec(&[("hours", "many")])), None);
     }
 
     #[test]
     fn office_hours_change_in_the_morning_and_in_the_evening() {
-        let office = Calendar::parse(&spec(&[("hours", "9-16"), ("weekdays", "1-5")])).unwrap();
+        let office = DateSpec::parse(&spec(&[("hours", "9-16"), ("weekdays", "1-5")])).unwrap();
         let at = |text| parse(text, &UTC).unwrap();
         // 2024-05-03 is a Friday.
-        assert!(office.holds(at("2024-05-03 16:59:59"), &UTC));
-        assert!(!office.holds(at("2024-05-03 17:00"), &UTC));
-        assert!(office.holds(at("2024-05-03 17:00"), &Zone::fixed(-3600)));
+        assert!(office.matches(at("2024-05-03 16:59:59"), &UTC));
+        assert!(!office.matches(at("2024-05-03 17:00"), &UTC));
+        assert!(office.matches(at("2024-05-03 17:00"), &Zone::fixed(-3600)));
         assert_eq!(office.next_change(at("2024-05-03 10:10"), &UTC), Some(at("2024-05-03 17:00")));
         assert_eq!(office.next_change(at("2024-05-03 17:00"), &UTC), Some(at("2024-05-06 09:00")));
         assert_eq!(
@@ -340,11 +349,11 @@ mod tests {
 
     #[test]
     fn past_and_open_ended_years_have_no_next_change() {
-        let past = Calendar::parse(&spec(&[("years", "2020")])).unwrap();
+        let past = DateSpec::parse(&spec(&[("years", "2020")])).unwrap();
         assert_eq!(past.next_change(parse("2024-05-03", &UTC).unwrap(), &UTC), None);
-        let open = Calendar::parse(&spec(&[("years", "2020-")])).unwrap();
+        let open = DateSpec::parse(&spec(&[("years", "2020-")])).unwrap();
         assert_eq!(open.next_change(parse("2024-05-03", &UTC).unwrap(), &UTC), None);
-        assert!(Calendar::parse(&spec(&[("hours", "late")])).is_none());
+        assert!(DateSpec::parse(&spec(&[("hours", "late")])).is_none());
     }
 
     #[test]
@@ -352,10 +361,10 @@ mod tests {
         // Central Europe in 2026. The hours are local, and the times are UTC.
         let zone = Zone::new(3600, vec![(1_774_746_000, 7200), (1_792_890_000, 3600)]);
         let at = |text| parse(text, &UTC).unwrap();
-        let hour = |hours| Calendar::parse(&spec(&[("hours", hours)])).unwrap();
-        assert!(hour("8").holds(at("2026-03-28 07:30"), &zone));
-        assert!(hour("8").holds(at("2026-03-30 06:30"), &zone));
-        assert!(!hour("8").holds(at("2026-03-30 07:30"), &zone));
+        let hour = |hours| DateSpec::parse(&spec(&[("hours", hours)])).unwrap();
+        assert!(hour("8").matches(at("2026-03-28 07:30"), &zone));
+        assert!(hour("8").matches(at("2026-03-30 06:30"), &zone));
+        assert!(!hour("8").matches(at("2026-03-30 07:30"), &zone));
         // Across the change: eight o'clock comes an hour earlier, by UTC.
         let evening = at("2026-03-28 22:00");
         assert_eq!(hour("8").next_change(evening, &zone), Some(at("2026-03-29 06:00")));

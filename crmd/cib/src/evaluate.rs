@@ -9,13 +9,15 @@ use std::time::Duration;
 use rota_ids::WallTime;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::date::{self, Calendar};
+use crate::date::{self, DateSpec};
 use crate::index::Index;
 use crate::nvset::NvSet;
 use crate::rule::{AttributeTest, BooleanOp, Comparison, Condition, DateTest, Rule, ValueKind};
 use crate::value::parse_duration;
 use crate::zone::{self, Zone};
 use crate::{Score, Text};
+
+pub use crate::compat::evaluate_aliases::*;
 
 /// A source of values by name.
 pub type Lookup<'a> = &'a dyn Fn(&str) -> Option<&'a str>;
@@ -76,67 +78,72 @@ impl<'a> RuleContext<'a> {
 const RULE_DEPTH_MAX: usize = 64;
 
 /// The cached results of referenced rules, by id and depth.
-type Answers<T> = FxHashMap<(crate::Text, usize), T>;
+type RuleCache<T> = FxHashMap<(crate::Text, usize), T>;
 
 /// Evaluates a reference once per depth. Rules that each refer twice to the next would otherwise take
 /// exponential time.
-fn once<T: Copy>(
+fn evaluate_cached<T: Copy>(
     rule: &Rule,
     depth: usize,
-    known: &mut Answers<T>,
-    evaluate: impl FnOnce(&mut Answers<T>) -> T,
+    cache: &mut RuleCache<T>,
+    evaluate: impl FnOnce(&mut RuleCache<T>) -> T,
 ) -> T {
-    let Some(key) = rule.id_ref.clone().map(|id| (id, depth)) else { return evaluate(known) };
-    let answer = known.get(&key).copied().unwrap_or_else(|| evaluate(known));
-    known.insert(key, answer);
-    answer
+    let Some(key) = rule.id_ref.clone().map(|id| (id, depth)) else { return evaluate(cache) };
+    let result = cache.get(&key).copied().unwrap_or_else(|| evaluate(cache));
+    cache.insert(key, result);
+    result
 }
 
 impl Rule {
     /// Whether the rule holds. A reference to a rule that does not exist never holds.
     pub fn holds(&self, context: &RuleContext<'_>) -> bool {
-        self.holds_at(context, 0, &mut Answers::default())
+        self.holds_at_depth(context, 0, &mut RuleCache::default())
     }
 
-    fn holds_at(&self, context: &RuleContext<'_>, depth: usize, known: &mut Answers<bool>) -> bool {
-        let Some(rule) = context.index.rule(self).filter(|_| depth < RULE_DEPTH_MAX) else {
+    fn holds_at_depth(
+        &self,
+        context: &RuleContext<'_>,
+        depth: usize,
+        cache: &mut RuleCache<bool>,
+    ) -> bool {
+        let Some(rule) = context.index.resolve_rule(self).filter(|_| depth < RULE_DEPTH_MAX) else {
             return false;
         };
-        let mut answers = rule.conditions.iter().map(|condition| match condition {
-            Condition::Rule(inner) => {
-                once(inner, depth, known, |known| inner.holds_at(context, depth + 1, known))
-            }
+        let mut results = rule.conditions.iter().map(|condition| match condition {
+            Condition::Rule(inner) => evaluate_cached(inner, depth, cache, |cache| {
+                inner.holds_at_depth(context, depth + 1, cache)
+            }),
             Condition::Attribute(test) => test.holds(context),
             Condition::Date(test) => test.holds(context),
             Condition::Resource { class, provider, agent, .. } => {
-                resource_holds(context, class, provider, agent)
+                resource_matches(context, class, provider, agent)
             }
             Condition::Operation { name, interval, .. } => {
-                operation_holds(context, name, interval.as_deref())
+                operation_matches(context, name, interval.as_deref())
             }
         });
         match rule.boolean_op {
-            Some(BooleanOp::Or) => answers.any(|holds| holds),
-            Some(BooleanOp::And) | None => answers.all(|holds| holds),
+            Some(BooleanOp::Or) => results.any(|holds| holds),
+            Some(BooleanOp::And) | None => results.all(|holds| holds),
         }
     }
 
     /// The next time at which the result may change; `None` if the rule has no future dates.
     pub fn next_change(&self, context: &RuleContext<'_>) -> Option<WallTime> {
-        self.next_change_at(context, 0, &mut Answers::default()).map(WallTime)
+        self.next_change_at_depth(context, 0, &mut RuleCache::default()).map(WallTime)
     }
 
-    fn next_change_at(
+    fn next_change_at_depth(
         &self,
         context: &RuleContext<'_>,
         depth: usize,
-        known: &mut Answers<Option<i64>>,
+        cache: &mut RuleCache<Option<i64>>,
     ) -> Option<i64> {
-        let rule = context.index.rule(self).filter(|_| depth < RULE_DEPTH_MAX)?;
+        let rule = context.index.resolve_rule(self).filter(|_| depth < RULE_DEPTH_MAX)?;
         let changes = rule.conditions.iter().filter_map(|condition| match condition {
-            Condition::Rule(inner) => {
-                once(inner, depth, known, |known| inner.next_change_at(context, depth + 1, known))
-            }
+            Condition::Rule(inner) => evaluate_cached(inner, depth, cache, |cache| {
+                inner.next_change_at_depth(context, depth + 1, cache)
+            }),
             Condition::Date(test) => test.next_change(context),
             Condition::Attribute(_) | Condition::Resource { .. } | Condition::Operation { .. } => {
                 None
@@ -146,15 +153,15 @@ impl Rule {
     }
 }
 
-fn resource_holds(
+fn resource_matches(
     context: &RuleContext<'_>,
     class: &Option<Text>,
     provider: &Option<Text>,
     agent: &Option<Text>,
 ) -> bool {
     let Some(actual) = context.agent else { return false };
-    let fits = |wanted: &Option<Text>, actual: Option<&str>| match wanted {
-        Some(wanted) => Some(wanted.as_str()) == actual,
+    let fits = |expected: &Option<Text>, actual: Option<&str>| match expected {
+        Some(expected) => Some(expected.as_str()) == actual,
         None => true,
     };
     fits(class, Some(actual.class))
@@ -162,61 +169,63 @@ fn resource_holds(
         && fits(agent, Some(actual.agent))
 }
 
-fn operation_holds(context: &RuleContext<'_>, name: &str, interval: Option<&str>) -> bool {
+fn operation_matches(context: &RuleContext<'_>, name: &str, interval: Option<&str>) -> bool {
     let Some((actual_name, actual_interval)) = context.operation else { return false };
     name == actual_name && interval.is_none_or(|text| parse_duration(text) == Some(actual_interval))
 }
 
 impl AttributeTest {
     fn holds(&self, context: &RuleContext<'_>) -> bool {
-        let name = with_captures(&self.attribute, context.captures);
+        let name = expand_captures(&self.attribute, context.captures);
         let actual = context.attribute.and_then(|lookup| lookup(&name));
-        let wanted = self.value.as_deref();
-        let wanted = match self.value_source.as_deref() {
-            Some("param") => wanted.and_then(|name| context.parameter?(name)),
-            Some("meta") => wanted.and_then(|name| context.meta?(name)),
-            _ => wanted,
+        let expected = self.value.as_deref();
+        let expected = match self.value_source.as_deref() {
+            Some("param") => expected.and_then(|name| context.parameter?(name)),
+            Some("meta") => expected.and_then(|name| context.meta?(name)),
+            _ => expected,
         };
         match self.operation {
             Comparison::Defined => actual.is_some(),
             Comparison::NotDefined => actual.is_none(),
-            Comparison::Eq => self.compare(actual, wanted) == Some(Ordering::Equal),
-            Comparison::Ne => self.compare(actual, wanted) != Some(Ordering::Equal),
-            Comparison::Lt => self.compare(actual, wanted) == Some(Ordering::Less),
-            Comparison::Gt => self.compare(actual, wanted) == Some(Ordering::Greater),
+            Comparison::Eq => self.compare(actual, expected) == Some(Ordering::Equal),
+            Comparison::Ne => self.compare(actual, expected) != Some(Ordering::Equal),
+            Comparison::Lt => self.compare(actual, expected) == Some(Ordering::Less),
+            Comparison::Gt => self.compare(actual, expected) == Some(Ordering::Greater),
             Comparison::Lte => {
-                matches!(self.compare(actual, wanted), Some(Ordering::Less | Ordering::Equal))
+                matches!(self.compare(actual, expected), Some(Ordering::Less | Ordering::Equal))
             }
             Comparison::Gte => {
-                matches!(self.compare(actual, wanted), Some(Ordering::Greater | Ordering::Equal))
+                matches!(self.compare(actual, expected), Some(Ordering::Greater | Ordering::Equal))
             }
         }
     }
 
     /// How two values compare; two missing ones are equal, one missing one cannot be compared.
-    fn compare(&self, actual: Option<&str>, wanted: Option<&str>) -> Option<Ordering> {
-        let (actual, wanted) = match (actual, wanted) {
+    fn compare(&self, actual: Option<&str>, expected: Option<&str>) -> Option<Ordering> {
+        let (actual, expected) = match (actual, expected) {
             (None, None) if matches!(self.operation, Comparison::Eq | Comparison::Ne) => {
                 return Some(Ordering::Equal);
             }
-            (Some(actual), Some(wanted)) => (actual, wanted),
+            (Some(actual), Some(expected)) => (actual, expected),
             _ => return None,
         };
-        match self.kind.unwrap_or_else(|| self.guessed_kind(actual, wanted)) {
+        match self.kind.unwrap_or_else(|| self.default_kind(actual, expected)) {
             ValueKind::String => None,
-            ValueKind::Integer => compare_parsed::<i64>(whole_part(actual), whole_part(wanted)),
-            ValueKind::Number => compare_parsed::<f64>(actual, wanted),
-            ValueKind::Version => Some(compare_versions(actual, wanted)),
+            ValueKind::Integer => {
+                compare_parsed::<i64>(integer_part(actual), integer_part(expected))
+            }
+            ValueKind::Number => compare_parsed::<f64>(actual, expected),
+            ValueKind::Version => Some(compare_versions(actual, expected)),
         }
         // Values that are not numbers compare as strings.
-        .or_else(|| Some(compare_texts(actual, wanted)))
+        .or_else(|| Some(compare_texts(actual, expected)))
     }
 
     /// The default type: numeric for ordering comparisons, otherwise string.
-    fn guessed_kind(&self, actual: &str, wanted: &str) -> ValueKind {
+    fn default_kind(&self, actual: &str, expected: &str) -> ValueKind {
         match self.operation {
             Comparison::Lt | Comparison::Lte | Comparison::Gt | Comparison::Gte => {
-                if actual.contains('.') || wanted.contains('.') {
+                if actual.contains('.') || expected.contains('.') {
                     ValueKind::Number
                 } else {
                     ValueKind::Integer
@@ -230,7 +239,7 @@ impl AttributeTest {
 }
 
 /// A number without its fraction: as an integer, 1.9 is 1.
-fn whole_part(text: &str) -> &str {
+fn integer_part(text: &str) -> &str {
     text.split_once('.').map_or(text, |(whole, _)| whole)
 }
 
@@ -261,7 +270,7 @@ fn compare_versions(a: &str, b: &str) -> Ordering {
 }
 
 /// `%0` to `%9` replaced by what a pattern's groups matched.
-fn with_captures<'n>(name: &'n str, captures: &[&str]) -> std::borrow::Cow<'n, str> {
+fn expand_captures<'n>(name: &'n str, captures: &[&str]) -> std::borrow::Cow<'n, str> {
     if captures.is_empty() || !name.contains('%') {
         return name.into();
     }
@@ -281,21 +290,21 @@ fn with_captures<'n>(name: &'n str, captures: &[&str]) -> std::borrow::Cow<'n, s
 
 impl DateTest {
     /// The start and end in Unix time; `None` if either is invalid.
-    fn limits(&self, context: &RuleContext<'_>) -> Option<(Option<i64>, Option<i64>)> {
+    fn time_range(&self, context: &RuleContext<'_>) -> Option<(Option<i64>, Option<i64>)> {
         let parse = |text: &Option<Text>| match text {
             None => Some(None),
             Some(text) => date::parse(text, context.zone).map(Some),
         };
         let (start, mut end) = (parse(&self.start)?, parse(&self.end)?);
         if let (Some(start), None, Some(duration)) = (start, end, &self.duration) {
-            end = Some(date::add(start, duration)?);
+            end = Some(date::add_duration(start, duration)?);
         }
         Some((start, end))
     }
 
     fn holds(&self, context: &RuleContext<'_>) -> bool {
         let now = context.now.0;
-        let Some((start, end)) = self.limits(context) else { return false };
+        let Some((start, end)) = self.time_range(context) else { return false };
         match self.operation.as_str() {
             "gt" => start.is_some_and(|start| now > start),
             "lt" => end.is_some_and(|end| now < end),
@@ -304,22 +313,22 @@ impl DateTest {
                     && start.is_none_or(|start| now >= start)
                     && end.is_none_or(|end| now <= end)
             }
-            "date_spec" => self.calendar().is_some_and(|c| c.holds(now, context.zone)),
+            "date_spec" => self.date_spec().is_some_and(|c| c.matches(now, context.zone)),
             _ => false,
         }
     }
 
-    fn calendar(&self) -> Option<Calendar> {
-        Calendar::parse(self.spec.as_ref()?)
+    fn date_spec(&self) -> Option<DateSpec> {
+        DateSpec::parse(self.spec.as_ref()?)
     }
 
     fn next_change(&self, context: &RuleContext<'_>) -> Option<i64> {
-        let (start, end) = self.limits(context)?;
+        let (start, end) = self.time_range(context)?;
         let changes = match self.operation.as_str() {
             "gt" => [start.map(|start| start + 1), None],
             "lt" => [end, None],
             "in_range" | "in-range" => [start, end.map(|end| end + 1)],
-            "date_spec" => [self.calendar()?.next_change(context.now.0, context.zone), None],
+            "date_spec" => [self.date_spec()?.next_change(context.now.0, context.zone), None],
             _ => [None, None],
         };
         changes.into_iter().flatten().filter(|at| *at > context.now.0).min()
@@ -328,46 +337,46 @@ impl DateTest {
 
 /// The values of a list of sets, after scores, rules and references.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Resolved<'a> {
+pub struct ResolvedValues<'a> {
     /// Names and values, in the order in which they were found; each name once.
     pub pairs: Vec<(&'a Text, &'a Text)>,
     /// When the result of one of the sets' rules may next change.
     pub next_change: Option<WallTime>,
 }
 
-impl<'a> Resolved<'a> {
+impl<'a> ResolvedValues<'a> {
     /// The value of a name.
     pub fn get(&self, name: &str) -> Option<&'a Text> {
-        self.pairs.iter().find(|(known, _)| *known == name).map(|(_, value)| *value)
+        self.pairs.iter().find(|(key, _)| *key == name).map(|(_, value)| *value)
     }
 }
 
-/// Resolves a list of sets: the set with the id `first` comes first whatever its score, then the
+/// Resolves a list of sets: the set with the id `priority_set_id` comes first whatever its score, then the
 /// others by falling score, of equal scores the later one first; the first value of a name counts.
 ///
 /// (Seen with Pacemaker 2.1.5 and 3.0.2: of two sets with equal scores the later one wins, within
 /// a set the earlier pair.) Pairs without a value and sets whose rule does not hold give nothing.
 pub fn resolve<'a>(
     sets: &'a [NvSet],
-    first: Option<&str>,
+    priority_set_id: Option<&str>,
     context: &RuleContext<'a>,
-) -> Resolved<'a> {
-    resolve_among(sets, first, context)
+) -> ResolvedValues<'a> {
+    resolve_among(sets, priority_set_id, context)
 }
 
 /// Like [`resolve`], for sets that are not in one slice.
 pub fn resolve_among<'a>(
     sets: impl IntoIterator<Item = &'a NvSet, IntoIter: DoubleEndedIterator>,
-    first: Option<&str>,
+    priority_set_id: Option<&str>,
     context: &RuleContext<'a>,
-) -> Resolved<'a> {
+) -> ResolvedValues<'a> {
     let mut found: Vec<&NvSet> =
-        sets.into_iter().rev().filter_map(|s| context.index.set(s)).collect();
+        sets.into_iter().rev().filter_map(|s| context.index.resolve_set(s)).collect();
     found.sort_by_key(|set| {
-        let is_first = first.is_some() && set.id.as_deref() == first;
+        let is_first = priority_set_id.is_some() && set.id.as_deref() == priority_set_id;
         (!is_first, -set.score.unwrap_or(Score::ZERO).value())
     });
-    let mut resolved = Resolved::default();
+    let mut resolved = ResolvedValues::default();
     let mut names: FxHashSet<&str> = FxHashSet::default();
     for set in found {
         if let Some(rule) = &set.rule {
@@ -378,7 +387,7 @@ pub fn resolve_among<'a>(
             }
         }
         for pair in &set.pairs {
-            let Some(target) = context.index.pair(pair) else { continue };
+            let Some(target) = context.index.resolve_pair(pair) else { continue };
             // A reference may give the value another name.
             let Some(name) = pair.name.as_ref().or(target.name.as_ref()) else { continue };
             // `#default` stands for "as if it were not set here".

@@ -3,7 +3,7 @@
 
 use crate::nvset::NvSet;
 use crate::resource::Resource;
-use crate::validate::ids::{all_in_use, each_read};
+use crate::validate::ids::{all_in_use, for_each_xml_id};
 use crate::{Config, Text};
 
 impl Config {
@@ -13,13 +13,13 @@ impl Config {
     pub fn excerpt(&self, ids: &[Text]) -> Option<Self> {
         let mut resources: Vec<Resource> = Vec::new();
         for id in ids {
-            let holder = self.resource_holding(id)?;
-            if !resources.iter().any(|known| known.id() == holder.id()) {
-                resources.push(holder.clone());
+            let top_level = self.top_level_resource(id)?;
+            if !resources.iter().any(|known| known.id() == top_level.id()) {
+                resources.push(top_level.clone());
             }
         }
         let mut excerpt = Self { resources: resources.into(), ..Self::default() };
-        if excerpt.has_namesakes_in(self) {
+        if excerpt.may_collide_with(self) {
             return None;
         }
         excerpt.properties.clone_from(&self.properties);
@@ -27,23 +27,23 @@ impl Config {
         excerpt.rsc_defaults.clone_from(&self.rsc_defaults);
         excerpt.op_defaults.clone_from(&self.op_defaults);
         let mut refers = false;
-        excerpt.all_sets(|_, _, set| refers |= may_refer(set));
+        excerpt.for_each_set(|_, _, set| refers |= may_contain_reference(set));
         (!refers).then_some(excerpt)
     }
 
     /// Whether a generated id could collide with an omitted one. New ids extend their owner's id with a dash
-    /// ([`crate::fresh`]).
-    fn has_namesakes_in(&self, whole: &Self) -> bool {
+    /// ([`crate::id_generator`]).
+    fn may_collide_with(&self, full_config: &Self) -> bool {
         let own = all_in_use(self);
-        let is_made_of_own =
+        let has_own_prefix =
             |id: &str| id.match_indices('-').any(|(dash, _)| own.contains(&id[..dash]));
-        let mut has = false;
-        each_read(whole, &mut |id| has |= is_made_of_own(id) && !own.contains(id));
-        has
+        let mut collides = false;
+        for_each_xml_id(full_config, &mut |id| collides |= has_own_prefix(id) && !own.contains(id));
+        collides
     }
 }
 
 /// Whether a set may contain an `id-ref`. Any rule counts, since references can be nested in it.
-fn may_refer(set: &NvSet) -> bool {
+fn may_contain_reference(set: &NvSet) -> bool {
     set.id_ref.is_some() || set.rule.is_some() || set.pairs.iter().any(|pair| pair.id_ref.is_some())
 }

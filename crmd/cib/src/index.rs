@@ -55,7 +55,7 @@ impl<'a> Index<'a> {
     }
 
     /// The set itself, or the one that it refers to; none if nothing has that id.
-    pub fn set(&self, set: &'a NvSet) -> Option<&'a NvSet> {
+    pub fn resolve_set(&self, set: &'a NvSet) -> Option<&'a NvSet> {
         match &set.id_ref {
             None => Some(set),
             Some(id) => self.sets.get(id.as_str()).copied(),
@@ -63,7 +63,7 @@ impl<'a> Index<'a> {
     }
 
     /// The pair itself, or the one that it refers to; none if nothing has that id.
-    pub fn pair(&self, pair: &'a NvPair) -> Option<&'a NvPair> {
+    pub fn resolve_pair(&self, pair: &'a NvPair) -> Option<&'a NvPair> {
         match &pair.id_ref {
             None => Some(pair),
             Some(id) => self.pairs.get(id.as_str()).copied(),
@@ -71,7 +71,7 @@ impl<'a> Index<'a> {
     }
 
     /// The rule itself, or the one that it refers to; none if nothing has that id.
-    pub fn rule<'r>(&self, rule: &'r Rule) -> Option<&'r Rule>
+    pub fn resolve_rule<'r>(&self, rule: &'r Rule) -> Option<&'r Rule>
     where
         'a: 'r,
     {
@@ -82,7 +82,7 @@ impl<'a> Index<'a> {
     }
 
     /// The operations themselves, or those that they refer to.
-    pub fn operations(&self, operations: &'a Operations) -> Option<&'a Operations> {
+    pub fn resolve_operations(&self, operations: &'a Operations) -> Option<&'a Operations> {
         match &operations.id_ref {
             None => Some(operations),
             Some(id) => self.operations.get(id.as_str()).copied(),
@@ -90,7 +90,7 @@ impl<'a> Index<'a> {
     }
 
     /// The resource set itself, or the one that it refers to.
-    pub fn resource_set(&self, set: &'a ResourceSet) -> Option<&'a ResourceSet> {
+    pub fn resolve_resource_set(&self, set: &'a ResourceSet) -> Option<&'a ResourceSet> {
         match &set.id_ref {
             None => Some(set),
             Some(id) => self.resource_sets.get(id.as_str()).copied(),

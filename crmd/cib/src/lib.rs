@@ -4,10 +4,10 @@
 //! each `change::Change` is a committed Raft log entry.
 //!
 //! - Types: `resource`, `constraint`, `nvset`, `rule`, `node`, `fencing`, `tag`, `acl` and `status`.
-//! - Changes: `change` applies them, `validate` checks the result, and `fresh` generates ids.
+//! - Changes: `change` applies them, `validate` checks the result, and `id_generator` generates ids.
 //! - Rules: `evaluate` resolves rules and sets, using `index` and `date`.
 //! - Values: `options` lists the known options, and `value` and `pattern` parse values.
-//! - Helpers: `walk` visits resources and sets, `excerpt` extracts a few resources, and `near` suggests names.
+//! - Helpers: `walk` visits resources and sets, `excerpt` extracts a few resources, and `suggest` suggests names.
 //!
 //! Terms and semantics are Pacemaker's ("Pacemaker Explained"). Strings are parsed into enums and numbers here.
 //! `rota-policy` decides how they affect placement.
@@ -16,15 +16,15 @@ pub mod acl;
 pub mod change;
 mod clones;
 pub mod codec;
+mod compat;
 pub mod constraint;
 pub mod date;
 pub mod evaluate;
 mod excerpt;
 pub mod failures;
 pub mod fencing;
-pub mod fresh;
+pub mod id_generator;
 pub mod index;
-pub mod near;
 pub mod node;
 pub mod nvset;
 pub mod options;
@@ -33,14 +33,15 @@ pub mod query;
 pub mod remote;
 pub mod resource;
 pub mod rule;
-pub mod rule_words;
+pub mod rule_format;
 pub mod score;
 pub mod secret;
 mod shared;
 pub mod status;
-pub mod status_words;
+pub mod status_names;
+pub mod suggest;
 pub mod tag;
-mod typed;
+mod typed_options;
 pub mod unenrolled;
 pub mod validate;
 pub mod value;
@@ -50,12 +51,13 @@ pub mod zone;
 
 use serde::{Deserialize, Serialize};
 
+pub use crate::compat::root_aliases::*;
 pub use rota_ids::Text;
 pub use score::Score;
 pub use shared::Shared;
 
 /// The Pacemaker version reported to compatible tools and alert agents.
-pub const AS_PACEMAKER: &str = "2.1.5";
+pub const EMULATED_PACEMAKER_VERSION: &str = "2.1.5";
 
 /// Everything that the cluster agrees on: configuration and status.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

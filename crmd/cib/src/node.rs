@@ -5,6 +5,8 @@ use serde::{Deserialize, Serialize};
 use crate::Text;
 use crate::nvset::NvSet;
 
+pub use crate::compat::node_aliases::*;
+
 /// A node's entry in the configuration.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
@@ -29,13 +31,13 @@ pub struct Node {
 
 /// The id prefix of the attribute set that keeps a witness in standby. It shows readers of the configuration why the
 /// node is in standby.
-pub const WITNESS: &str = "witness-";
+pub const WITNESS_SET_PREFIX: &str = "witness-";
 
 impl Node {
     /// Whether the node is a witness, which only votes.
     pub fn is_witness(&self) -> bool {
         let mut ids = self.attributes.iter().filter_map(|set| set.id.as_deref());
-        ids.any(|id| id.starts_with(WITNESS))
+        ids.any(|id| id.starts_with(WITNESS_SET_PREFIX))
     }
 }
 
@@ -52,8 +54,8 @@ pub enum NodeKind {
 
 impl NodeKind {
     /// Parses the node type. `normal` is the old name for `member`.
-    pub fn parse(word: &str) -> Option<Self> {
-        match word {
+    pub fn parse(text: &str) -> Option<Self> {
+        match text {
             "member" | "normal" => Some(Self::Member),
             "remote" => Some(Self::Remote),
             "ping" => Some(Self::Ping),
@@ -73,9 +75,11 @@ impl NodeKind {
 
 /// Finds a node by id. A live cluster lists its members first, and then its remote nodes in numeric
 /// order, so a binary search usually succeeds. Any other order only takes longer.
-pub fn position<T>(nodes: &[T], id: &str, id_of: impl Fn(&T) -> &Text) -> Option<usize> {
-    const MEMBERS: usize = 16;
-    let scan = |most: usize| nodes.iter().take(most).position(|node| id_of(node) == id);
+pub fn position_by_id<T>(nodes: &[T], id: &str, id_of: impl Fn(&T) -> &Text) -> Option<usize> {
+    const LINEAR_SCAN_MAX: usize = 16;
+    let scan = |limit: usize| nodes.iter().take(limit).position(|node| id_of(node) == id);
     let order = |node: &T| (id_of(node).len(), id_of(node).as_str()).cmp(&(id.len(), id));
-    scan(MEMBERS).or_else(|| nodes.binary_search_by(order).ok()).or_else(|| scan(nodes.len()))
+    scan(LINEAR_SCAN_MAX)
+        .or_else(|| nodes.binary_search_by(order).ok())
+        .or_else(|| scan(nodes.len()))
 }

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::fresh::Ids;
+use crate::id_generator::IdGenerator;
 use crate::rule::Rule;
 use crate::{Score, Text};
 
@@ -45,23 +45,28 @@ impl NvSet {
     }
 }
 
-/// Sets values in the first set, creating it with the id `base` if needed. An empty value removes the name.
-pub fn set_values(sets: &mut Vec<NvSet>, base: &str, pairs: &[(&str, &str)], ids: &mut Ids) {
+/// Sets values in the first set, creating it with the id `base_id` if needed. An empty value removes the name.
+pub fn set_values(
+    sets: &mut Vec<NvSet>,
+    base_id: &str,
+    pairs: &[(&str, &str)],
+    ids: &mut IdGenerator,
+) {
     for (name, value) in pairs {
         if value.is_empty() {
             remove_value(sets, name);
             continue;
         }
         if sets.is_empty() {
-            sets.push(NvSet { id: Some(ids.fresh(base)), ..NvSet::default() });
+            sets.push(NvSet { id: Some(ids.generate(base_id)), ..NvSet::default() });
         }
         let Some(set) = sets.first_mut() else { continue };
         match set.pairs.iter_mut().find(|pair| pair.name.as_deref() == Some(*name)) {
             Some(pair) => pair.value = Some(Text::from(*value)),
             None => {
-                let base = format!("{}-{name}", set.id.as_deref().unwrap_or(base));
+                let base_id = format!("{}-{name}", set.id.as_deref().unwrap_or(base_id));
                 set.pairs.push(NvPair {
-                    id: Some(ids.fresh(&base)),
+                    id: Some(ids.generate(&base_id)),
                     name: Some(Text::from(*name)),
                     value: Some(Text::from(*value)),
                     ..NvPair::default()

@@ -7,7 +7,8 @@ mod cluster;
 mod fence;
 mod resource;
 
-pub use crate::typed::*;
+pub use crate::compat::options_aliases::*;
+pub use crate::typed_options::*;
 use crate::value::is_tidy_duration;
 pub use crate::value::{parse_bool, parse_duration, parse_score};
 pub use cluster::CLUSTER;
@@ -15,18 +16,18 @@ pub use fence::FENCE_DEVICE;
 pub use resource::{META, OPERATION};
 
 use crate::Text;
-use crate::evaluate::Resolved;
-use crate::near::nearest;
+use crate::evaluate::ResolvedValues;
+use crate::suggest::closest_match;
 
 /// One known option.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Known {
+pub struct OptionSpec {
     /// The name that most documents use.
     pub name: &'static str,
     /// Other names of the same option.
     pub aliases: &'static [&'static str],
     /// The value type.
-    pub kind: Kind,
+    pub kind: OptionType,
     /// The default value; empty if there is none.
     pub default: &'static str,
     /// What it does, in a sentence.
@@ -35,7 +36,7 @@ pub struct Known {
 
 /// The value type of an option.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Kind {
+pub enum OptionType {
     /// true or false.
     Truth,
     /// A whole number.
@@ -52,7 +53,7 @@ pub enum Kind {
     Text,
 }
 
-impl Kind {
+impl OptionType {
     /// Whether a value is one of this kind.
     pub fn accepts(self, value: &str) -> bool {
         match self {
@@ -64,7 +65,9 @@ impl Kind {
             Self::Percentage => {
                 value.trim().strip_suffix('%').unwrap_or(value).parse::<f64>().is_ok()
             }
-            Self::Choice(words) => words.iter().any(|word| word.eq_ignore_ascii_case(value)),
+            Self::Choice(choices) => {
+                choices.iter().any(|choice| choice.eq_ignore_ascii_case(value))
+            }
             Self::Text => true,
         }
     }
@@ -77,23 +80,23 @@ impl Kind {
             Self::Score => "a whole number, INFINITY or -INFINITY".to_owned(),
             Self::Duration => "a duration such as 30s, 5min or PT1H".to_owned(),
             Self::Percentage => "a percentage such as 80%".to_owned(),
-            Self::Choice(words) => format!("one of {}", words.join(", ")),
+            Self::Choice(choices) => format!("one of {}", choices.join(", ")),
             Self::Text => "any text".to_owned(),
         }
     }
 }
 
-impl Known {
+impl OptionSpec {
     const fn new(
         name: &'static str,
-        kind: Kind,
+        kind: OptionType,
         default: &'static str,
-        meaning: &'static str,
+        description: &'static str,
     ) -> Self {
-        Self { name, aliases: &[], kind, default, meaning }
+        Self { name, aliases: &[], kind, default, meaning: description }
     }
 
-    const fn also(self, aliases: &'static [&'static str]) -> Self {
+    const fn with_aliases(self, aliases: &'static [&'static str]) -> Self {
         Self { aliases, ..self }
     }
 
@@ -103,19 +106,19 @@ impl Known {
     }
 
     /// The option's value in resolved sets, under its name or any alias.
-    pub fn value_in<'a>(&self, resolved: &Resolved<'a>) -> Option<&'a Text> {
+    pub fn value_in<'a>(&self, resolved: &ResolvedValues<'a>) -> Option<&'a Text> {
         self.names().find_map(|name| resolved.get(name))
     }
 }
 
 /// The option of this name or alias.
-pub fn find(table: &'static [Known], name: &str) -> Option<&'static Known> {
-    table.iter().find(|known| known.names().any(|known| known == name))
+pub fn find(table: &'static [OptionSpec], name: &str) -> Option<&'static OptionSpec> {
+    table.iter().find(|spec| spec.names().any(|spec| spec == name))
 }
 
 /// The option name that was probably meant.
-pub fn suggest(table: &'static [Known], name: &str) -> Option<&'static str> {
-    nearest(name, table.iter().flat_map(Known::names))
+pub fn suggest(table: &'static [OptionSpec], name: &str) -> Option<&'static str> {
+    closest_match(name, table.iter().flat_map(OptionSpec::names))
 }
 
 #[cfg(test)]
@@ -125,22 +128,22 @@ mod tests {
     #[test]
     fn option_names_are_unique_and_defaults_are_valid() {
         for table in [CLUSTER, META, OPERATION, FENCE_DEVICE] {
-            let mut names: Vec<&str> = table.iter().flat_map(Known::names).collect();
+            let mut names: Vec<&str> = table.iter().flat_map(OptionSpec::names).collect();
             let count = names.len();
             names.sort_unstable();
             names.dedup();
             assert_eq!(names.len(), count);
-            for known in table {
-                let fine = known.default.is_empty() || known.kind.accepts(known.default);
-                assert!(fine, "{} = {}", known.name, known.default);
+            for spec in table {
+                let is_valid = spec.default.is_empty() || spec.kind.accepts(spec.default);
+                assert!(is_valid, "{} = {}", spec.name, spec.default);
             }
         }
     }
 
     #[test]
     fn old_and_new_names_are_the_same_option() {
-        let known = find(CLUSTER, "fencing-enabled").unwrap();
-        assert_eq!(known.name, "stonith-enabled");
+        let spec = find(CLUSTER, "fencing-enabled").unwrap();
+        assert_eq!(spec.name, "stonith-enabled");
         assert_eq!(find(META, "master-max").unwrap().name, "promoted-max");
         assert_eq!(suggest(CLUSTER, "stonith-enable"), Some("stonith-enabled"));
     }

@@ -7,6 +7,8 @@ use regex::{Regex, RegexBuilder};
 
 use crate::Text;
 
+pub use crate::compat::pattern_aliases::*;
+
 /// A compiled pattern.
 #[derive(Clone, Debug)]
 pub struct Pattern(Regex);
@@ -40,7 +42,7 @@ impl Pattern {
     /// # Errors
     /// If the pattern is invalid.
     pub fn new(text: &str) -> Result<Self, PatternError> {
-        let translated = Translator::new(text).run()?;
+        let translated = PosixTranslator::new(text).translate()?;
         RegexBuilder::new(&translated)
             .dot_matches_new_line(true)
             .build()
@@ -56,86 +58,86 @@ impl Pattern {
 }
 
 /// Whether a pattern matches anywhere in `text`. An invalid pattern never matches; validation reports it.
-pub fn is_found(pattern: &str, text: &str) -> bool {
+pub fn is_match(pattern: &str, text: &str) -> bool {
     Pattern::new(pattern).is_ok_and(|pattern| pattern.0.is_match(text))
 }
 
 /// Translates a POSIX expression into the syntax of the `regex` crate.
-struct Translator<'t> {
+struct PosixTranslator<'t> {
     rest: std::iter::Peekable<std::str::Chars<'t>>,
     out: String,
     /// The offset of the previous atom, if it can be repeated.
-    piece: Option<usize>,
+    last_atom_start: Option<usize>,
     /// The offsets of the open groups.
-    groups: Vec<usize>,
+    open_group_starts: Vec<usize>,
 }
 
-impl<'t> Translator<'t> {
+impl<'t> PosixTranslator<'t> {
     fn new(text: &'t str) -> Self {
         let rest = text.chars().peekable();
-        Self { rest, out: String::new(), piece: None, groups: Vec::new() }
+        Self { rest, out: String::new(), last_atom_start: None, open_group_starts: Vec::new() }
     }
 
-    fn run(mut self) -> Result<String, PatternError> {
+    fn translate(mut self) -> Result<String, PatternError> {
         while let Some(c) = self.rest.next() {
             match c {
-                '*' | '+' | '?' => self.repeat(&c.to_string())?,
+                '*' | '+' | '?' => self.apply_quantifier(&c.to_string())?,
                 '{' => {
-                    let interval = self.interval()?;
-                    self.repeat(&interval)?;
+                    let interval = self.parse_interval()?;
+                    self.apply_quantifier(&interval)?;
                 }
                 '(' => {
-                    self.groups.push(self.out.len());
-                    self.between('(');
+                    self.open_group_starts.push(self.out.len());
+                    self.push_operator('(');
                 }
                 // An unmatched parenthesis is a literal.
-                ')' => match self.groups.pop() {
+                ')' => match self.open_group_starts.pop() {
                     Some(begin) => {
                         self.out.push(')');
-                        self.piece = Some(begin);
+                        self.last_atom_start = Some(begin);
                     }
-                    None => self.literal(')'),
+                    None => self.push_literal(')'),
                 },
-                '|' | '^' => self.between(c),
+                '|' | '^' => self.push_operator(c),
                 '[' => {
                     let begin = self.out.len();
-                    self.bracket()?;
-                    self.piece = Some(begin);
+                    self.translate_bracket()?;
+                    self.last_atom_start = Some(begin);
                 }
-                '\\' => self.escape()?,
-                '.' | '$' => self.push(&c.to_string()),
-                other => self.literal(other),
+                '\\' => self.translate_escape()?,
+                '.' | '$' => self.push_atom(&c.to_string()),
+                other => self.push_literal(other),
             }
         }
-        if self.groups.is_empty() { Ok(self.out) } else { Err(PatternError::Open) }
+        if self.open_group_starts.is_empty() { Ok(self.out) } else { Err(PatternError::Open) }
     }
 
     /// Appends an operator that a quantifier cannot follow.
-    fn between(&mut self, c: char) {
+    fn push_operator(&mut self, c: char) {
         self.out.push(c);
-        self.piece = None;
+        self.last_atom_start = None;
     }
 
-    fn push(&mut self, piece: &str) {
-        self.piece = Some(self.out.len());
-        self.out.push_str(piece);
+    fn push_atom(&mut self, atom: &str) {
+        self.last_atom_start = Some(self.out.len());
+        self.out.push_str(atom);
     }
 
-    fn literal(&mut self, c: char) {
-        self.push(&regex::escape(&c.to_string()));
+    fn push_literal(&mut self, c: char) {
+        self.push_atom(&regex::escape(&c.to_string()));
     }
 
     /// Applies a quantifier. Consecutive ones nest, so `a+?` is not a lazy `a+`.
-    fn repeat(&mut self, how: &str) -> Result<(), PatternError> {
-        let begin = self.piece.ok_or(PatternError::NothingToRepeat)?;
+    fn apply_quantifier(&mut self, quantifier: &str) -> Result<(), PatternError> {
+        let begin = self.last_atom_start.ok_or(PatternError::NothingToRepeat)?;
         self.out.insert_str(begin, "(?:");
         self.out.push(')');
-        self.out.push_str(how);
+        self.out.push_str(quantifier);
         Ok(())
     }
 
     /// `{2}`, `{2,}`, `{,3}` or `{2,3}`.
-    fn interval(&mut self) -> Result<String, PatternError> {
+    fn parse_interval(&mut self) -> Result<String, PatternError> {
         let mut inside = String::new();
         loop {
             match self.rest.next() {
@@ -145,34 +147,36 @@ impl<'t> Translator<'t> {
             }
         }
         let number = |text: &str| text.parse::<u16>().map_err(|_| PatternError::Meaningless);
-        let (least, most) = match inside.split_once(',') {
+        let (min, max) = match inside.split_once(',') {
             None => (number(&inside)?, Some(number(&inside)?)),
-            Some((least, most)) => (
-                if least.is_empty() { 0 } else { number(least)? },
-                if most.is_empty() { None } else { Some(number(most)?) },
+            Some((min, max)) => (
+                if min.is_empty() { 0 } else { number(min)? },
+                if max.is_empty() { None } else { Some(number(max)?) },
             ),
         };
-        match most {
-            Some(most) if most < least => Err(PatternError::Meaningless),
-            Some(most) => Ok(format!("{{{least},{most}}}")),
-            None => Ok(format!("{{{least},}}")),
+        match max {
+            Some(max) if max < min => Err(PatternError::Meaningless),
+            Some(max) => Ok(format!("{{{min},{max}}}")),
+            None => Ok(format!("{{{min},}}")),
         }
     }
 
-    fn escape(&mut self) -> Result<(), PatternError> {
+    fn translate_escape(&mut self) -> Result<(), PatternError> {
         match self.rest.next().ok_or(PatternError::Open)? {
             '1'..='9' => return Err(PatternError::BackReference),
             // GNU extensions.
-            c @ ('w' | 'W' | 's' | 'S' | 'b' | 'B' | '<' | '>') => self.push(&format!("\\{c}")),
-            '`' => self.push("\\A"),
-            '\'' => self.push("\\z"),
-            other => self.literal(other),
+            c @ ('w' | 'W' | 's' | 'S' | 'b' | 'B' | '<' | '>') => {
+                self.push_atom(&format!("\\{c}"))
+            }
+            '`' => self.push_atom("\\A"),
+            '\'' => self.push_atom("\\z"),
+            other => self.push_literal(other),
         }
         Ok(())
     }
 
     /// `[abc]`, `[^a-z]`, `[[:digit:]_]`: a backslash means nothing special in there.
-    fn bracket(&mut self) -> Result<(), PatternError> {
+    fn translate_bracket(&mut self) -> Result<(), PatternError> {
         self.out.push('[');
         if self.rest.next_if_eq(&'^').is_some() {
             self.out.push('^');
@@ -186,10 +190,10 @@ impl<'t> Translator<'t> {
             }
             first = false;
             if c == '[' && self.rest.next_if_eq(&':').is_some() {
-                self.class()?;
+                self.translate_class()?;
                 continue;
             }
-            let from = self.member(c)?;
+            let from = self.parse_bracket_char(c)?;
             self.out.push_str(&format!("\\x{{{:x}}}", u32::from(from)));
             if let Some(to) = self.range_end()? {
                 if to < from {
@@ -208,11 +212,11 @@ impl<'t> Translator<'t> {
         }
         self.rest.next();
         let c = self.rest.next().ok_or(PatternError::Open)?;
-        self.member(c).map(Some)
+        self.parse_bracket_char(c).map(Some)
     }
 
     /// Parses one character in a bracket expression, including the forms `[.x.]` and `[=x=]`.
-    fn member(&mut self, c: char) -> Result<char, PatternError> {
+    fn parse_bracket_char(&mut self, c: char) -> Result<char, PatternError> {
         let Some(mark) = self.rest.next_if(|n| c == '[' && matches!(n, '.' | '=')) else {
             return Ok(c);
         };
@@ -221,7 +225,7 @@ impl<'t> Translator<'t> {
         if closed { Ok(member) } else { Err(PatternError::Meaningless) }
     }
 
-    fn class(&mut self) -> Result<(), PatternError> {
+    fn translate_class(&mut self) -> Result<(), PatternError> {
         const CLASSES: [&str; 12] = [
             "alnum", "alpha", "blank", "cntrl", "digit", "graph", "lower", "print", "punct",
             "space", "upper", "xdigit",
@@ -241,7 +245,7 @@ impl<'t> Translator<'t> {
 
 #[cfg(test)]
 mod tests {
-    use super::{Pattern, PatternError, is_found};
+    use super::{Pattern, PatternError, is_match};
 
     #[test]
     fn groups_are_captured() {
@@ -273,7 +277,7 @@ mod tests {
             ("(|a)", "x"),
             ("^(a*a*a*a*a*c|a*A)$", &format!("{}A", "a".repeat(40))),
         ] {
-            assert!(is_found(pattern, text), "{pattern} in {text}");
+            assert!(is_match(pattern, text), "{pattern} in {text}");
         }
         for (pattern, text) in [
             (r"[\w]", "x"),
@@ -281,14 +285,14 @@ mod tests {
             ("$a", "$a"),
             ("^(a+)+$", &format!("{}b", "a".repeat(99))),
         ] {
-            assert!(!is_found(pattern, text), "{pattern} in {text}");
+            assert!(!is_match(pattern, text), "{pattern} in {text}");
         }
     }
 
     #[test]
     fn invalid_patterns_report_the_cause() {
         use PatternError::{BackReference, Meaningless, NothingToRepeat, Open, TooLarge};
-        for (text, why) in [
+        for (text, error) in [
             ("*a", NothingToRepeat),
             ("a|*b", NothingToRepeat),
             ("^*a", NothingToRepeat),
@@ -303,7 +307,7 @@ mod tests {
             (r"(a)\1", BackReference),
             ("((a{999}){999}){999}", TooLarge),
         ] {
-            assert_eq!(Pattern::new(text).map(|_| ()), Err(why), "{text}");
+            assert_eq!(Pattern::new(text).map(|_| ()), Err(error), "{text}");
         }
     }
 }

@@ -3,7 +3,7 @@
 use rota_ids::{NodeId, NodeName, Text, WallTime};
 
 use crate::Cib;
-use crate::evaluate::{Resolved, RuleContext, resolve};
+use crate::evaluate::{ResolvedValues, RuleContext, resolve};
 use crate::index::Index;
 use crate::nvset::NvPair;
 use crate::options::FENCING_ENABLED;
@@ -12,60 +12,60 @@ use crate::value::parse_bool;
 use crate::zone::Zone;
 
 /// A node's identity in the Cib.
-pub fn uuid(node: NodeId) -> Text {
+pub fn node_uuid(node: NodeId) -> Text {
     node.to_string().into()
 }
 
-/// The inverse of [`uuid`].
-pub fn node_id(uuid: &str) -> Option<NodeId> {
+/// The inverse of [`node_uuid`].
+pub fn parse_node_uuid(uuid: &str) -> Option<NodeId> {
     uuid.parse().ok().map(NodeId)
 }
 
 /// The value of a cluster property at a given time, evaluated as the scheduler does. `zone` applies to dates without a
 /// time zone.
-pub fn property(cib: &Cib, name: &str, at: WallTime, zone: &Zone) -> Option<Text> {
-    with_properties(cib, at, zone, |all| all.get(name).cloned())
+pub fn cluster_property(cib: &Cib, name: &str, now: WallTime, zone: &Zone) -> Option<Text> {
+    with_properties(cib, now, zone, |all| all.get(name).cloned())
 }
 
 fn with_properties<T>(
     cib: &Cib,
-    at: WallTime,
+    now: WallTime,
     zone: &Zone,
-    read: impl FnOnce(&Resolved<'_>) -> T,
+    read: impl FnOnce(&ResolvedValues<'_>) -> T,
 ) -> T {
     let index = Index::for_properties(&cib.config);
-    let context = RuleContext { zone, ..RuleContext::new(at, &index) };
+    let context = RuleContext { zone, ..RuleContext::new(now, &index) };
     read(&resolve(&cib.config.properties, Some("cib-bootstrap-options"), &context))
 }
 
-/// Like [`property`], for a rarely set property with several names. It is cheap if the property is not set.
-pub fn rare_property(cib: &Cib, names: &[&str], at: WallTime, zone: &Zone) -> Option<Text> {
+/// Like [`cluster_property`], for a rarely set property with several names. It is cheap if the property is not set.
+pub fn property_by_aliases(cib: &Cib, names: &[&str], now: WallTime, zone: &Zone) -> Option<Text> {
     let sets = &cib.config.properties;
-    let may_stand = |name: &&&str| {
+    let may_be_set = |name: &&&str| {
         sets.iter().any(|set| {
-            let is_it = |pair: &NvPair| pair.name.as_deref().is_none_or(|known| known == **name);
-            set.id_ref.is_some() || set.pairs.iter().any(is_it)
+            let is_match = |pair: &NvPair| pair.name.as_deref().is_none_or(|known| known == **name);
+            set.id_ref.is_some() || set.pairs.iter().any(is_match)
         })
     };
-    names.iter().filter(may_stand).find_map(|name| property(cib, name, at, zone))
+    names.iter().filter(may_be_set).find_map(|name| cluster_property(cib, name, now, zone))
 }
 
 /// Whether the whole cluster is in maintenance mode.
-pub fn is_maintenance_mode(cib: &Cib, at: WallTime, zone: &Zone) -> bool {
-    let mode = rare_property(cib, &["maintenance-mode"], at, zone);
+pub fn is_maintenance_mode(cib: &Cib, now: WallTime, zone: &Zone) -> bool {
+    let mode = property_by_aliases(cib, &["maintenance-mode"], now, zone);
     mode.is_some_and(|mode| parse_bool(&mode) == Some(true))
 }
 
 /// Whether the scheduler fences lost nodes: fencing is enabled and maintenance mode is off.
-pub fn plans_fence(cib: &Cib, at: WallTime, zone: &Zone) -> bool {
-    let pairs = with_properties(cib, at, zone, |all| {
+pub fn schedules_fencing(cib: &Cib, now: WallTime, zone: &Zone) -> bool {
+    let pairs = with_properties(cib, now, zone, |all| {
         Vec::from_iter(all.pairs.iter().map(|&(name, value)| (name.clone(), value.clone())))
     });
-    FENCING_ENABLED.of(&pairs) && !is_maintenance_mode(cib, at, zone)
+    FENCING_ENABLED.get_or_default(&pairs) && !is_maintenance_mode(cib, now, zone)
 }
 
 /// Whether at most one instance of the resource may be active anywhere: it is part of no clone.
-pub fn is_unique(cib: &Cib, resource: &Text) -> bool {
+pub fn is_single_instance(cib: &Cib, resource: &Text) -> bool {
     cib.config.resources.iter().any(|top| match top {
         Resource::Primitive(primitive) => primitive.id == *resource,
         Resource::Group(group) => group.members.iter().any(|member| member.id == *resource),

@@ -10,13 +10,15 @@ use std::time::Duration;
 use rota_ids::{NodeName, WallTime};
 use serde::{Deserialize, Serialize};
 
-use crate::evaluate::{Resolved, RuleContext, resolve};
+use crate::evaluate::{ResolvedValues, RuleContext, resolve};
 use crate::index::Index;
 use crate::resource::{Bundle, Primitive, Resource};
-use crate::validate::closed::is_remote;
+use crate::validate::unsupported::is_remote;
 use crate::value::{lenient_integer, parse_bool, parse_duration};
 use crate::zone::Zone;
 use crate::{Config, Text};
+
+pub use crate::compat::remote_aliases::*;
 
 /// The UDP port on which a remote node answers network checks.
 pub const DEFAULT_PORT: u16 = 3121;
@@ -25,13 +27,13 @@ pub const DEFAULT_PORT: u16 = 3121;
 pub const TIMEOUT_MIN_S: u64 = 3;
 
 /// The network that carries a remote node's connection.
-pub const MANAGEMENT: &str = "management";
+pub const MANAGEMENT_NETWORK: &str = "management";
 
 /// The prefix of the node attributes that say whether a network is `up` or `down`.
 pub const NETWORK_ATTRIBUTE: &str = "remote-network-";
 
 /// The attribute of a node's state that names the member which it is connected to.
-pub const GATEWAY: &str = "connection_host";
+pub const GATEWAY_ATTRIBUTE: &str = "connection_host";
 
 /// The scheduler creates no more replicas than this.
 const REPLICAS_MAX: i64 = 1_000;
@@ -89,7 +91,7 @@ impl Definition {
             address: None,
             port: DEFAULT_PORT,
             networks: Vec::new(),
-            fence_when_lost: vec![vec![MANAGEMENT.into()]],
+            fence_when_lost: vec![vec![MANAGEMENT_NETWORK.into()]],
             reconnect_interval: Duration::ZERO,
             is_disabled: false,
             is_unmanaged: false,
@@ -97,19 +99,19 @@ impl Definition {
     }
 
     /// Whether the networks that are down call for fencing.
-    pub fn calls_for_fencing(&self, is_down: impl Fn(&str) -> bool) -> bool {
+    pub fn requires_fencing(&self, is_down: impl Fn(&str) -> bool) -> bool {
         self.fence_when_lost.iter().any(|set| set.iter().all(|network| is_down(network)))
     }
 
     /// The names of all its networks.
     pub fn network_names(&self) -> impl Iterator<Item = &str> {
-        [MANAGEMENT].into_iter().chain(self.networks.iter().map(|(name, _)| name.as_str()))
+        [MANAGEMENT_NETWORK].into_iter().chain(self.networks.iter().map(|(name, _)| name.as_str()))
     }
 }
 
 /// A definition that cannot be used.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Invalid {
+pub struct InvalidDefinition {
     /// The resource that holds it.
     pub resource: Text,
     /// What is wrong, as a noun phrase.
@@ -118,18 +120,18 @@ pub struct Invalid {
 
 /// The usable definitions.
 pub fn definitions(config: &Config, now: WallTime, zone: &Zone) -> Vec<Definition> {
-    read(config, now, zone).into_iter().flatten().collect()
+    parse_definitions(config, now, zone).into_iter().flatten().collect()
 }
 
 /// Whether a configuration has a remote node, a guest, or a bundle with a resource inside.
-pub fn is_used(config: &Config) -> bool {
-    config.resources.iter().any(|top| match top {
+pub fn has_remote_nodes(config: &Config) -> bool {
+    config.resources.iter().any(|top_level| match top_level {
         Resource::Bundle(bundle) => bundle.primitive.is_some(),
-        other => other.primitives().iter().any(|it| is_remote(it) || names_guest(it)),
+        other => other.primitives().iter().any(|it| is_remote(it) || defines_guest(it)),
     })
 }
 
-/// Why a resource defines no valid node. Each text is a noun phrase for [`Invalid::what`].
+/// Why a resource defines no valid node. Each text is a noun phrase for [`InvalidDefinition::what`].
 #[derive(Debug, thiserror::Error)]
 enum DefinitionError {
     #[error("the node name {0:?}")]
@@ -153,8 +155,12 @@ enum DefinitionError {
 }
 
 /// All definitions, in configured order.
-pub fn read(config: &Config, now: WallTime, zone: &Zone) -> Vec<Result<Definition, Invalid>> {
-    if !is_used(config) {
+pub fn parse_definitions(
+    config: &Config,
+    now: WallTime,
+    zone: &Zone,
+) -> Vec<Result<Definition, InvalidDefinition>> {
+    if !has_remote_nodes(config) {
         return Vec::new();
     }
     let index = Index::new(config);
@@ -163,11 +169,11 @@ pub fn read(config: &Config, now: WallTime, zone: &Zone) -> Vec<Result<Definitio
     let members = config.nodes.iter().filter(|it| it.kind != Some(crate::node::NodeKind::Remote));
     let mut taken: BTreeSet<String> = members.map(|it| it.uname.to_ascii_lowercase()).collect();
     let mut all = Vec::new();
-    for top in &config.resources {
-        for (resource, found) in of_resource(top, &context) {
+    for top_level in &config.resources {
+        for (resource, found) in resource_definitions(top_level, &context) {
             let checked = found.and_then(|it: Definition| {
                 let name = &it.name;
-                if name.check().is_err() {
+                if name.validate().is_err() {
                     Err(DefinitionError::InvalidName(name.as_str().into()))
                 } else if !taken.insert(name.as_str().to_ascii_lowercase()) {
                     Err(DefinitionError::DuplicateName(name.clone()))
@@ -177,43 +183,41 @@ pub fn read(config: &Config, now: WallTime, zone: &Zone) -> Vec<Result<Definitio
                     Ok(it)
                 }
             });
-            all.push(
-                checked.map_err(|error| Invalid {
-                    resource: resource.clone(),
-                    what: error.to_string(),
-                }),
-            );
+            all.push(checked.map_err(|error| InvalidDefinition {
+                resource: resource.clone(),
+                what: error.to_string(),
+            }));
         }
     }
     all
 }
 
-fn of_resource<'c>(
-    top: &'c Resource,
+fn resource_definitions<'c>(
+    top_level: &'c Resource,
     context: &RuleContext<'c>,
 ) -> Vec<(&'c Text, Result<Definition, DefinitionError>)> {
     let of_primitive = |primitive: &'c Primitive| {
-        let found = match top {
-            Resource::Primitive(_) if is_remote(primitive) => Some(host(primitive, context)),
+        let found = match top_level {
+            Resource::Primitive(_) if is_remote(primitive) => Some(parse_host(primitive, context)),
             _ if is_remote(primitive) => Some(Err(DefinitionError::NestedConnection)),
-            Resource::Primitive(_) | Resource::Group(_) => guest(primitive, context),
-            _ => names_guest(primitive).then_some(Err(DefinitionError::ClonedGuest)),
+            Resource::Primitive(_) | Resource::Group(_) => parse_guest(primitive, context),
+            _ => defines_guest(primitive).then_some(Err(DefinitionError::ClonedGuest)),
         };
         Some((&primitive.id, found?))
     };
-    let mut found: Vec<_> = top.primitives().iter().filter_map(of_primitive).collect();
-    if let Resource::Bundle(bundle) = top {
+    let mut found: Vec<_> = top_level.primitives().iter().filter_map(of_primitive).collect();
+    if let Resource::Bundle(bundle) = top_level {
         found.extend(replicas(bundle).map(|replica| (&bundle.id, Ok(replica))));
     }
     found
 }
 
-fn names_guest(primitive: &Primitive) -> bool {
+fn defines_guest(primitive: &Primitive) -> bool {
     let pairs = primitive.meta.iter().flat_map(|set| &set.pairs);
     pairs.into_iter().any(|pair| pair.name.as_deref() == Some("remote-node"))
 }
 
-fn host<'c>(
+fn parse_host<'c>(
     primitive: &'c Primitive,
     context: &RuleContext<'c>,
 ) -> Result<Definition, DefinitionError> {
@@ -222,7 +226,7 @@ fn host<'c>(
     let (role, flag) = (meta.get("target-role"), |name| parse_bool(meta.get(name)?));
     let mut host = Definition {
         address: params.get("server").or(params.get("addr")).and_then(|it| it.parse().ok()),
-        port: port(&params, "port")?,
+        port: parse_port(&params, "port")?,
         is_disabled: role.is_some_and(|role| role.eq_ignore_ascii_case("stopped")),
         is_unmanaged: flag("is-managed") == Some(false) || flag("maintenance") == Some(true),
         ..Definition::new(&primitive.id, Kind::Host)
@@ -231,8 +235,8 @@ fn host<'c>(
         host.reconnect_interval = parse_duration(value)
             .ok_or_else(|| DefinitionError::InvalidReconnectInterval(value.clone()))?;
     }
-    for word in words(params.get("networks").map_or("", |it| it)) {
-        let parsed = word.split_once(':').and_then(|(name, at)| Some((name, at.parse().ok()?)));
+    for entry in split_list(params.get("networks").map_or("", |it| it)) {
+        let parsed = entry.split_once(':').and_then(|(name, at)| Some((name, at.parse().ok()?)));
         let is_new = |name: &str| {
             !["", "all", "any"].contains(&name)
                 && name.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '_'))
@@ -240,18 +244,22 @@ fn host<'c>(
         };
         let (name, address) = parsed
             .filter(|(name, _)| is_new(name))
-            .ok_or_else(|| DefinitionError::InvalidNetwork(word.into()))?;
+            .ok_or_else(|| DefinitionError::InvalidNetwork(entry.into()))?;
         host.networks.push((name.into(), address));
     }
-    host.fence_when_lost = loss_rule(params.get("fence_when_lost").map_or("", |it| it), &host)?;
+    host.fence_when_lost =
+        parse_fence_when_lost(params.get("fence_when_lost").map_or("", |it| it), &host)?;
     Ok(host)
 }
 
-fn words(list: &str) -> impl Iterator<Item = &str> {
-    list.split([' ', ',']).filter(|word| !word.is_empty())
+fn split_list(list: &str) -> impl Iterator<Item = &str> {
+    list.split([' ', ',']).filter(|entry| !entry.is_empty())
 }
 
-fn loss_rule(value: &str, host: &Definition) -> Result<Vec<Vec<Text>>, DefinitionError> {
+fn parse_fence_when_lost(
+    value: &str,
+    host: &Definition,
+) -> Result<Vec<Vec<Text>>, DefinitionError> {
     let all = || host.network_names().map(Text::from);
     let known = |name: &str| {
         all().find(|known| known == name).ok_or_else(|| DefinitionError::UnknownNetwork {
@@ -262,11 +270,11 @@ fn loss_rule(value: &str, host: &Definition) -> Result<Vec<Vec<Text>>, Definitio
     match value.trim() {
         "" | "all" => Ok(vec![all().collect()]),
         "any" => Ok(all().map(|name| vec![name]).collect()),
-        sets => words(sets).map(|set| set.split('+').map(known).collect()).collect(),
+        sets => split_list(sets).map(|set| set.split('+').map(known).collect()).collect(),
     }
 }
 
-fn port(values: &Resolved<'_>, name: &str) -> Result<u16, DefinitionError> {
+fn parse_port(values: &ResolvedValues<'_>, name: &str) -> Result<u16, DefinitionError> {
     let Some(value) = values.get(name) else { return Ok(DEFAULT_PORT) };
     let port = value.trim().parse().ok().filter(|port| *port != 0);
     port.ok_or_else(|| DefinitionError::InvalidPort {
@@ -275,13 +283,13 @@ fn port(values: &Resolved<'_>, name: &str) -> Result<u16, DefinitionError> {
     })
 }
 
-fn guest<'c>(
+fn parse_guest<'c>(
     primitive: &'c Primitive,
     context: &RuleContext<'c>,
 ) -> Option<Result<Definition, DefinitionError>> {
     let meta = resolve(&primitive.meta, None, context);
     let name = meta.get("remote-node").filter(|name| !name.is_empty())?;
-    Some(port(&meta, "remote-port").map(|port| Definition {
+    Some(parse_port(&meta, "remote-port").map(|port| Definition {
         address: meta.get("remote-addr").and_then(|it| it.parse().ok()),
         port,
         ..Definition::new(name, Kind::Guest(primitive.id.clone()))
@@ -289,30 +297,30 @@ fn guest<'c>(
 }
 
 /// A number among the attributes of a bundle's container element.
-pub fn container_number(bundle: &Bundle, name: &str) -> Option<i64> {
+pub fn container_integer_option(bundle: &Bundle, name: &str) -> Option<i64> {
     let (_, value) = bundle.container.iter().find(|(known, _)| known == name)?;
     lenient_integer(value)
 }
 
 /// How many instances of a bundle's resource may be promoted, as far as its container element says.
 pub fn promoted_replicas(bundle: &Bundle) -> i64 {
-    let number = |name| container_number(bundle, name);
+    let number = |name| container_integer_option(bundle, name);
     number("promoted-max").or_else(|| number("masters")).unwrap_or(0).max(0)
 }
 
 /// The id of each container resource of a bundle.
-pub fn containers(bundle: &Bundle) -> impl Iterator<Item = Text> {
-    let given = container_number(bundle, "replicas").filter(|count| *count > 0);
-    let count = given.unwrap_or_else(|| promoted_replicas(bundle).max(1)).min(REPLICAS_MAX);
+pub fn container_ids(bundle: &Bundle) -> impl Iterator<Item = Text> {
+    let configured = container_integer_option(bundle, "replicas").filter(|count| *count > 0);
+    let count = configured.unwrap_or_else(|| promoted_replicas(bundle).max(1)).min(REPLICAS_MAX);
     (0..count).map(|number| format!("{}-{}-{number}", bundle.id, bundle.engine).into())
 }
 
 /// The id of each address resource of a bundle.
-pub fn addresses(bundle: &Bundle) -> impl Iterator<Item = Text> {
+pub fn ip_resource_ids(bundle: &Bundle) -> impl Iterator<Item = Text> {
     let attributes = bundle.network.iter().flat_map(|network| &network.attributes);
     let first = attributes.filter(|(name, _)| name == "ip-range-start");
     let first = first.into_iter().find_map(|(_, value)| value.parse::<IpAddr>().ok());
-    (0u32..).zip(containers(bundle)).filter_map(move |(number, _)| {
+    (0u32..).zip(container_ids(bundle)).filter_map(move |(number, _)| {
         let address: IpAddr = match first? {
             IpAddr::V4(ip) => IpAddr::V4(u32::from(ip).wrapping_add(number).into()),
             IpAddr::V6(ip) => IpAddr::V6(u128::from(ip).wrapping_add(number.into()).into()),
@@ -323,17 +331,17 @@ pub fn addresses(bundle: &Bundle) -> impl Iterator<Item = Text> {
 
 /// The guest node of each replica; none if the bundle has no resource inside.
 pub fn replicas(bundle: &Bundle) -> impl Iterator<Item = Definition> {
-    let containers = containers(bundle).filter(|_| bundle.primitive.is_some());
+    let containers = container_ids(bundle).filter(|_| bundle.primitive.is_some());
     containers.enumerate().map(|(number, container)| {
         Definition::new(&format!("{}-{number}", bundle.id).into(), Kind::Replica(container))
     })
 }
 
 /// The ids under which a resource and its parts have operation history.
-pub fn history_ids(top: &Resource) -> Vec<Text> {
-    let mut ids: Vec<Text> = top.ids().into_iter().map(Text::from).collect();
-    if let Resource::Bundle(bundle) = top {
-        ids.extend(containers(bundle).chain(addresses(bundle)));
+pub fn history_ids(top_level: &Resource) -> Vec<Text> {
+    let mut ids: Vec<Text> = top_level.ids().into_iter().map(Text::from).collect();
+    if let Resource::Bundle(bundle) = top_level {
+        ids.extend(container_ids(bundle).chain(ip_resource_ids(bundle)));
         ids.extend(replicas(bundle).map(|replica| replica.name.0));
     }
     ids
@@ -343,14 +351,14 @@ impl crate::status::NodeState {
     /// Whether this is a remote or guest node of a Rota cluster, which records its presence as it does
     /// a member's. Pacemaker infers it from the history of the connection resource.
     pub fn is_enrolled_remote(&self) -> bool {
-        self.other.iter().any(|(name, value)| name == ENROLLED && value == "true")
+        self.other.iter().any(|(name, value)| name == ENROLLED_ATTRIBUTE && value == "true")
     }
 
     /// The member that a remote or guest node is connected to.
     pub fn gateway(&self) -> Option<&Text> {
-        self.other.iter().find(|(name, _)| name == GATEWAY).map(|(_, value)| value)
+        self.other.iter().find(|(name, _)| name == GATEWAY_ATTRIBUTE).map(|(_, value)| value)
     }
 }
 
 /// The attribute behind [`crate::status::NodeState::is_enrolled_remote`].
-pub const ENROLLED: &str = "enrolled";
+pub const ENROLLED_ATTRIBUTE: &str = "enrolled";

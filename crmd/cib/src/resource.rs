@@ -57,8 +57,8 @@ pub enum AgentClass {
 
 impl AgentClass {
     /// Parses the XML attribute value.
-    pub fn parse(word: &str) -> Self {
-        match word {
+    pub fn parse(text: &str) -> Self {
+        match text {
             "ocf" => Self::Ocf,
             "systemd" => Self::Systemd,
             "lsb" => Self::Lsb,
@@ -76,7 +76,7 @@ impl AgentClass {
             Self::Lsb => "lsb",
             Self::Service => "service",
             Self::Stonith => "stonith",
-            Self::Other(word) => word,
+            Self::Other(text) => text,
         }
     }
 }
@@ -150,7 +150,7 @@ impl Operation {
 
     /// Whether the operation is ignored because it changes state and has an interval. A recurring promote would promote
     /// every replica. Pacemaker 2.1.5 ignores the same operations.
-    pub fn is_void(&self) -> bool {
+    pub fn is_recurring_state_change(&self) -> bool {
         use OpKind::{Demote, MigrateFrom, MigrateTo, Promote, ReloadAgent, Start, Stop};
         matches!(
             self.kind(),

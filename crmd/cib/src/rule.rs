@@ -40,8 +40,8 @@ pub enum BooleanOp {
 
 impl BooleanOp {
     /// Parses the XML attribute value.
-    pub fn parse(word: &str) -> Option<Self> {
-        match word {
+    pub fn parse(text: &str) -> Option<Self> {
+        match text {
             "and" => Some(Self::And),
             "or" => Some(Self::Or),
             _ => None,
@@ -128,8 +128,8 @@ pub enum Comparison {
 
 impl Comparison {
     /// Parses the XML attribute value.
-    pub fn parse(word: &str) -> Option<Self> {
-        match word {
+    pub fn parse(text: &str) -> Option<Self> {
+        match text {
             "lt" => Some(Self::Lt),
             "gt" => Some(Self::Gt),
             "lte" => Some(Self::Lte),
@@ -172,8 +172,8 @@ pub enum ValueKind {
 
 impl ValueKind {
     /// Parses the XML attribute value.
-    pub fn parse(word: &str) -> Option<Self> {
-        match word {
+    pub fn parse(text: &str) -> Option<Self> {
+        match text {
             "string" => Some(Self::String),
             "integer" => Some(Self::Integer),
             "number" => Some(Self::Number),

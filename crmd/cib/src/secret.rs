@@ -1,7 +1,9 @@
 //! Detects parameters that hold secrets.
 
+pub use crate::compat::secret_aliases::*;
+
 /// Substrings of secret parameter names, as in `passwd`, `snmp_priv_passwd`, `secret_key` or SNMP's `community`.
-const SECRETS: [&str; 10] = [
+const SECRET_NAME_PARTS: [&str; 10] = [
     "passw",
     "passphrase",
     "secret",
@@ -15,25 +17,25 @@ const SECRETS: [&str; 10] = [
 ];
 
 /// Suffixes of parameters that hold only the location of a secret.
-const ELSEWHERE: [&str; 3] = ["_script", "_file", "_path"];
+const SECRET_LOCATION_SUFFIXES: [&str; 3] = ["_script", "_file", "_path"];
 
 /// The placeholder for a redacted secret.
-pub const VEIL: &str = "********";
+pub const REDACTED: &str = "********";
 
 /// Whether a parameter's name marks it as a secret.
 pub fn is_secret(name: &str) -> bool {
     let name = name.to_ascii_lowercase().replace('-', "_");
-    SECRETS.iter().any(|part| name.contains(part))
-        && !ELSEWHERE.iter().any(|end| name.ends_with(end))
+    SECRET_NAME_PARTS.iter().any(|part| name.contains(part))
+        && !SECRET_LOCATION_SUFFIXES.iter().any(|end| name.ends_with(end))
 }
 
 /// Whether a parameter is secret by name or its value assigns a secret, as container options (`-e DB_PASSWORD=x`) and
 /// mount options (`username=u,password=x`) can.
-pub fn is_private(name: &str, value: &str) -> bool {
-    let is_part = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '-');
-    let sets_one = |(at, _): (usize, &str)| {
-        let word = value[..at].rsplit(|c| !is_part(c)).next();
-        word.is_some_and(is_secret) && value[at + 1..].starts_with(|c: char| !c.is_whitespace())
+pub fn contains_secret(name: &str, value: &str) -> bool {
+    let is_name_char = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '-');
+    let assigns_secret = |(at, _): (usize, &str)| {
+        let key = value[..at].rsplit(|c| !is_name_char(c)).next();
+        key.is_some_and(is_secret) && value[at + 1..].starts_with(|c: char| !c.is_whitespace())
     };
-    is_secret(name) || value.match_indices('=').any(sets_one)
+    is_secret(name) || value.match_indices('=').any(assigns_secret)
 }

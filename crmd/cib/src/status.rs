@@ -8,9 +8,10 @@ mod marks;
 use rota_ids::OpKind;
 use serde::{Deserialize, Serialize};
 
+pub use crate::compat::status_aliases::*;
 use crate::nvset::NvSet;
 use crate::{Shared, Text};
-pub use marks::{Mark, last_role, may_be_promoted};
+pub use marks::{RecordFlag, last_role, may_be_promoted};
 
 /// The status section of a CIB.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -27,7 +28,7 @@ pub struct Status {
 impl Status {
     /// Where the state of the node with this id is in `nodes`.
     pub fn position(&self, id: &str) -> Option<usize> {
-        crate::node::position(&self.nodes, id, |state| &state.id)
+        crate::node::position_by_id(&self.nodes, id, |state| &state.id)
     }
 
     /// The state of the node with this id.
@@ -86,7 +87,7 @@ pub struct NodeState {
     pub history: Shared<Vec<ResourceHistory>>,
     /// A cache of each resource's position in `history`.
     #[serde(skip)]
-    pub positions: Positions,
+    pub positions: HistoryIndexCache,
 }
 
 impl NodeState {
@@ -233,15 +234,15 @@ pub struct TicketState {
 /// A cache of list positions, verified on each use because the list can be changed directly. It is not content: all
 /// caches compare equal, and clones start empty.
 #[derive(Debug, Default)]
-pub struct Positions(rustc_hash::FxHashMap<Text, usize>);
+pub struct HistoryIndexCache(rustc_hash::FxHashMap<Text, usize>);
 
-impl Clone for Positions {
+impl Clone for HistoryIndexCache {
     fn clone(&self) -> Self {
         Self::default()
     }
 }
 
-impl PartialEq for Positions {
+impl PartialEq for HistoryIndexCache {
     fn eq(&self, _: &Self) -> bool {
         true
     }
@@ -250,22 +251,22 @@ impl PartialEq for Positions {
 impl NodeState {
     /// The history of a resource or instance. Takes constant time, except after histories were removed.
     pub fn history_of(&mut self, resource: &str) -> Option<&mut ResourceHistory> {
-        let at = self.position_of(resource)?;
-        self.history.get_mut(at)
+        let index = self.history_index(resource)?;
+        self.history.get_mut(index)
     }
 
     /// The position of a resource in `history`.
-    pub(crate) fn position_of(&mut self, resource: &str) -> Option<usize> {
-        let fits = |at: usize| self.history.get(at).is_some_and(|h| h.id == resource);
+    pub(crate) fn history_index(&mut self, resource: &str) -> Option<usize> {
+        let fits = |index: usize| self.history.get(index).is_some_and(|h| h.id == resource);
         match self.positions.0.get(resource) {
-            Some(&at) if fits(at) => return Some(at),
+            Some(&index) if fits(index) => return Some(index),
             // The cache is complete, so the resource has no history.
             None if self.positions.0.len() == self.history.len() => return None,
             Some(_) | None => {}
         }
         self.positions.0.clear();
-        for (at, history) in self.history.iter().enumerate() {
-            self.positions.0.entry(history.id.clone()).or_insert(at);
+        for (index, history) in self.history.iter().enumerate() {
+            self.positions.0.entry(history.id.clone()).or_insert(index);
         }
         self.positions.0.get(resource).copied()
     }
@@ -287,18 +288,18 @@ pub const CANCELLED: i32 = 1;
 pub const ERROR: i32 = 4;
 
 /// The exit code ([`OperationRecord::rc`]) for a running resource.
-const RUNNING: i32 = 0;
+const RC_RUNNING: i32 = 0;
 /// The exit code for a stopped resource.
-const STOPPED: i32 = 7;
+const RC_STOPPED: i32 = 7;
 /// The exit code for a promoted resource.
-const PROMOTED: i32 = 8;
+const RC_PROMOTED: i32 = 8;
 
 /// Maps the degraded exit codes 190 and 191 to running and promoted, and leaves others unchanged (OCF resource agent
 /// API 1.1, "Exit status codes"). Pacemaker counts neither as a failure.
-pub const fn state_of_exit(rc: i32) -> i32 {
+pub const fn normalize_degraded_rc(rc: i32) -> i32 {
     match rc {
-        190 => RUNNING,
-        191 => PROMOTED,
+        190 => RC_RUNNING,
+        191 => RC_PROMOTED,
         other => other,
     }
 }
@@ -321,12 +322,12 @@ impl OperationRecord {
     }
 
     /// Whether the operation failed. A probe that determines the state has not, and neither has a degraded result
-    /// ([`state_of_exit`]).
+    /// ([`normalize_degraded_rc`]).
     pub fn has_failed(&self) -> bool {
-        let state = state_of_exit(self.rc);
+        let state = normalize_degraded_rc(self.rc);
         match self.op_status {
             PENDING | CANCELLED => false,
-            DONE if self.is_probe() => !matches!(state, RUNNING | STOPPED | PROMOTED),
+            DONE if self.is_probe() => !matches!(state, RC_RUNNING | RC_STOPPED | RC_PROMOTED),
             DONE => state != self.expected_rc(),
             // Older versions recorded degraded results with this status.
             ERROR if self.rc != state => state != self.expected_rc(),
@@ -336,7 +337,7 @@ impl OperationRecord {
 
     /// Whether a probe found the agent not installed. Services need not be installed everywhere, so this only rules out
     /// the node.
-    pub fn finds_no_agent(&self) -> bool {
+    pub fn is_agent_not_installed(&self) -> bool {
         const NOT_INSTALLED: i32 = 5;
         self.is_probe() && self.op_status == DONE && self.rc == NOT_INSTALLED
     }
@@ -346,11 +347,11 @@ impl OperationRecord {
     /// The last non-recurring operation is `R_last_0`, a recurring one is named by its interval (`R_monitor_10000`),
     /// and the last failure is `R_last_failure_0`. A failed non-recurring operation takes both of its ids. A failed
     /// recurring one keeps the previous success. Migrations (`R_migrate_to_0`) and notifications have their own ids.
-    pub fn slots(&self, resource: &str) -> Vec<Text> {
-        self.slots_if(resource, self.has_failed())
+    pub fn record_ids(&self, resource: &str) -> Vec<Text> {
+        self.record_ids_for_outcome(resource, self.has_failed())
     }
 
-    pub(crate) fn slots_if(&self, resource: &str, has_failed: bool) -> Vec<Text> {
+    pub(crate) fn record_ids_for_outcome(&self, resource: &str, has_failed: bool) -> Vec<Text> {
         if self.kind() == OpKind::Notify {
             return vec![self.key.clone().unwrap_or_else(|| format!("{resource}_notify_0").into())];
         }

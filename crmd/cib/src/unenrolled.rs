@@ -6,29 +6,34 @@ use std::collections::BTreeSet;
 use crate::node::NodeKind;
 use crate::nvset::NvPair;
 use crate::resource::{CloneChild, Resource};
-use crate::validate::closed::{closed, is_remote};
+use crate::validate::unsupported::{is_remote, unsupported_features};
 use crate::{Cib, Text, remote};
+
+pub use crate::compat::unenrolled_aliases::*;
 
 /// Removes these nodes from the scheduler's input, with the histories of their connections, so that a failed connection
 /// start causes no stop.
-pub fn leave_out(cib: &mut Cib) {
+pub fn remove_unenrolled_nodes(cib: &mut Cib) {
     let all_members = cib.config.nodes.iter().all(|node| is_member(node.kind));
-    if all_members && !remote::is_used(&cib.config) && closed(&cib.config).is_empty() {
+    if all_members
+        && !remote::has_remote_nodes(&cib.config)
+        && unsupported_features(&cib.config).is_empty()
+    {
         return;
     }
     let states = cib.status.nodes.iter().filter(|state| state.is_enrolled_remote());
     let enrolled: BTreeSet<Text> = states.map(|state| state.uname.clone()).collect();
-    keep_only(cib, &enrolled);
+    retain_enrolled(cib, &enrolled);
 }
 
 /// The same for a configuration that is imported: the nodes with a valid definition stay.
-pub fn leave_out_invalid(cib: &mut Cib) {
+pub fn remove_invalid_remotes(cib: &mut Cib) {
     let valid = remote::definitions(&cib.config, rota_ids::WallTime(0), &crate::zone::UTC);
-    keep_only(cib, &valid.into_iter().map(|it| it.name.0).collect());
+    retain_enrolled(cib, &valid.into_iter().map(|it| it.name.0).collect());
 }
 
-fn keep_only(cib: &mut Cib, enrolled: &BTreeSet<Text>) {
-    let mut gone: BTreeSet<Text> = BTreeSet::new();
+fn retain_enrolled(cib: &mut Cib, enrolled: &BTreeSet<Text>) {
+    let mut removed_ids: BTreeSet<Text> = BTreeSet::new();
     let config = &mut cib.config;
     let remote = config.templates.iter().filter(|primitive| is_remote(primitive));
     let templates: BTreeSet<Text> = remote.map(|primitive| primitive.id.clone()).collect();
@@ -39,7 +44,7 @@ fn keep_only(cib: &mut Cib, enrolled: &BTreeSet<Text>) {
     config.resources.retain_mut(|resource| {
         let connections = resource.primitives().iter().filter(|p| is_connection(p));
         let connections: Vec<Text> = connections.map(|primitive| primitive.id.clone()).collect();
-        gone.extend(connections.iter().cloned());
+        removed_ids.extend(connections.iter().cloned());
         match resource {
             Resource::Group(group) => {
                 group.members.retain(|member| !connections.contains(&member.id));
@@ -58,29 +63,33 @@ fn keep_only(cib: &mut Cib, enrolled: &BTreeSet<Text>) {
                 Some(inside)
                     if !remote::replicas(bundle).all(|it| enrolled.contains(&it.name.0)) =>
                 {
-                    gone.extend([bundle.id.clone(), inside.id.clone()]);
+                    removed_ids.extend([bundle.id.clone(), inside.id.clone()]);
                     false
                 }
                 _ => true,
             },
         }
     });
-    gone.extend(leave_out_guests(cib, enrolled));
-    gone.retain(|name| !enrolled.contains(name));
+    removed_ids.extend(remove_unenrolled_guests(cib, enrolled));
+    removed_ids.retain(|name| !enrolled.contains(name));
     let members: BTreeSet<Text> =
         cib.config.nodes.iter().filter(|n| is_member(n.kind)).map(|n| n.uname.clone()).collect();
     cib.config.nodes.retain(|node| is_member(node.kind) || enrolled.contains(&node.uname));
     cib.status.nodes.retain(|state| {
         let is_remote = state.other.iter().any(|(name, _)| name == "remote_node");
         enrolled.contains(&state.uname)
-            || !is_remote && (members.contains(&state.uname) || !is_of(&gone, &state.uname))
+            || !is_remote
+                && (members.contains(&state.uname) || !belongs_to_any(&removed_ids, &state.uname))
     });
-    if gone.is_empty() {
+    if removed_ids.is_empty() {
         return;
     }
-    let stays: BTreeSet<&str> = cib.config.resources.iter().flat_map(Resource::ids).collect();
+    let remaining_ids: BTreeSet<&str> =
+        cib.config.resources.iter().flat_map(Resource::ids).collect();
     for state in &mut cib.status.nodes {
-        state.history.retain(|known| stays.contains(&*known.id) || !is_of(&gone, &known.id));
+        state.history.retain(|history| {
+            remaining_ids.contains(&*history.id) || !belongs_to_any(&removed_ids, &history.id)
+        });
     }
 }
 
@@ -89,7 +98,7 @@ fn is_member(kind: Option<NodeKind>) -> bool {
 }
 
 /// Removes the guest definitions and returns their names. The parent resources remain.
-fn leave_out_guests(cib: &mut Cib, enrolled: &BTreeSet<Text>) -> Vec<Text> {
+fn remove_unenrolled_guests(cib: &mut Cib, enrolled: &BTreeSet<Text>) -> Vec<Text> {
     let mut names = Vec::new();
     let primitives = cib.config.resources.iter_mut().flat_map(Resource::primitives_mut);
     let sets = primitives
@@ -109,8 +118,8 @@ fn leave_out_guests(cib: &mut Cib, enrolled: &BTreeSet<Text>) -> Vec<Text> {
 }
 
 /// Whether this is one of them, an instance (`a:1`), or a part of a bundle (`a-0`, `a-docker-0`).
-fn is_of(gone: &BTreeSet<Text>, id: &str) -> bool {
-    gone.iter().any(|name| {
+fn belongs_to_any(removed_ids: &BTreeSet<Text>, id: &str) -> bool {
+    removed_ids.iter().any(|name| {
         id.strip_prefix(name.as_str()).is_some_and(|rest| {
             let is_number = |text: &str| text.bytes().all(|b| b.is_ascii_digit());
             let last = rest.rsplit(['-', ':']).next().unwrap_or_default();

@@ -2,13 +2,13 @@
 //!
 //! Errors keep the configuration from working as intended. Warnings are probable mistakes.
 
-pub mod closed;
 pub mod corosync;
 pub(crate) mod frozen;
 pub mod ids;
-mod orders;
+mod order_cycles;
 mod patterns;
 mod references;
+pub mod unsupported;
 mod values;
 
 use std::fmt;
@@ -16,6 +16,8 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use crate::{Config, Text};
+
+pub use crate::compat::validate_aliases::*;
 
 /// A validation error or warning.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -101,8 +103,9 @@ impl fmt::Display for Finding {
 
 impl fmt::Display for Problem {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let did_you_mean = |f: &mut fmt::Formatter<'_>, near: &Option<Text>| match near {
-            Some(near) => write!(f, "; did you mean '{near}'?"),
+        let did_you_mean = |f: &mut fmt::Formatter<'_>, suggestion: &Option<Text>| match suggestion
+        {
+            Some(suggestion) => write!(f, "; did you mean '{suggestion}'?"),
             None => Ok(()),
         };
         match self {
@@ -110,9 +113,9 @@ impl fmt::Display for Problem {
             Self::BadId => f.write_str(
                 "ids begin with a letter or '_', followed by letters, digits, '-', '_' and '.'",
             ),
-            Self::Dangling { kind, target, near } => {
+            Self::Dangling { kind, target, near: suggestion } => {
                 write!(f, "refers to the {kind} '{target}', which does not exist")?;
-                did_you_mean(f, near)
+                did_you_mean(f, suggestion)
             }
             Self::Missing { what } => write!(f, "needs {what}"),
             Self::BadValue { name, value, expected } => {
@@ -121,9 +124,9 @@ impl fmt::Display for Problem {
             Self::NotBuilt { what } => {
                 write!(f, "{what} is not supported; remove it")
             }
-            Self::UnknownOption { name, near } => {
+            Self::UnknownOption { name, near: suggestion } => {
                 write!(f, "unknown option '{name}'")?;
-                did_you_mean(f, near)
+                did_you_mean(f, suggestion)
             }
             Self::OrderCycle { resources } => {
                 write!(f, "the ordering constraints form a cycle: {}", resources.join(" -> "))
@@ -154,8 +157,8 @@ pub fn validate(config: &Config) -> Vec<Finding> {
     references::check(config, &mut findings);
     patterns::check(config, &mut findings);
     values::check(config, &mut findings);
-    orders::check(config, &mut findings);
-    closed::check(config, &mut findings);
+    order_cycles::check(config, &mut findings);
+    unsupported::check(config, &mut findings);
     corosync::check(config, &mut findings);
     let mut findings = findings.0;
     findings.sort_by_key(|finding| finding.severity);
@@ -164,11 +167,11 @@ pub fn validate(config: &Config) -> Vec<Finding> {
 
 /// Problems that may already be in a configuration and affect more than one element: duplicate ids, and recurring
 /// operations with the same name and interval, of which neither runs.
-pub fn spoiling(config: &Config) -> Vec<Finding> {
-    let mut findings = Findings(ids::doubled(config));
+pub fn duplicate_findings(config: &Config) -> Vec<Finding> {
+    let mut findings = Findings(ids::duplicates(config));
     for primitive in config.all_primitives() {
         let recurring = primitive.operations.ops.iter().filter(|op| op.recurs());
-        values::intervals(&primitive.id, recurring, &mut findings);
+        values::check_intervals(&primitive.id, recurring, &mut findings);
     }
     findings.0
 }

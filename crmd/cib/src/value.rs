@@ -1,15 +1,16 @@
 //! Parsers for booleans, scores and durations, shared by XML, the CLI and the scheduler.
 
-pub use rota_ids::duration::parse_limit;
-pub use rota_ids::duration::{is_tidy as is_tidy_duration, parse as parse_duration};
+pub use crate::compat::value_aliases::*;
+pub use rota_ids::duration::parse_timeout;
+pub use rota_ids::duration::{parse as parse_duration, parses_exactly as is_tidy_duration};
 
 use crate::Score;
 
 /// Parses a boolean case-insensitively: true, on, yes, y, 1 or false, off, no, n, 0.
-pub fn parse_bool(word: &str) -> Option<bool> {
+pub fn parse_bool(text: &str) -> Option<bool> {
     const TRUE: [&str; 5] = ["true", "on", "yes", "y", "1"];
     const FALSE: [&str; 5] = ["false", "off", "no", "n", "0"];
-    let is = |name: &&str| word.eq_ignore_ascii_case(name);
+    let is = |name: &&str| text.eq_ignore_ascii_case(name);
     if TRUE.iter().any(is) {
         Some(true)
     } else if FALSE.iter().any(is) {
@@ -22,17 +23,17 @@ pub fn parse_bool(word: &str) -> Option<bool> {
 /// Parses an integer or a case-insensitive INFINITY, with an optional sign.
 ///
 /// Out-of-range numbers saturate.
-pub fn parse_score(word: &str) -> Option<Score> {
-    let word = word.trim();
-    let (negative, size) = match word.as_bytes().first() {
-        Some(b'-') => (true, &word[1..]),
-        Some(b'+') => (false, &word[1..]),
-        _ => (false, word),
+pub fn parse_score(text: &str) -> Option<Score> {
+    let text = text.trim();
+    let (negative, magnitude) = match text.as_bytes().first() {
+        Some(b'-') => (true, &text[1..]),
+        Some(b'+') => (false, &text[1..]),
+        _ => (false, text),
     };
-    let score = if size.eq_ignore_ascii_case("INFINITY") {
+    let score = if magnitude.eq_ignore_ascii_case("INFINITY") {
         Score::INFINITY
     } else {
-        parse_digits(size).map(|n| Score::new(i32::try_from(n).unwrap_or(i32::MAX)))?
+        parse_digits(magnitude).map(|n| Score::new(i32::try_from(n).unwrap_or(i32::MAX)))?
     };
     Some(if negative { -score } else { score })
 }
@@ -40,12 +41,12 @@ pub fn parse_score(word: &str) -> Option<Score> {
 /// Like [`parse_score`], but falls back to the leading integer: `5x` and `5.5` are 5.
 ///
 /// Pacemaker 2.1.5 was observed to read option and attribute values this way. Constraint scores must be valid.
-pub fn lenient_score(word: &str) -> Option<Score> {
-    parse_score(word).or_else(|| {
-        let word = word.trim();
-        let sign = usize::from(word.starts_with(['-', '+']));
-        let digits = word.bytes().skip(sign).take_while(u8::is_ascii_digit).count();
-        parse_score(word.get(..sign + digits)?)
+pub fn lenient_score(text: &str) -> Option<Score> {
+    parse_score(text).or_else(|| {
+        let text = text.trim();
+        let sign = usize::from(text.starts_with(['-', '+']));
+        let digits = text.bytes().skip(sign).take_while(u8::is_ascii_digit).count();
+        parse_score(text.get(..sign + digits)?)
     })
 }
 
@@ -79,28 +80,28 @@ mod tests {
 
     #[test]
     fn lenient_score_uses_the_leading_integer() {
-        let score = |word| lenient_score(word).map(Score::value);
-        for word in ["5", "5x", " 5 ", "5.5", "5e3", "+5"] {
-            assert_eq!(score(word), Some(5), "{word}");
+        let score = |text| lenient_score(text).map(Score::value);
+        for text in ["5", "5x", " 5 ", "5.5", "5e3", "+5"] {
+            assert_eq!(score(text), Some(5), "{text}");
         }
         assert_eq!(score("-INFINITY"), Some(-1_000_000));
         assert_eq!(score("-7 or so"), Some(-7));
         assert_eq!(score("0x10"), Some(0));
-        for word in ["", "x5", "--5", "- 5", "red"] {
-            assert_eq!(score(word), None, "{word}");
+        for text in ["", "x5", "--5", "- 5", "red"] {
+            assert_eq!(score(text), None, "{text}");
         }
     }
 
     #[test]
     fn booleans_parse_as_in_pacemaker() {
-        for word in ["true", "TRUE", "on", "Yes", "y", "1"] {
-            assert_eq!(parse_bool(word), Some(true), "{word}");
+        for text in ["true", "TRUE", "on", "Yes", "y", "1"] {
+            assert_eq!(parse_bool(text), Some(true), "{text}");
         }
-        for word in ["false", "off", "No", "n", "0"] {
-            assert_eq!(parse_bool(word), Some(false), "{word}");
+        for text in ["false", "off", "No", "n", "0"] {
+            assert_eq!(parse_bool(text), Some(false), "{text}");
         }
-        for word in ["", "2", "maybe", "tru"] {
-            assert_eq!(parse_bool(word), None, "{word}");
+        for text in ["", "2", "maybe", "tru"] {
+            assert_eq!(parse_bool(text), None, "{text}");
         }
     }
 
@@ -112,8 +113,8 @@ mod tests {
         assert_eq!(parse_score("-infinity"), Some(Score::NEG_INFINITY));
         assert_eq!(parse_score("99999999999999999999"), Some(Score::INFINITY));
         assert_eq!(parse_score("-99999999999999999999"), Some(Score::NEG_INFINITY));
-        for word in ["", "-", "1.5", "1e3", "five", "--1", "+-1"] {
-            assert_eq!(parse_score(word), None, "{word}");
+        for text in ["", "-", "1.5", "1e3", "five", "--1", "+-1"] {
+            assert_eq!(parse_score(text), None, "{text}");
         }
     }
 }

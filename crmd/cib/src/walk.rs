@@ -66,11 +66,11 @@ impl Resource {
 
     /// Its id and the ids of all resources inside.
     pub fn ids(&self) -> Vec<&str> {
-        self.each_id().collect()
+        self.iter_ids().collect()
     }
 
     /// Like [`Self::ids`], without allocating.
-    pub(crate) fn each_id(&self) -> impl Iterator<Item = &str> {
+    pub(crate) fn iter_ids(&self) -> impl Iterator<Item = &str> {
         let cloned = self.group().filter(|_| matches!(self, Self::Clone(_))).map(|group| &group.id);
         let inside = if matches!(self, Self::Primitive(_)) { &[] } else { self.primitives() };
         let ids = [self.id()].into_iter().chain(cloned).chain(inside.iter().map(|p| &p.id));
@@ -108,12 +108,12 @@ impl Config {
     }
 
     /// The top-level resource that has or contains this id.
-    pub fn resource_holding(&self, id: &str) -> Option<&Resource> {
-        self.resources.iter().find(|resource| resource.each_id().any(|own| own == id))
+    pub fn top_level_resource(&self, id: &str) -> Option<&Resource> {
+        self.resources.iter().find(|resource| resource.iter_ids().any(|own| own == id))
     }
 
     /// All sets, with what they are for and the id of their owner.
-    pub fn all_sets<'a>(&'a self, mut visit: impl FnMut(SetKind, &'a str, &'a NvSet)) {
+    pub fn for_each_set<'a>(&'a self, mut visit: impl FnMut(SetKind, &'a str, &'a NvSet)) {
         let mut each = |kind, owner: &'a str, sets: &'a [NvSet]| {
             sets.iter().for_each(|set| visit(kind, owner, set));
         };

@@ -4,16 +4,16 @@
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Zone {
     /// Seconds east of UTC before the first change.
-    first: i32,
+    initial_offset_s: i32,
     /// Moments (seconds since 1970) and the seconds east of UTC from then on, in order.
-    changes: Vec<(i64, i32)>,
+    offset_changes: Vec<(i64, i32)>,
 }
 
 /// Coordinated universal time.
-pub static UTC: Zone = Zone { first: 0, changes: Vec::new() };
+pub static UTC: Zone = Zone { initial_offset_s: 0, offset_changes: Vec::new() };
 
 /// Longer than any offset, shorter than the time between two changes of it.
-const DAY_S: i64 = 86_400;
+const SECONDS_PER_DAY: i64 = 86_400;
 
 impl Default for Zone {
     fn default() -> Self {
@@ -24,43 +24,45 @@ impl Default for Zone {
 impl Zone {
     /// A zone with a constant offset, in seconds east of UTC.
     pub const fn fixed(offset_s: i32) -> Self {
-        Self { first: offset_s, changes: Vec::new() }
+        Self { initial_offset_s: offset_s, offset_changes: Vec::new() }
     }
 
     /// A zone that begins with an offset (seconds east of UTC) and changes it at these moments
     /// (seconds since 1970), in whatever order they are given.
-    pub fn new(first: i32, mut changes: Vec<(i64, i32)>) -> Self {
-        changes.sort_unstable();
-        Self { first, changes }
+    pub fn new(initial_offset_s: i32, mut offset_changes: Vec<(i64, i32)>) -> Self {
+        offset_changes.sort_unstable();
+        Self { initial_offset_s, offset_changes }
     }
 
     /// Seconds east of UTC at a moment.
-    pub fn offset_at(&self, moment: i64) -> i32 {
-        let after = self.changes.partition_point(|(at, _)| *at <= moment);
-        let before = after.checked_sub(1).and_then(|at| self.changes.get(at));
-        before.map_or(self.first, |(_, offset)| *offset)
+    pub fn offset_at(&self, timestamp: i64) -> i32 {
+        let after = self.offset_changes.partition_point(|(at, _)| *at <= timestamp);
+        let before = after.checked_sub(1).and_then(|at| self.offset_changes.get(at));
+        before.map_or(self.initial_offset_s, |(_, offset)| *offset)
     }
 
     /// Converts Unix time to local seconds since 1970-01-01T00:00:00.
-    pub fn local(&self, moment: i64) -> i64 {
-        moment.saturating_add(i64::from(self.offset_at(moment)))
+    pub fn to_local(&self, timestamp: i64) -> i64 {
+        timestamp.saturating_add(i64::from(self.offset_at(timestamp)))
     }
 
     /// Converts local time to Unix time. A repeated hour resolves to its first occurrence, and a skipped hour uses the
     /// offset before the change.
-    pub fn moment(&self, local: i64) -> i64 {
+    pub fn to_unix(&self, local: i64) -> i64 {
         let as_of = |near: i64| i64::from(self.offset_at(near));
-        let (before, after) =
-            (as_of(local.saturating_sub(DAY_S)), as_of(local.saturating_add(DAY_S)));
+        let (before, after) = (
+            as_of(local.saturating_sub(SECONDS_PER_DAY)),
+            as_of(local.saturating_add(SECONDS_PER_DAY)),
+        );
         let fits = |offset: i64| as_of(local.saturating_sub(offset)) == offset;
         let offset = if !fits(before) && fits(after) { after } else { before };
         local.saturating_sub(offset)
     }
 
     /// When the offset changes next after a moment.
-    pub fn next_change(&self, moment: i64) -> Option<i64> {
-        let after = self.changes.partition_point(|(at, _)| *at <= moment);
-        self.changes.get(after).map(|(at, _)| *at)
+    pub fn next_change(&self, timestamp: i64) -> Option<i64> {
+        let after = self.offset_changes.partition_point(|(at, _)| *at <= timestamp);
+        self.offset_changes.get(after).map(|(at, _)| *at)
     }
 }
 
@@ -79,14 +81,14 @@ mod tests {
         assert_eq!(zone.offset_at(spring - 1), 3600);
         assert_eq!(zone.offset_at(spring), 7200);
         // 01:59:59 is followed by 03:00:00; 02:30 is taken for 03:30.
-        assert_eq!(zone.local(spring) - zone.local(spring - 1), 3601);
-        assert_eq!(zone.moment(zone.local(spring - 1)), spring - 1);
-        assert_eq!(zone.moment(zone.local(spring)), spring);
-        assert_eq!(zone.moment(zone.local(spring - 1) + 1801), spring + 1800);
+        assert_eq!(zone.to_local(spring) - zone.to_local(spring - 1), 3601);
+        assert_eq!(zone.to_unix(zone.to_local(spring - 1)), spring - 1);
+        assert_eq!(zone.to_unix(zone.to_local(spring)), spring);
+        assert_eq!(zone.to_unix(zone.to_local(spring - 1) + 1801), spring + 1800);
         // 02:30 comes twice; the first one is meant.
-        assert_eq!(zone.local(autumn - 1800), zone.local(autumn + 1800));
-        assert_eq!(zone.moment(zone.local(autumn + 1800)), autumn - 1800);
-        assert_eq!(zone.moment(zone.local(autumn + 3600)), autumn + 3600);
+        assert_eq!(zone.to_local(autumn - 1800), zone.to_local(autumn + 1800));
+        assert_eq!(zone.to_unix(zone.to_local(autumn + 1800)), autumn - 1800);
+        assert_eq!(zone.to_unix(zone.to_local(autumn + 3600)), autumn + 3600);
         assert_eq!(zone.next_change(spring), Some(autumn));
         assert_eq!(zone.next_change(autumn), None);
     }
@@ -95,10 +97,10 @@ mod tests {
     fn unambiguous_local_times_round_trip() {
         let zone = berlin();
         for day in 0..365 {
-            let moment = 1_767_225_600 + day * DAY_S + 12 * 3600;
-            assert_eq!(zone.moment(zone.local(moment)), moment);
+            let timestamp = 1_767_225_600 + day * SECONDS_PER_DAY + 12 * 3600;
+            assert_eq!(zone.to_unix(zone.to_local(timestamp)), timestamp);
         }
-        assert_eq!(Zone::fixed(-18_000).moment(0), 18_000);
-        assert_eq!(UTC.local(5), 5);
+        assert_eq!(Zone::fixed(-18_000).to_unix(0), 18_000);
+        assert_eq!(UTC.to_local(5), 5);
     }
 }

@@ -2,9 +2,9 @@
 
 use proptest::prelude::*;
 use rota_cib::change::{
-    AttributeChange, AttributeKind, Change, Configure, Edit, Item, Lifetime, List, NewValue,
-    NodeUpdate, OperationFilter, Place, Recorded, Refused, ReplaceConfig, TicketAction, apply,
-    diff, is_noop,
+    AttributeChange, AttributeKind, Change, ChangeError, ConfigSection, Configure, Edit,
+    InsertPosition, Item, Lifetime, NewValue, NodeUpdate, OperationFilter, RecordedOperation,
+    ReplaceConfig, TicketAction, apply, diff, is_noop,
 };
 use rota_cib::node::Node;
 use rota_cib::status::{DONE, OperationRecord, ResourceHistory};
@@ -13,16 +13,16 @@ use rota_cib::validate::Problem;
 use rota_cib::{Cib, Config, Text, Version, xml};
 
 use crate::common;
-use crate::small::{NOW, attribute, cib, record, version};
+use crate::fixtures::{NOW, cib, record_operation, set_attribute, version};
 
 #[test]
 fn edits_based_on_a_stale_version_are_refused() {
     let mut cib = cib();
     let base = Some(cib.header.version);
-    apply(&mut cib, &record("start", 0, 0, 0), NOW).unwrap();
+    apply(&mut cib, &record_operation("start", 0, 0, 0), NOW).unwrap();
     let put = |name: &str| Edit::Put {
         item: Box::new(Item::Node(Node { id: name.into(), uname: name.into(), ..Node::default() })),
-        place: Place::Same,
+        place: InsertPosition::Same,
     };
     let configure = |name, base| {
         Change::Configure(Configure { base, edits: vec![put(name)], ..Default::default() })
@@ -32,7 +32,7 @@ fn edits_based_on_a_stale_version_are_refused() {
     let written = cib.header.other.iter().find(|(name, _)| name == "cib-last-written");
     assert_eq!(written.map(|(_, v)| v.as_str()), Some("Fri Jul 13 13:51:17 2012"));
     let before = cib.clone();
-    let stale = Refused::Stale { base: version(5, 0), current: version(6, 0) };
+    let stale = ChangeError::Stale { base: version(5, 0), current: version(6, 0) };
     assert_eq!(apply(&mut cib, &configure("n4", base), NOW), Err(stale));
     assert_eq!(cib, before);
     assert_eq!(apply(&mut cib, &configure("n4", None), NOW), Ok(version(7, 0)));
@@ -46,20 +46,23 @@ fn node_attribute_updates_conflict_only_with_node_edits() {
         |name: &str| Item::Node(Node { id: name.into(), uname: name.into(), ..Node::default() });
     let tag = |name: &str| Item::Tag(Tag { id: name.into(), references: vec!["vip".into()] });
     let put = |item: Item, base| {
-        let edits = vec![Edit::Put { item: Box::new(item), place: Place::Same }];
+        let edits = vec![Edit::Put { item: Box::new(item), place: InsertPosition::Same }];
         Change::Configure(Configure { base: Some(base), edits, ..Configure::default() })
     };
     let base = cib.header.version;
     let base = apply(&mut cib, &put(tag("one"), base), NOW).unwrap();
     for value in ["1", "2"] {
-        let score = attribute("score", NewValue::Set(value.into()), Lifetime::Forever);
+        let score = set_attribute("score", NewValue::Set(value.into()), Lifetime::Forever);
         apply(&mut cib, &score, NOW).unwrap();
     }
     let refused = apply(&mut cib, &put(node("n4"), base), NOW);
-    assert!(matches!(refused, Err(Refused::Stale { .. })), "it might undo the attribute");
+    assert!(matches!(refused, Err(ChangeError::Stale { .. })), "it might undo the attribute");
     let edited = apply(&mut cib, &put(tag("two"), base), NOW).unwrap();
     let refused = apply(&mut cib, &put(tag("three"), base), NOW);
-    assert!(matches!(refused, Err(Refused::Stale { .. })), "somebody edited more than attributes");
+    assert!(
+        matches!(refused, Err(ChangeError::Stale { .. })),
+        "somebody edited more than attributes"
+    );
     apply(&mut cib, &put(tag("three"), edited), NOW).unwrap();
 }
 
@@ -73,7 +76,7 @@ fn edits_that_break_the_configuration_are_refused_unless_forced() {
         Change::Configure(Configure { edits: edits.clone(), force, ..Configure::default() })
     };
     let before = cib.clone();
-    let Err(Refused::Invalid(findings)) = apply(&mut cib, &configure(false), NOW) else {
+    let Err(ChangeError::Invalid(findings)) = apply(&mut cib, &configure(false), NOW) else {
         panic!("not refused");
     };
     assert_eq!(findings.len(), 1);
@@ -87,13 +90,13 @@ fn edits_that_break_the_configuration_are_refused_unless_forced() {
     let replace = ReplaceConfig { config: Box::new(other.clone()), ..ReplaceConfig::default() };
     apply(&mut cib, &Change::ReplaceConfig(replace), NOW).unwrap();
     assert_eq!(cib.config, other);
-    let gone = Edit::Remove { list: rota_cib::change::List::Resources, id: "vip".into() };
+    let gone = Edit::Remove { list: rota_cib::change::ConfigSection::Resources, id: "vip".into() };
     let refused = apply(
         &mut cib,
         &Change::Configure(Configure { edits: vec![gone], ..Configure::default() }),
         NOW,
     );
-    assert!(matches!(refused, Err(Refused::NoSuchItem { .. })));
+    assert!(matches!(refused, Err(ChangeError::NoSuchItem { .. })));
 }
 
 #[test]
@@ -101,13 +104,14 @@ fn the_admin_epoch_only_rises() {
     let mut cib = cib();
     let raised = Version { admin_epoch: 2, epoch: 0, num_updates: 0 };
     assert_eq!(apply(&mut cib, &Change::RaiseAdminEpoch(2), NOW), Ok(raised));
-    assert_eq!(apply(&mut cib, &Change::RaiseAdminEpoch(2), NOW), Err(Refused::NotRaised(2)));
+    assert_eq!(apply(&mut cib, &Change::RaiseAdminEpoch(2), NOW), Err(ChangeError::NotRaised(2)));
 }
 
 #[test]
 fn changes_and_cibs_survive_messagepack_with_names() {
-    let documents =
-        common::own_documents().into_iter().chain(common::shared_documents().into_iter().take(50));
+    let documents = common::corpus_documents()
+        .into_iter()
+        .chain(common::external_documents().into_iter().take(50));
     for path in documents {
         let cib = xml::read(&std::fs::read(&path).unwrap()).unwrap();
         let bytes = rmp_serde::to_vec_named(&cib).unwrap();
@@ -122,26 +126,26 @@ fn changes_and_cibs_survive_messagepack_with_names() {
 #[test]
 fn history_position_cache_survives_many_records_and_reordering() {
     let mut cib = cib();
-    let of = |n: usize| {
+    let start_record = |n: usize| {
         let resource = ResourceHistory { id: format!("r{n}").into(), ..Default::default() };
         let record =
             OperationRecord { operation: "start".into(), op_status: DONE, ..Default::default() };
-        Change::RecordOperation(Box::new(Recorded { node: "1".into(), resource, record }))
+        Change::RecordOperation(Box::new(RecordedOperation { node: "1".into(), resource, record }))
     };
     for n in (0..10_000).chain(0..10_000) {
-        apply(&mut cib, &of(n), NOW).unwrap();
+        apply(&mut cib, &start_record(n), NOW).unwrap();
     }
     assert_eq!(cib.status.nodes[0].history.len(), 10_000);
     // The positions are a hint only: changing the list by hand does no harm.
     cib.status.nodes[0].history.reverse();
-    apply(&mut cib, &of(3), NOW).unwrap();
+    apply(&mut cib, &start_record(3), NOW).unwrap();
     let copy = xml::read(xml::write(&cib).as_bytes()).unwrap();
     assert_eq!(copy.status, cib.status);
 }
 
 /// All configurations at hand, for edits between very different ones.
 fn configurations() -> Vec<Config> {
-    let documents = common::own_documents().into_iter().chain(common::shared_documents());
+    let documents = common::corpus_documents().into_iter().chain(common::external_documents());
     let read = |path| xml::read(&std::fs::read(path).unwrap()).unwrap().config;
     documents.step_by(7).map(read).collect()
 }
@@ -227,15 +231,15 @@ fn any_change() -> impl Strategy<Value = Change> {
         Change::ForgetOperations { resource: "vip".into(), node, filter }
     });
     let recorded = (any::<bool>(), 0..2i32).prop_map(|(repeated, rc)| match repeated {
-        true => record("monitor", 10_000, rc, 0),
-        false => record("start", 0, rc, 0),
+        true => record_operation("monitor", 10_000, rc, 0),
+        false => record_operation("start", 0, rc, 0),
     });
     let edit = prop_oneof![
         (word(), prop::option::of(word())).prop_map(|(id, description)| {
             let node = Node { id: id.clone(), uname: id, description, ..Node::default() };
-            Edit::Put { item: Box::new(Item::Node(node)), place: Place::Same }
+            Edit::Put { item: Box::new(Item::Node(node)), place: InsertPosition::Same }
         }),
-        word().prop_map(|id| Edit::Remove { list: List::Nodes, id }),
+        word().prop_map(|id| Edit::Remove { list: ConfigSection::Nodes, id }),
         word().prop_map(|value| Edit::SetProperties {
             set: "opts".into(),
             values: vec![("cluster-name".into(), value)]
@@ -279,12 +283,12 @@ proptest! {
                 prop_assert!(same && applied.is_ok(), "{:?}", &change);
             } else if same && applied.is_ok() {
                 // Only ticket grants and operation results cannot be predicted.
-                let is_news = matches!(
+                let is_unpredictable = matches!(
                     change,
                     Change::RecordOperation(_)
                         | Change::Ticket { action: TicketAction::Grant, .. }
                 );
-                prop_assert!(is_news, "{:?}", &change);
+                prop_assert!(is_unpredictable, "{:?}", &change);
             }
         }
     }

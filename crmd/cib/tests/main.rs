@@ -5,14 +5,14 @@
 
 mod changes;
 mod common;
-mod hostile;
-mod lossless;
-mod reading;
-mod records;
-mod remotes;
+mod fixtures;
+mod malformed_input;
+mod remote_nodes;
 mod rules;
+mod schema_upgrade;
 mod secret;
-mod small;
-mod texts;
-mod upgrades;
+mod status_changes;
 mod validation;
+mod xml_parsing;
+mod xml_representability;
+mod xml_round_trip;

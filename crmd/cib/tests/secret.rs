@@ -1,6 +1,6 @@
 //! Which parameters are secret.
 
-use rota_cib::secret::{is_private, is_secret};
+use rota_cib::secret::{contains_secret, is_secret};
 
 #[test]
 fn common_fence_agent_secrets_are_recognized_by_name() {
@@ -32,9 +32,9 @@ fn common_fence_agent_secrets_are_recognized_by_name() {
 #[test]
 fn value_that_assigns_a_secret_is_private() {
     for value in ["-e POSTGRES_PASSWORD=x", "username=u,password=x,vers=3", "--token=abc"] {
-        assert!(is_private("options", value), "{value}");
+        assert!(contains_secret("options", value), "{value}");
     }
     for value in ["vers=3", "password_file=/etc/p", "password=", "a b=c"] {
-        assert!(!is_private("options", value), "{value}");
+        assert!(!contains_secret("options", value), "{value}");
     }
 }

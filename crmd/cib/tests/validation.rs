@@ -6,40 +6,40 @@ use rota_cib::{Cib, Config, xml};
 use crate::common;
 
 /// Findings for resources and constraints, as text.
-fn findings(resources: &str, more: &str) -> Vec<String> {
+fn findings(resources: &str, extra_sections: &str) -> Vec<String> {
     // Without a schema the reader lets more through, so that validation has something to find.
     let document = format!(
-        "<cib validate-with=\"none\"><configuration><resources>{resources}</resources>{more}\
+        "<cib validate-with=\"none\"><configuration><resources>{resources}</resources>{extra_sections}\
          </configuration></cib>"
     );
     let cib = xml::read(document.as_bytes()).unwrap();
     validate(&cib.config).iter().map(|f| format!("{:?} {f}", f.severity)).collect()
 }
 
-const DUMMIES: &str = "<primitive id=\"web\" class=\"ocf\" provider=\"p\" type=\"Dummy\"/>\
+const DUMMY_RESOURCES: &str = "<primitive id=\"web\" class=\"ocf\" provider=\"p\" type=\"Dummy\"/>\
                        <primitive id=\"db\" class=\"ocf\" provider=\"p\" type=\"Dummy\"/>";
 
-fn constraint(text: &str) -> Vec<String> {
-    findings(DUMMIES, &format!("<constraints>{text}</constraints>"))
+fn constraint_findings(text: &str) -> Vec<String> {
+    findings(DUMMY_RESOURCES, &format!("<constraints>{text}</constraints>"))
 }
 
 #[test]
 fn dangling_reference_is_an_error_with_a_suggestion() {
-    let found = constraint("<rsc_location id=\"l\" rsc=\"wbe\" node=\"n1\" score=\"1\"/>");
+    let found = constraint_findings("<rsc_location id=\"l\" rsc=\"wbe\" node=\"n1\" score=\"1\"/>");
     assert_eq!(
         found,
         ["Error 'l': refers to the resource 'wbe', which does not exist; did you mean 'web'?"]
     );
-    let found = constraint("<rsc_order id=\"o\" first=\"web\" then=\"nothing\"/>");
+    let found = constraint_findings("<rsc_order id=\"o\" first=\"web\" then=\"nothing\"/>");
     assert_eq!(found, ["Error 'o': refers to the resource 'nothing', which does not exist"]);
-    let found = constraint("<rsc_colocation id=\"c\" rsc=\"web\"/>");
+    let found = constraint_findings("<rsc_colocation id=\"c\" rsc=\"web\"/>");
     assert_eq!(found, ["Error 'c': needs two resources or a resource set"]);
 }
 
 #[test]
 fn ids_are_unique_and_legal() {
     let twice = format!(
-        "{DUMMIES}<group id=\"web\"><primitive id=\"9\" class=\"lsb\" type=\"x\"/></group>"
+        "{DUMMY_RESOURCES}<group id=\"web\"><primitive id=\"9\" class=\"lsb\" type=\"x\"/></group>"
     );
     let found = findings(&twice, "");
     assert_eq!(found.len(), 2, "{found:?}");
@@ -49,11 +49,11 @@ fn ids_are_unique_and_legal() {
 
 #[test]
 fn order_cycle_is_reported() {
-    let found = constraint(
+    let found = constraint_findings(
         "<rsc_order id=\"o1\" first=\"web\" then=\"db\"/><rsc_order id=\"o2\" first=\"db\" then=\"web\"/>",
     );
     assert_eq!(found, ["Warning 'o1': the ordering constraints form a cycle: db -> web -> db"]);
-    let optional = constraint(
+    let optional = constraint_findings(
         "<rsc_order id=\"o1\" first=\"web\" then=\"db\"/>\
          <rsc_order id=\"o2\" first=\"db\" then=\"web\" kind=\"Optional\"/>",
     );
@@ -68,14 +68,14 @@ fn order_against_group_order_is_reported_as_a_cycle() {
         };
         let orders = String::from_iter(orders.iter().map(order));
         let other = "<primitive id=\"x\" class=\"ocf\" provider=\"p\" type=\"Dummy\"/>";
-        let resources = format!("<group id=\"g\">{meta}{DUMMIES}</group>{other}");
+        let resources = format!("<group id=\"g\">{meta}{DUMMY_RESOURCES}</group>{other}");
         findings(&resources, &format!("<constraints>{orders}</constraints>")).join("\n")
     };
-    let circle = "the ordering constraints form a cycle";
-    assert_eq!(found("", &[("db", "web")]), format!("Warning 'db-web': {circle}: db -> web -> db"));
+    let cycle = "the ordering constraints form a cycle";
+    assert_eq!(found("", &[("db", "web")]), format!("Warning 'db-web': {cycle}: db -> web -> db"));
     assert_eq!(
         found("", &[("g", "x"), ("x", "web")]),
-        format!("Warning 'x-web': {circle}: db -> x -> web -> db")
+        format!("Warning 'x-web': {cycle}: db -> x -> web -> db")
     );
     assert_eq!(found("", &[("web", "db"), ("web", "x"), ("x", "db")]), "");
     let unordered = "<meta_attributes id=\"m\"><nvpair id=\"n\" name=\"ordered\" value=\"false\"/>\
@@ -107,8 +107,9 @@ fn unknown_options_and_invalid_values_are_reported() {
 
 #[test]
 fn a_pattern_that_cannot_be_read_is_an_error() {
-    let found =
-        constraint("<rsc_location id=\"l\" rsc-pattern=\"!^(w\" node=\"n1\" score=\"-1\"/>");
+    let found = constraint_findings(
+        "<rsc_location id=\"l\" rsc-pattern=\"!^(w\" node=\"n1\" score=\"-1\"/>",
+    );
     assert_eq!(
         found,
         [
@@ -125,7 +126,7 @@ fn a_fencing_level_names_fence_devices() {
             "<fencing-topology><fencing-level id=\"f\" target=\"n1\" index=\"1\" devices=\"{devices}\"/>\
              </fencing-topology>"
         );
-        findings(DUMMIES, &topology)
+        findings(DUMMY_RESOURCES, &topology)
     };
     assert_eq!(
         level("web"),
@@ -153,13 +154,13 @@ fn agents_that_need_corosync_are_reported() {
 #[test]
 fn unknown_agent_class_is_reported() {
     let found = findings("<primitive id=\"a\" class=\"sytemd\" type=\"x\"/>", "");
-    let told = "Warning 'a': 'sytemd' is not a valid value for 'class', give ocf, systemd, lsb, service or stonith";
-    assert_eq!(found, [told]);
+    let reported = "Warning 'a': 'sytemd' is not a valid value for 'class', give ocf, systemd, lsb, service or stonith";
+    assert_eq!(found, [reported]);
 }
 
 #[test]
 fn documents_that_pacemaker_accepts_have_no_errors() {
-    let documents = common::own_documents().into_iter().chain(common::shared_documents());
+    let documents = common::corpus_documents().into_iter().chain(common::external_documents());
     for path in documents {
         let cib = xml::read(&std::fs::read(&path).unwrap()).unwrap();
         let mut found = validate(&cib.config);
@@ -169,7 +170,7 @@ fn documents_that_pacemaker_accepts_have_no_errors() {
 }
 
 /// Configurations with one unsupported feature each, and the id of the offending element.
-fn doors() -> [(&'static str, String); 5] {
+fn unsupported_configs() -> [(&'static str, String); 5] {
     let configuration = |properties: &str, resources: &str, rest: &str| {
         format!(
             "<cib validate-with=\"pacemaker-3.9\" admin_epoch=\"0\" epoch=\"0\" num_updates=\"0\">\
@@ -203,24 +204,24 @@ fn doors() -> [(&'static str, String); 5] {
 
 #[test]
 fn unsupported_features_are_refused_when_new_and_reported_when_existing() {
-    use rota_cib::change::{Change, Configure, Refused, ReplaceConfig, apply_live, diff};
-    for (id, document) in doors() {
-        let closed = xml::read(document.as_bytes()).unwrap();
-        let told = validate(&closed.config);
-        assert_eq!(told.len(), 1, "{id}: {told:?}");
-        assert_eq!(told[0].id, id);
-        let config = Box::new(closed.config.clone());
+    use rota_cib::change::{Change, ChangeError, Configure, ReplaceConfig, apply_live, diff};
+    for (id, document) in unsupported_configs() {
+        let unsupported = xml::read(document.as_bytes()).unwrap();
+        let reported = validate(&unsupported.config);
+        assert_eq!(reported.len(), 1, "{id}: {reported:?}");
+        assert_eq!(reported[0].id, id);
+        let config = Box::new(unsupported.config.clone());
         let replace = ReplaceConfig { config, force: true, ..ReplaceConfig::default() };
-        let edits = diff(&Config::default(), &closed.config);
+        let edits = diff(&Config::default(), &unsupported.config);
         let configure = Configure { edits, force: true, ..Configure::default() };
         for change in [Change::ReplaceConfig(replace), Change::Configure(configure)] {
             let mut cib = Cib::default();
             let refused = apply_live(&mut cib, &change, rota_ids::WallTime(0));
-            assert!(matches!(refused, Err(Refused::NotBuilt(_))), "{id}: {refused:?}");
+            assert!(matches!(refused, Err(ChangeError::NotBuilt(_))), "{id}: {refused:?}");
             assert_eq!(cib, Cib::default());
         }
         // An existing unsupported feature does not block unrelated changes.
-        let mut cib = closed;
+        let mut cib = unsupported;
         let mut other = cib.config.clone();
         other.tags.push(rota_cib::tag::Tag { id: "z".into(), references: Vec::new() });
         let config = Box::new(other.clone());

@@ -2,27 +2,27 @@
 
 use anyhow::Result;
 use rota_fencing_devices::Registry;
-use rota_host::agents::Options;
+use rota_host::agents::AgentOptions;
 use rota_ids::NodeName;
 use rota_node::{Event, RunId};
 use rota_settings::Settings;
 use rota_transition::ResourceOp;
 
 use crate::fencing::monitor;
-use crate::inputs::{Input, Inputs};
+use crate::inputs::{InputSender, LoopInput};
 
 /// The agents that run on this node.
 pub struct Agents {
     /// All but fence devices.
-    pub resources: rota_host::agents::Agents,
-    registry: Registry,
-    inputs: Inputs,
+    pub resource_agents: rota_host::agents::Agents,
+    fence_agents: Registry,
+    inputs: InputSender,
 }
 
 impl Agents {
     /// Opens this boot's operation journal.
-    pub fn open(settings: &Settings, inputs: Inputs, registry: Registry) -> Result<Self> {
-        let options = Options {
+    pub fn open(settings: &Settings, inputs: InputSender, fence_agents: Registry) -> Result<Self> {
+        let options = AgentOptions {
             name: NodeName::from(settings.node.as_str()),
             uuid: settings.node_id.to_string().into(),
             run_dir: settings.run_dir.clone(),
@@ -32,30 +32,35 @@ impl Agents {
         };
         let results = inputs.clone();
         let deliver =
-            move |run, outcome| results.send(Input::Event(Event::AgentEnded { run, outcome }));
-        Ok(Self { resources: rota_host::agents::Agents::open(options, deliver)?, registry, inputs })
+            move |run, outcome| results.send(LoopInput::Event(Event::AgentEnded { run, outcome }));
+        Ok(Self {
+            resource_agents: rota_host::agents::Agents::open(options, deliver)?,
+            fence_agents,
+            inputs,
+        })
     }
 
     /// Starts reporting systemd units that exit.
     pub fn watch_units(&self) {
         let inputs = self.inputs.clone();
-        self.resources
-            .watch_units(move |resource| inputs.send(Input::Event(Event::MayHaveEnded(resource))));
+        self.resource_agents.watch_units(move |resource| {
+            inputs.send(LoopInput::Event(Event::MayHaveEnded(resource)))
+        });
     }
 
     /// Runs an agent. The result arrives as an event.
     pub fn run(&self, run: RunId, op: ResourceOp) {
         if op.class != "stonith" {
-            return self.resources.run(run, op);
+            return self.resource_agents.run(run, op);
         }
-        let (registry, inputs) = (self.registry.clone(), self.inputs.clone());
+        let (registry, inputs) = (self.fence_agents.clone(), self.inputs.clone());
         tokio::spawn(async move {
             let names = inputs.query(|node| {
-                node.state().hosts().map(|host| host.name.clone()).collect::<Vec<_>>()
+                node.state().fenceable_hosts().map(|host| host.name.clone()).collect::<Vec<_>>()
             });
             let Some(names) = names.await else { return };
             let outcome = monitor::run(&registry, &op, &names).await;
-            inputs.send(Input::Event(Event::AgentEnded { run, outcome }));
+            inputs.send(LoopInput::Event(Event::AgentEnded { run, outcome }));
         });
     }
 }
@@ -65,16 +70,16 @@ mod tests {
     use std::collections::{BTreeMap, BTreeSet};
     use std::sync::Arc;
 
-    use rota_host::agents::request;
+    use rota_host::agents::runner_request;
     use rota_ids::{NodeId, Term, Text, WallTime};
-    use rota_node::PlanJob;
-    use rota_node::planner::Ticket;
+    use rota_node::SchedulerJob;
+    use rota_node::planner::SchedulerRunId;
     use rota_runner::Config;
     use rota_transition::Task;
 
     use super::*;
 
-    const MIGRATES: &str = "
+    const MIGRATION_CIB: &str = "
         <cib validate-with='pacemaker-3.9' have-quorum='true'><configuration>
           <crm_config><cluster_property_set id='p'>
             <nvpair id='p1' name='stonith-enabled' value='false'/></cluster_property_set></crm_config>
@@ -97,9 +102,9 @@ mod tests {
                  transition-magic='0:{rc};1:1:7:x'/></lrm_resource></lrm_resources></lrm></node_state>"
             )
         };
-        let cib = MIGRATES.replace("STATES", &(state(1, 0) + &state(2, 7)));
-        let job = PlanJob {
-            ticket: Ticket { term: Term(1), number: 1 },
+        let cib = MIGRATION_CIB.replace("STATES", &(state(1, 0) + &state(2, 7)));
+        let job = SchedulerJob {
+            ticket: SchedulerRunId { term: Term(1), number: 1 },
             cib: Arc::new(rota_cib::xml::read(cib.as_bytes()).expect("a good document")),
             dc: NodeId(1),
             expected: Vec::new(),
@@ -116,7 +121,7 @@ mod tests {
         for action in job.run().graph.expect("a good plan").actions {
             let Task::Resource(op) = action.task else { continue };
             let host = (&action.node.expect("it has a node"), &Text::from("1"));
-            let request = request(host, RunId(1), &op).expect("a good order");
+            let request = runner_request(host, RunId(1), &op).expect("a good order");
             let env = rota_runner::environment(&Config::default(), &request);
             let end = |name: &str| env.get(&format!("OCF_RESKEY_CRM_meta_migrate_{name}")).cloned();
             found.insert(op.operation.to_string(), (end("source"), end("target")));

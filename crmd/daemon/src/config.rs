@@ -14,13 +14,13 @@ use anyhow::{Result, bail};
 use rota_cib::secret::is_secret;
 use rota_ids::NodeName;
 use rota_node::entry::Member;
-use rota_settings::{Directory, Roster, Settings};
+use rota_settings::{ConfigDir, Roster, Settings};
 
 /// The settings to start with.
-pub fn at_start(directory: &Directory) -> Result<Settings> {
+pub fn load_at_startup(directory: &ConfigDir) -> Result<Settings> {
     warn_of_ignored_files(directory);
     read(directory).or_else(|error| {
-        let Some(last) = fallback(directory) else { return Err(error) };
+        let Some(last) = fallback_settings(directory) else { return Err(error) };
         tracing::error!(
             "{} is invalid; using the last valid settings, so that running resources stay managed. Fix the file, \
              verify with 'rotad check', then run 'systemctl reload rotad': {error:#}",
@@ -31,14 +31,14 @@ pub fn at_start(directory: &Directory) -> Result<Settings> {
 }
 
 /// A drop-in with the wrong suffix would otherwise have no effect without a trace.
-pub fn warn_of_ignored_files(directory: &Directory) {
+pub fn warn_of_ignored_files(directory: &ConfigDir) {
     for path in directory.ignored_drop_ins() {
         tracing::warn!("ignoring {}: its name does not end in .toml", path.display());
     }
 }
 
 /// The file that an error of [`read`] is about.
-fn invalid_file(directory: &Directory, error: &anyhow::Error) -> PathBuf {
+fn invalid_file(directory: &ConfigDir, error: &anyhow::Error) -> PathBuf {
     use rota_settings::Error::{Damaged, File};
     match error.downcast_ref() {
         Some(File { path, .. } | Damaged { path, .. }) => path.clone(),
@@ -47,18 +47,18 @@ fn invalid_file(directory: &Directory, error: &anyhow::Error) -> PathBuf {
 }
 
 /// Reads and validates the settings.
-pub fn read(directory: &Directory) -> Result<Settings> {
-    check(directory, directory.settings()?)
+pub fn read(directory: &ConfigDir) -> Result<Settings> {
+    validate_settings(directory, directory.settings()?)
 }
 
 /// The last valid settings, if resources may still be running.
-fn fallback(directory: &Directory) -> Option<Settings> {
-    let last = check(directory, directory.last_settings().ok()?).ok()?;
-    (!rota_settings::marks::is_idle(&last.run_dir)).then_some(last)
+fn fallback_settings(directory: &ConfigDir) -> Option<Settings> {
+    let last = validate_settings(directory, directory.last_settings().ok()?).ok()?;
+    (!rota_settings::markers::is_host_idle(&last.run_dir)).then_some(last)
 }
 
-fn check(directory: &Directory, settings: Settings) -> Result<Settings> {
-    timing::options(&settings.timing)?;
+fn validate_settings(directory: &ConfigDir, settings: Settings) -> Result<Settings> {
+    timing::local_options(&settings.timing)?;
     // With another node's settings, this host would be rejected by its peers and fenced.
     let owner = directory.identity().ok().and_then(|identity| identity.node());
     if let Some(owner) = owner.filter(|owner| *owner != settings.node_id) {
@@ -82,15 +82,15 @@ pub fn is_invalid(error: &anyhow::Error) -> bool {
 }
 
 /// Saves the settings of a successful start.
-pub fn save_fallback(directory: &Directory, settings: &Settings) {
-    if let Err(error) = directory.keep_settings(settings) {
+pub fn save_fallback(directory: &ConfigDir, settings: &Settings) {
+    if let Err(error) = directory.save_last_settings(settings) {
         tracing::warn!(%error, "could not save a copy of the valid settings; rotad will not be able to start from that copy if \
          rotad.toml becomes invalid");
     }
 }
 
 /// Warns if the file is invalid. The error is omitted, because it may quote a password.
-pub fn add_to(warnings: &mut Vec<HostWarning>, via: &NodeName, directory: &Directory) {
+pub fn warn_if_invalid(warnings: &mut Vec<HostWarning>, via: &NodeName, directory: &ConfigDir) {
     if let Err(error) = read(directory) {
         warnings.push(HostWarning::InvalidSettings {
             node: via.clone(),
@@ -101,7 +101,7 @@ pub fn add_to(warnings: &mut Vec<HostWarning>, via: &NodeName, directory: &Direc
 
 /// Writes a cluster-wide change into the file, preserving an operator's edits. A failure is only logged, because the
 /// Raft log holds the change too.
-pub fn update(directory: &Directory, edit: impl FnOnce(&mut Settings)) {
+pub fn update(directory: &ConfigDir, edit: impl FnOnce(&mut Settings)) {
     let result = directory.base_settings().and_then(|before| {
         let mut after = before.clone();
         edit(&mut after);
@@ -113,7 +113,7 @@ pub fn update(directory: &Directory, edit: impl FnOnce(&mut Settings)) {
 }
 
 /// The node list in the form of the roster file.
-pub fn roster<'a>(members: impl IntoIterator<Item = &'a Member>) -> Roster {
+pub fn build_roster<'a>(members: impl IntoIterator<Item = &'a Member>) -> Roster {
     let members = members.into_iter().map(|member| rota_settings::Member {
         node_id: member.id,
         name: member.name.to_string(),
@@ -123,8 +123,8 @@ pub fn roster<'a>(members: impl IntoIterator<Item = &'a Member>) -> Roster {
 }
 
 /// The environment of alert agents and web UI commands. Rota's tools come first in `PATH`.
-pub fn environment(settings: &Settings) -> BTreeMap<String, String> {
-    let tools = settings.tools();
+pub fn command_environment(settings: &Settings) -> BTreeMap<String, String> {
+    let tools = settings.effective_tools_dir();
     let standard = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
     let path = format!("{}:{standard}", tools.display());
     let socket = settings.run_dir.join("rota.sock").to_string_lossy().into_owned();
@@ -151,7 +151,7 @@ mod tests {
         std::fs::write(dir.path().join("rotad.toml"), base).unwrap();
         std::fs::create_dir(dir.path().join("rotad.toml.d")).unwrap();
         std::fs::write(dir.path().join("rotad.toml.d/log.toml"), "log = 'debug'").unwrap();
-        let directory = Directory::at(dir.path());
+        let directory = ConfigDir::new(dir.path());
         update(&directory, |settings| settings.cluster = "b".to_owned());
         let written = directory.base_settings().unwrap();
         assert_eq!((written.cluster.as_str(), written.log), ("b", None));

@@ -6,97 +6,97 @@ use std::process::ExitCode;
 use std::sync::Arc;
 use std::time::Duration;
 
-use rota_lookout::Lookout;
 use rota_membership::Report;
 use rota_membership_net::Handle;
+use rota_monitoring::LogObserver;
 use rota_node::entry::Member;
-use rota_node::keys::KeyChange;
+use rota_node::keys::KeyRotation;
 use rota_node::state::ClusterState;
-use rota_node::{Effect, Event, Followed, Logged, Node, RequestId, Told};
+use rota_node::{ClientReply, Effect, Event, HostAcknowledgement, Node, ObserverEvent, RequestId};
 use rota_protocol::refusal::Refusal;
-use rota_settings::{Directory, Settings};
+use rota_settings::{ConfigDir, Settings};
 use rota_store::BackgroundLog;
 use tokio::sync::oneshot;
 
 use crate::agents::Agents;
 use crate::config;
-use crate::exit::FATAL;
+use crate::exit_codes::FATAL;
 use crate::fencing::arp_check::ArpCheck;
-use crate::fencing::devices::Devices;
+use crate::fencing::devices::FenceDeviceRunner;
 use crate::fencing::watchdog;
 use crate::file_queue::FileQueue;
-use crate::inputs::{Input, Inputs, NodeReply};
+use crate::inputs::{InputSender, LoopInput, NodeReply};
 use crate::logging::events::EventLog;
-use crate::peer::connections::Peers;
+use crate::peer::connections::PeerConnections;
 use crate::peer::heartbeat;
-use crate::peer::keys::Keys;
-use crate::peer::links::Links;
-use crate::peer::server::Listener;
-use crate::planner::Planner;
-use crate::remotes::checks::NetworkChecks;
-use crate::remotes::replicas::Replicas;
-use crate::remotes::streams::Streams;
-use crate::storage::consistency::{self, Digester};
+use crate::peer::keys::KeyManager;
+use crate::peer::links::LocalLinks;
+use crate::peer::server::PeerListener;
+use crate::remotes::bundle_replicas::BundleReplicas;
+use crate::remotes::network_checks::NetworkChecks;
+use crate::remotes::streams::RemoteStreams;
+use crate::scheduler_thread::SchedulerThread;
+use crate::storage::config_saver::ConfigSaver;
+use crate::storage::consistency::{self, DigestWorker};
 use crate::storage::disk_space::DiskSpace;
 use crate::storage::health::DiskHealth;
-use crate::storage::saver::Saver;
 use crate::storage::versions;
 use rota_host::{runtime, systemd};
 
 /// The components that act for the node.
-pub struct Effects {
+pub struct EffectDispatcher {
     /// Resource agents.
     pub agents: Agents,
     /// The streams of remote nodes.
-    pub streams: Streams,
+    pub remote_streams: RemoteStreams,
     /// The sockets of the bundle replicas on this host.
-    pub replicas: Replicas,
+    pub bundle_replicas: BundleReplicas,
     /// The network checks of remote nodes.
     pub network_checks: NetworkChecks,
     /// Fence devices.
-    pub devices: Devices,
+    pub fence_devices: FenceDeviceRunner,
     /// The tie-breaker of a two-node fence race.
     pub arp_check: ArpCheck,
     /// The hardware watchdog.
     pub watchdog: watchdog::Watchdog,
     /// The scheduler thread.
-    pub planner: Planner,
+    pub planner: SchedulerThread,
     /// The thread that computes state digests.
-    pub digester: Digester,
+    pub digester: DigestWorker,
     /// The free-space monitor.
     pub disk: DiskSpace,
     /// Errors and latency of the Raft log's disk.
     pub disk_health: DiskHealth,
     /// Saves the configuration outside the Raft log.
-    pub saver: Saver,
+    pub config_saver: ConfigSaver,
     /// Writes to the configuration and state directories.
     pub files: FileQueue,
     /// Outgoing peer streams.
-    pub peers: Arc<Peers>,
+    pub peers: Arc<PeerConnections>,
     /// Incoming peer connections.
-    pub listener: Listener,
+    pub listener: PeerListener,
     /// This node's link addresses.
-    pub links: Links,
+    pub links: LocalLinks,
     /// This node's keys.
-    pub keys: Arc<Keys>,
+    pub keys: Arc<KeyManager>,
     /// The heartbeat thread. All other references are weak, so that it stops with the event loop.
     pub heartbeat: Arc<Handle>,
     /// History, alerts and metrics.
-    pub observer: Arc<Lookout>,
+    pub observer: Arc<LogObserver>,
     /// The daemon log's cluster events.
     pub event_log: EventLog,
     /// For acknowledging effects.
-    pub inputs: Inputs,
+    pub inputs: InputSender,
     /// The configuration directory.
-    pub directory: Directory,
+    pub directory: ConfigDir,
     /// The settings that the daemon started with.
     pub settings: Settings,
 }
 
-impl Effects {
+impl EffectDispatcher {
     /// Logs a report of the heartbeat thread, and reroutes peer streams accordingly.
     pub fn on_membership(&self, report: &Report, state: &ClusterState) {
-        self.event_log.membership(report, state);
+        self.event_log.log_membership(report, state);
         match *report {
             Report::BestLinkChanged { peer, link } => self.peers.set_best_link(peer, link),
             Report::LinkChanged { peer, link, state } => {
@@ -116,37 +116,41 @@ impl Effects {
         match effect {
             Effect::Raft { to, message } => self.peers.send_raft(to, message),
             Effect::Peer { to, message } => self.peers.send(to, &message),
-            Effect::RunAgent { run, op } => self.agents.run(run, self.replicas.prepare(*op, state)),
-            Effect::CancelAgent(run) => self.agents.resources.cancel(run),
-            Effect::ForgetRun(run) => self.agents.resources.forget(run),
-            Effect::Remote { stream, message } => self.streams.send(stream, &message),
+            Effect::RunAgent { run, op } => {
+                self.agents.run(run, self.bundle_replicas.adapt_container_op(*op, state))
+            }
+            Effect::CancelAgent(run) => self.agents.resource_agents.cancel(run),
+            Effect::ForgetRun(run) => self.agents.resource_agents.forget(run),
+            Effect::Remote { stream, message } => self.remote_streams.send(stream, &message),
             Effect::CheckNetworks(targets) => self.network_checks.run(targets),
-            Effect::Plan(job) => self.planner.ask(job),
+            Effect::Plan(job) => self.planner.submit(job),
             Effect::Digest(job) => self.digester.submit(job),
             Effect::Diverged(diverged) => {
-                self.write_state(move |dir| consistency::record(dir, diverged))
+                self.write_state(move |dir| consistency::record_divergence(dir, diverged))
             }
-            Effect::RunDevice(order) => self.devices.run(*order),
-            Effect::CancelDevice(attempt) => self.devices.cancel(attempt),
+            Effect::RunDevice(order) => self.fence_devices.run(*order),
+            Effect::CancelDevice(attempt) => self.fence_devices.cancel(attempt),
             Effect::RollCall { race, rival, devices } => self.arp_check.run(race, rival, &devices),
-            Effect::Tell { request, told } => send_reply(clients.remove(&request), told),
+            Effect::Tell { request, told: reply } => send_reply(clients.remove(&request), reply),
             Effect::Roster(members) => self.set_members(&members, state),
             Effect::Keys(change) => self.rotate_keys(change),
             Effect::TryLinks(trial) => {
-                let refused = self.links.check_trial(&trial, &self.heartbeat, state);
-                self.acknowledge(Followed::Links { number: trial.number, refused });
+                let refused = self.links.validate_change(&trial, &self.heartbeat, state);
+                self.acknowledge(HostAcknowledgement::Links { number: trial.number, refused });
             }
             Effect::KeepLevel(level) => {
                 self.write_state(move |dir| versions::record_level(dir, level))
             }
-            Effect::LostAfter(time) => self.retime(time),
-            Effect::Prefer(priorities) => heartbeat::prefer(&self.heartbeat, priorities),
+            Effect::LostAfter(time) => self.set_detection_time(time),
+            Effect::Prefer(priorities) => {
+                heartbeat::set_link_priorities(&self.heartbeat, priorities)
+            }
             Effect::LinkMode(mode) => self.peers.set_mode(mode),
             Effect::Named(name) => self.update_settings(|it| it.cluster = name.into()),
             Effect::Remember(memory) => runtime::save_executor(&self.settings.run_dir, &memory),
             Effect::FeedWatchdog { timeout_s, until } => {
                 if let Some(armed) = self.watchdog.feed(timeout_s, until) {
-                    self.acknowledge(Followed::Watchdog(armed));
+                    self.acknowledge(HostAcknowledgement::Watchdog(armed));
                 }
             }
             Effect::StopWatchdog => self.watchdog.stop(),
@@ -158,16 +162,16 @@ impl Effects {
                     return Some(ExitCode::FAILURE);
                 }
             }
-            Effect::Die(why) => {
-                tracing::error!("{why}");
+            Effect::Die(reason) => {
+                tracing::error!("{reason}");
                 return Some(ExitCode::from(FATAL));
             }
-            Effect::Tale(story) => self.event_log.event(&story, state),
+            Effect::Tale(event) => self.event_log.log_event(&event, state),
             Effect::Log(logged) => {
-                if let Logged::Planned { plan, .. } = &logged {
-                    self.planner.told(plan);
+                if let ObserverEvent::Planned { plan, .. } = &logged {
+                    self.planner.save_input(plan);
                 }
-                self.observer.see(logged);
+                self.observer.submit(logged);
             }
         }
         None
@@ -176,7 +180,7 @@ impl Effects {
     /// Records a completed graceful shutdown, and returns the exit code.
     pub fn finish_shutdown(&mut self, node: &Node<BackgroundLog>) -> ExitCode {
         runtime::record_shutdown(&self.settings.run_dir);
-        self.saver.submit(node);
+        self.config_saver.save_now(node);
         self.files.flush();
         ExitCode::SUCCESS
     }
@@ -191,7 +195,7 @@ impl Effects {
         self.files.submit(move || config::update(&directory, edit));
     }
 
-    fn rotate_keys(&self, change: Box<KeyChange>) {
+    fn rotate_keys(&self, change: Box<KeyRotation>) {
         let (keys, heartbeat) = (Arc::clone(&self.keys), Arc::downgrade(&self.heartbeat));
         self.files.submit(move || {
             if let Err(error) = keys.rotate(&change, &heartbeat) {
@@ -200,14 +204,14 @@ impl Effects {
         });
     }
 
-    fn retime(&self, lost_after: Option<Duration>) {
-        heartbeat::retime(&self.heartbeat, lost_after, &self.settings);
-        self.peers.retime(lost_after);
-        systemd::retime_watchdog(config::timing::slack(lost_after));
+    fn set_detection_time(&self, lost_after: Option<Duration>) {
+        heartbeat::set_detection_time(&self.heartbeat, lost_after, &self.settings);
+        self.peers.set_detection_time(lost_after);
+        systemd::reset_watchdog_timeout(config::timing::extra_detection_time(lost_after));
     }
 
-    fn acknowledge(&self, done: Followed) {
-        self.inputs.send(Input::Event(Event::Followed(done)));
+    fn acknowledge(&self, ack: HostAcknowledgement) {
+        self.inputs.send(LoopInput::Event(Event::Followed(ack)));
     }
 
     fn set_members(&mut self, members: &[Member], state: &ClusterState) {
@@ -222,8 +226,8 @@ impl Effects {
             let links = own.links.clone();
             self.update_settings(|settings| settings.links = links);
         }
-        let roster = config::roster(members);
-        if let Err(error) = self.heartbeat.configure(heartbeat::peers(&roster, me)) {
+        let roster = config::build_roster(members);
+        if let Err(error) = self.heartbeat.configure(heartbeat::peer_addresses(&roster, me)) {
             tracing::error!(%error, "could not update the list of nodes that heartbeats are sent to");
         }
         self.peers.set_members(members);
@@ -237,11 +241,11 @@ impl Effects {
     }
 }
 
-fn send_reply(client: Option<oneshot::Sender<NodeReply>>, reply: Told) {
+fn send_reply(client: Option<oneshot::Sender<NodeReply>>, reply: ClientReply) {
     let Some(client) = client else { return };
     // The client may have disconnected.
     let _ = client.send(match reply {
-        Told::Refused(message) => Err(Refusal::from_text(message)),
+        ClientReply::Refused(message) => Err(Refusal::from_text(message)),
         reply => Ok(reply),
     });
 }

@@ -8,7 +8,7 @@ use std::time::Duration;
 use anyhow::Result;
 use rota_ids::Moment;
 use rota_membership::Report;
-use rota_node::drive::{self, BATCH_MAX, Edges};
+use rota_node::event_loop::{self, BATCH_MAX, Environment};
 use rota_node::{Effect, Event, Node, Now, RequestId};
 use rota_protocol::refusal::Refusal;
 use rota_replica::limits::TICK_MS;
@@ -16,44 +16,51 @@ use rota_store::BackgroundLog;
 use tokio::sync::oneshot;
 
 use crate::config::timing;
-use crate::effects::Effects;
-use crate::inputs::{Input, NodeReply};
+use crate::effects::EffectDispatcher;
+use crate::inputs::{LoopInput, NodeReply};
 use rota_host::clock::now;
 use rota_host::systemd;
 
 /// Owns the node.
 pub struct EventLoop {
     node: Node<BackgroundLog>,
-    effects: Effects,
-    queue: Receiver<Input>,
-    clients: BTreeMap<RequestId, oneshot::Sender<NodeReply>>,
+    effects: EffectDispatcher,
+    queue: Receiver<LoopInput>,
+    pending_replies: BTreeMap<RequestId, oneshot::Sender<NodeReply>>,
     next_request: u64,
     next_tick: Moment,
     watchdog: systemd::Watchdog,
     /// The inputs that this round has not processed yet.
-    batch: VecDeque<Input>,
+    batch: VecDeque<LoopInput>,
     /// The graceful shutdown is complete.
-    departed: bool,
+    shutdown_complete: bool,
     /// Set by an effect that ends the daemon.
     exit_code: Option<ExitCode>,
 }
 
 impl EventLoop {
     /// Creates the loop, and tells systemd that the daemon is ready.
-    pub fn new(node: Node<BackgroundLog>, effects: Effects, queue: Receiver<Input>) -> Self {
-        let clients = BTreeMap::new();
+    pub fn new(
+        node: Node<BackgroundLog>,
+        effects: EffectDispatcher,
+        queue: Receiver<LoopInput>,
+    ) -> Self {
+        let pending_replies = BTreeMap::new();
         let next_tick = now().moment;
-        let watchdog = systemd::Watchdog::begin(next_tick, timing::slack(node.state().lost_after));
+        let watchdog = systemd::Watchdog::start(
+            next_tick,
+            timing::extra_detection_time(node.state().lost_after),
+        );
         Self {
             node,
             effects,
             queue,
-            clients,
+            pending_replies,
             next_request: 0,
             next_tick,
             watchdog,
             batch: VecDeque::new(),
-            departed: false,
+            shutdown_complete: false,
             exit_code: None,
         }
     }
@@ -61,13 +68,13 @@ impl EventLoop {
     /// Runs until the node shuts down or fails.
     pub fn run(mut self) -> Result<ExitCode> {
         loop {
-            if let Some(code) = self.round()? {
+            if let Some(code) = self.run_iteration()? {
                 return Ok(code);
             }
         }
     }
 
-    fn round(&mut self) -> Result<Option<ExitCode>> {
+    fn run_iteration(&mut self) -> Result<Option<ExitCode>> {
         let wake = self.node.next_wake().map_or(self.next_tick, |at| at.min(self.next_tick));
         match self.queue.recv_timeout(wake.since(now().moment)) {
             Ok(input) => self.batch.push_back(input),
@@ -80,29 +87,29 @@ impl EventLoop {
         if time >= self.next_tick {
             // Missed ticks are skipped: Raft would take them for silence of the peers.
             self.next_tick = time + Duration::from_millis(TICK_MS);
-            self.batch.push_back(Input::Event(Event::Tick));
+            self.batch.push_back(LoopInput::Event(Event::Tick));
             let mut disk = self.effects.disk_health.report();
-            disk.lost_log = self.effects.saver.lost_log(&self.node);
+            disk.lost_log = self.effects.config_saver.lost_log_report(&self.node);
             self.node.set_disk_report(disk);
         }
-        drive::round(self)?;
+        event_loop::run_round(self)?;
         if self.exit_code.is_some() {
             return Ok(self.exit_code);
         }
         // Without heartbeats the peers consider this node lost, and it could not detect their loss.
-        if !self.departed && !self.effects.heartbeat.is_running() {
+        if !self.shutdown_complete && !self.effects.heartbeat.is_running() {
             anyhow::bail!("the heartbeat thread has exited; see the errors above");
         }
-        if !self.node.is_overdue(time) {
-            self.effects.heartbeat.progress();
+        if !self.node.is_watchdog_overdue(time) {
+            self.effects.heartbeat.report_progress();
         }
         self.watchdog.ping(time);
-        self.effects.saver.advance(&self.node);
-        Ok(self.departed.then(|| self.effects.finish_shutdown(&self.node)))
+        self.effects.config_saver.save_if_due(&self.node);
+        Ok(self.shutdown_complete.then(|| self.effects.finish_shutdown(&self.node)))
     }
 }
 
-impl Edges for EventLoop {
+impl Environment for EventLoop {
     type Store = BackgroundLog;
 
     fn node(&mut self) -> Option<&mut Node<BackgroundLog>> {
@@ -116,35 +123,36 @@ impl Edges for EventLoop {
     fn next_event(&mut self) -> Option<Event> {
         loop {
             match self.batch.pop_front()? {
-                Input::Message(event, _permit) => return Some(event),
-                Input::Event(event) => {
+                LoopInput::Message(event, _permit) => return Some(event),
+                LoopInput::Event(event) => {
                     if let Event::Membership(report) = &event {
-                        self.departed |= matches!(report, Report::Departed);
+                        self.shutdown_complete |= matches!(report, Report::Departed);
                         self.effects.on_membership(report, self.node.state());
                     }
                     return Some(event);
                 }
-                Input::Ask(ask, reply, _permit) => {
+                LoopInput::Request(client_request, reply, _permit) => {
                     self.next_request += 1;
                     let request = RequestId(self.next_request);
-                    self.clients.insert(request, reply);
-                    return Some(Event::Asked { request, ask });
+                    self.pending_replies.insert(request, reply);
+                    return Some(Event::Asked { request, ask: client_request });
                 }
-                Input::Query(query) => query(&mut self.node),
-                Input::Synced => {}
+                LoopInput::Query(query) => query(&mut self.node),
+                LoopInput::LogSynced => {}
             }
         }
     }
 
     fn refuse(&mut self, request: RequestId, refusal: Refusal) {
-        if let Some(client) = self.clients.remove(&request) {
+        if let Some(client) = self.pending_replies.remove(&request) {
             // The client may have disconnected.
             let _ = client.send(Err(refusal));
         }
     }
 
     fn carry_out(&mut self, effect: Effect) {
-        if let Some(code) = self.effects.apply(effect, self.node.state(), &mut self.clients) {
+        if let Some(code) = self.effects.apply(effect, self.node.state(), &mut self.pending_replies)
+        {
             self.exit_code = Some(code);
         }
     }

@@ -11,7 +11,7 @@ mod compat;
 mod config;
 mod effects;
 mod event_loop;
-mod exit;
+mod exit_codes;
 mod fencing;
 mod file_queue;
 #[cfg(test)]
@@ -21,10 +21,10 @@ mod lifecycle;
 mod logging;
 mod observer;
 mod peer;
-mod plan_inputs;
-mod planner;
 mod remotes;
 mod rpc;
+mod scheduler_inputs;
+mod scheduler_thread;
 mod storage;
 mod warning;
 
@@ -35,7 +35,7 @@ use clap::{Parser, Subcommand};
 
 use crate::lifecycle::{reload, start, supervisor};
 use crate::storage::{export, recover, store};
-use rota_host::agents::KEEPER;
+use rota_host::agents::KEEPER_ARG;
 
 /// The daemon of a Rota cluster node.
 #[derive(Parser)]
@@ -89,25 +89,26 @@ enum Mode {
 /// Runs the daemon, or the subcommand that the process's arguments name.
 pub fn main() -> ExitCode {
     let mut args = std::env::args_os();
-    if args.nth(1).is_some_and(|arg| arg == KEEPER) {
+    if args.nth(1).is_some_and(|arg| arg == KEEPER_ARG) {
         return ExitCode::from(rota_runner::keeper::main(args));
     }
     // A core dump would contain keys and fence device passwords.
-    rota_fencing_devices::write_no_core();
+    rota_fencing_devices::disable_core_dumps();
     let args = Args::parse();
     logging::init(&args.config);
     let result = match args.mode {
         Some(Mode::Supervise) => supervisor::run(&args.config),
-        Some(Mode::Check { understands }) => start::check(&args.config, understands),
+        Some(Mode::Check { understands }) => start::check_startup(&args.config, understands),
         Some(Mode::Reload) => Ok(reload::command::run(&args.config)),
-        Some(Mode::Recover { yes, force }) => {
-            for_terminal(recover::run(&args.config, recover::Options { yes, force }))
-        }
-        Some(Mode::Restore) => for_terminal(admin::restore::run(&args.config)),
-        Some(Mode::Resync) => for_terminal(store::resync(&args.config)),
-        Some(Mode::ExportStore { store }) => for_terminal(export::run(&args.config, &store)),
+        Some(Mode::Recover { yes: confirmed, force }) => print_cli_error(recover::run(
+            &args.config,
+            recover::RecoverOptions { confirmed, force },
+        )),
+        Some(Mode::Restore) => print_cli_error(admin::restore::run(&args.config)),
+        Some(Mode::Resync) => print_cli_error(store::resync(&args.config)),
+        Some(Mode::ExportStore { store }) => print_cli_error(export::run(&args.config, &store)),
         Some(Mode::TestWatchdog { device }) => {
-            for_terminal(fencing::watchdog::self_test::run(&device))
+            print_cli_error(fencing::watchdog::self_test::run(&device))
         }
         None => start::run(&args.config),
     };
@@ -120,7 +121,7 @@ pub fn main() -> ExitCode {
 }
 
 /// Prints an error as `rota` does, for the commands that it runs on an operator's behalf.
-fn for_terminal(result: anyhow::Result<ExitCode>) -> anyhow::Result<ExitCode> {
+fn print_cli_error(result: anyhow::Result<ExitCode>) -> anyhow::Result<ExitCode> {
     result.or_else(|error| {
         eprintln!("rota: [refused] {error:#}");
         Ok(ExitCode::FAILURE)

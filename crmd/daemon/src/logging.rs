@@ -5,12 +5,12 @@ pub mod rotation;
 
 use std::path::Path;
 
-use rota_settings::Directory;
+use rota_settings::ConfigDir;
 
 /// Starts logging to standard output.
 pub fn init(config: &Path) {
     // Invalid settings are reported later, once logging works.
     rota_host::logging::init(
-        Directory::at(config).settings().ok().and_then(|settings| settings.log),
+        ConfigDir::new(config).settings().ok().and_then(|settings| settings.log),
     );
 }

@@ -6,42 +6,42 @@ use std::sync::Arc;
 
 use anyhow::{Context, Result};
 use rota_cib::change::NewValue;
-use rota_eyes::Me;
+use rota_events::LocalNode;
 use rota_ids::{Incarnation, NodeName, Text};
-use rota_lookout::health::Health;
-use rota_lookout::metrics::Counters;
-use rota_lookout::{Config, Lookout};
+use rota_monitoring::alert_health::AlertHealth;
+use rota_monitoring::metrics::Counters;
+use rota_monitoring::{Config, LogObserver};
 use rota_node::report::alert_attribute;
-use rota_node::{Ask, Logged};
+use rota_node::{ClientRequest, ObserverEvent};
 use rota_settings::Settings;
 use tokio::runtime::Handle;
 use tokio::sync::watch;
 
 use crate::config;
-use crate::inputs::Inputs;
+use crate::inputs::InputSender;
 
 /// Starts the observer thread. Must be called within the runtime.
 pub fn start(
-    directory: &rota_settings::Directory,
+    directory: &rota_settings::ConfigDir,
     settings: &Settings,
-    life: Incarnation,
-    inputs: Inputs,
+    incarnation: Incarnation,
+    inputs: InputSender,
     counters: Arc<Counters>,
-) -> Result<Lookout> {
+) -> Result<LogObserver> {
     let runtime = Handle::current();
-    let health = health(settings.node.as_str().into(), inputs.clone());
+    let health = alert_health_publisher(settings.node.as_str().into(), inputs.clone());
     let handle = runtime.clone();
     let state = move || {
-        handle.block_on(inputs.query(|node| Logged::Restored {
-            at: node.replica().applied(),
+        handle.block_on(inputs.query(|node| ObserverEvent::Restored {
+            at: node.replica().applied_index(),
             state: Box::new(node.state().clone()),
         }))
     };
     let config = Config {
-        me: Me { node: settings.node_id, life },
+        me: LocalNode { node: settings.node_id, life: incarnation },
         runtime,
-        environment: config::environment(settings),
-        version: rota_cib::AS_PACEMAKER,
+        environment: config::command_environment(settings),
+        version: rota_cib::EMULATED_PACEMAKER_VERSION,
         zone: rota_settings::system_zone(),
         state: Box::new(state),
         counters,
@@ -49,25 +49,30 @@ pub fn start(
         history: settings.state_dir.join("history"),
         key: directory.store_key()?.map(Into::into),
     };
-    Lookout::start(config).context("could not start the thread for history, alerts and metrics")
+    LogObserver::start(config).context("could not start the thread for history, alerts and metrics")
 }
 
 /// Publishes alert failures as private attributes, so that every node's status shows them.
-fn health(node: NodeName, inputs: Inputs) -> Health {
+fn alert_health_publisher(node: NodeName, inputs: InputSender) -> AlertHealth {
     // Only the latest result of each alert is queued, because commits stall without quorum.
     let (sender, mut receiver) = watch::channel(BTreeMap::<Text, Option<Text>>::new());
     tokio::spawn(async move {
         while receiver.changed().await.is_ok() {
-            let all = receiver.borrow_and_update().clone();
-            for (alert, failure) in all {
+            let failures = receiver.borrow_and_update().clone();
+            for (alert, failure) in failures {
                 let value = failure.map_or(NewValue::Unset, NewValue::Set);
                 inputs
-                    .ask(Ask::Private { node: node.clone(), name: alert_attribute(&alert), value })
+                    .submit(ClientRequest::Private {
+                        node: node.clone(),
+                        name: alert_attribute(&alert),
+                        value,
+                    })
                     .await;
             }
         }
     });
-    Health::new(Box::new(move |alert, failure| {
-        sender.send_modify(|all| drop(all.insert(alert.clone(), failure.map(Text::from))));
+    AlertHealth::new(Box::new(move |alert, failure| {
+        sender
+            .send_modify(|failures| drop(failures.insert(alert.clone(), failure.map(Text::from))));
     }))
 }

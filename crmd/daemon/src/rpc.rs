@@ -7,7 +7,7 @@ use tonic::Status;
 use tonic::transport::{Channel, Endpoint, Uri};
 
 /// The error for a request that arrives after the event loop has exited.
-pub fn shutting_down() -> Status {
+pub fn shutting_down_error() -> Status {
     Status::unavailable("rotad is shutting down")
 }
 
@@ -34,7 +34,7 @@ impl RequestGate {
     }
 
     /// Waits for [`Self::open`].
-    pub async fn opened(&self) {
+    pub async fn wait_until_open(&self) {
         self.opened.wait().await;
     }
 

@@ -1,11 +1,11 @@
 //! The state directory.
 
+pub mod config_saver;
 pub mod consistency;
 pub mod disk_space;
 pub mod export;
 pub mod health;
 pub mod recover;
-pub mod saved;
-pub mod saver;
+pub mod saved_configs;
 pub mod store;
 pub mod versions;

@@ -4,7 +4,7 @@ use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
 use std::time::Duration;
 
-use rota_access::veil::Exposed;
+use rota_access::redaction::ExposedSecret;
 use rota_ids::{NodeName, Text};
 use rota_status::LinkReport;
 
@@ -111,7 +111,7 @@ pub enum HostWarning {
     )]
     HistoryUnavailable { node: NodeName, cause: String, path: PathBuf },
     #[error("{0}")]
-    ExposedPassword(Exposed),
+    ExposedPassword(ExposedSecret),
 }
 
 impl HostWarning {

@@ -38,12 +38,12 @@ pub struct AgentOutcome {
     pub agent: Option<rota_transition::digest::AgentParams>,
     /// The nodes that a fence device lists, with their names there, if it was asked for them.
     #[serde(default)]
-    pub listed: Option<Plugs>,
+    pub listed: Option<PlugsByNode>,
 }
 
 impl AgentOutcome {
     /// The outcome of an operation that needed no agent.
-    pub fn at_once(now: Now, rc: i32) -> Self {
+    pub fn immediate(now: Now, rc: i32) -> Self {
         Self {
             rc,
             status: ExecStatus::Done,
@@ -58,7 +58,7 @@ impl AgentOutcome {
 }
 
 /// A fence device's plug name for each node.
-pub type Plugs = std::collections::BTreeMap<rota_ids::NodeName, Text>;
+pub type PlugsByNode = std::collections::BTreeMap<rota_ids::NodeName, Text>;
 
 /// How the execution of an operation went, with Pacemaker's numbers (`op-status`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -35,7 +35,7 @@ impl PartialEq for Definition {
 
 impl Definition {
     /// The definition that the scheduler wrote into an operation.
-    pub fn of(op: &ResourceOp) -> Self {
+    pub fn from_op(op: &ResourceOp) -> Self {
         // A migrating instance arrives with the reloadable parameters that it had.
         let digest =
             if op.kind() == OpKind::MigrateFrom { &op.digests.all } else { &op.digests.start };
@@ -45,7 +45,7 @@ impl Definition {
             agent: op.agent.clone(),
             params: op.params.iter().filter(|(name, _)| name != CHECK_LEVEL).cloned().collect(),
             digest: digest.clone(),
-            numbering: numbering(op),
+            numbering: unique_clone_meta(op),
         }
     }
 
@@ -55,14 +55,14 @@ impl Definition {
     }
 
     /// Whether the operation calls the same agent.
-    pub fn has_agent_of(&self, op: &ResourceOp) -> bool {
+    pub fn has_same_agent(&self, op: &ResourceOp) -> bool {
         (&self.class, &self.provider, &self.agent) == (&op.class, &op.provider, &op.agent)
     }
 
     /// The operation, addressed to the copy that runs with this definition.
-    pub fn address(&self, op: &ResourceOp) -> ResourceOp {
+    pub fn apply_to(&self, op: &ResourceOp) -> ResourceOp {
         let mut op = op.clone();
-        if !self.digest.is_empty() && self.digest == op.digests.start && self.has_agent_of(&op) {
+        if !self.digest.is_empty() && self.digest == op.digests.start && self.has_same_agent(&op) {
             return op;
         }
         op.class.clone_from(&self.class);
@@ -76,7 +76,7 @@ impl Definition {
         if op.interval == 0 {
             op.digests = Digests { all: self.digest.clone(), ..Digests::default() };
         }
-        if !self.numbering.is_empty() && numbering(&op).is_empty() {
+        if !self.numbering.is_empty() && unique_clone_meta(&op).is_empty() {
             op.meta.retain(|(name, _)| self.numbering.iter().all(|(own, _)| own != name));
             op.meta.extend(self.numbering.iter().cloned());
             op.meta.sort();
@@ -85,7 +85,7 @@ impl Definition {
     }
 }
 
-fn numbering(op: &ResourceOp) -> Params {
+fn unique_clone_meta(op: &ResourceOp) -> Params {
     const UNIQUE: &str = "CRM_meta_globally_unique";
     const NAMES: [&str; 3] = [UNIQUE, "CRM_meta_clone", "CRM_meta_clone_max"];
     let is_unique = op.meta.iter().any(|(name, value)| name == UNIQUE && value == "true");

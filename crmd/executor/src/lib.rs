@@ -3,21 +3,23 @@
 //! The executor knows neither Raft nor the configuration. Its owner passes in the node's rows of the
 //! instance table as they are committed, and logs its reports in the order in which they were made.
 
+pub mod action_request;
 mod agent;
+mod compat;
 mod definition;
 mod executor;
+mod instance_row;
 mod job;
-mod memory;
-pub mod notices;
-pub mod order;
+pub mod notifications;
+mod persistent_state;
 pub mod record;
 pub mod remote;
 mod report;
-mod row;
 
-pub use agent::{AgentOutcome, ExecStatus, Now, Plugs, RunId};
+pub use crate::compat::root_aliases::*;
+pub use agent::{AgentOutcome, ExecStatus, Now, PlugsByNode, RunId};
 pub use definition::Definition;
-pub use executor::{Executor, Output, Permit};
-pub use memory::Memory;
+pub use executor::{ExecutionPermit, Executor, Output};
+pub use instance_row::{Instance, Intent};
+pub use persistent_state::PersistentState;
 pub use report::{OperationResult, Report};
-pub use row::{Instance, Intent};

@@ -5,20 +5,22 @@ use rota_ids::{NodeName, OpKind};
 use rota_instance::OcfCode;
 use rota_transition::{Digests, ResourceOp};
 
+use crate::action_request::ActionRequest;
 use crate::agent::{AgentOutcome, ExecStatus};
-use crate::order::Order;
+
+pub use crate::compat::record_aliases::*;
 
 /// The feature set that records claim. Agents choose their tool options by it, and the tools of
 /// Pacemaker 2.1.5 refuse documents of a later one.
 pub const FEATURE_SET: &str = "3.16.1";
 
-/// The record of a completed operation; `call` orders the records of a node.
-pub fn completed(
+/// The record of a completed operation; `call_id` orders the records of a node.
+pub fn completed_record(
     node: &NodeName,
     op: &ResourceOp,
-    order: Option<&Order>,
+    request: Option<&ActionRequest>,
     outcome: &AgentOutcome,
-    call: i64,
+    call_id: i64,
 ) -> OperationRecord {
     let status = match outcome.status {
         // A stop that never ran is no reason to fence.
@@ -26,20 +28,20 @@ pub fn completed(
         other => other,
     };
     // A failure is dated by its end, or a long timeout would expire before it is reported.
-    let is_expected = status::state_of_exit(outcome.rc) == op.expected_rc;
-    let took = if is_expected { 0 } else { outcome.exec_ms / 1_000 };
-    let key = transition_key(op, order);
+    let is_expected = status::normalize_degraded_rc(outcome.rc) == op.expected_rc;
+    let elapsed_s = if is_expected { 0 } else { outcome.exec_ms / 1_000 };
+    let key = transition_key(op, request);
     let mut record = OperationRecord {
         rc: outcome.rc,
         op_status: status.number(),
-        call_id: call,
+        call_id,
         transition_magic: Some(format!("{}:{};{key}", status.number(), outcome.rc).into()),
         exit_reason: Some(outcome.reason.clone()),
         last_run: (op.interval == 0).then_some(outcome.started.0),
-        last_rc_change: Some(outcome.started.0.saturating_add(took)),
+        last_rc_change: Some(outcome.started.0.saturating_add(elapsed_s)),
         exec_time_ms: Some(outcome.exec_ms),
         queue_time_ms: Some(outcome.queue_ms),
-        ..blank(node, op, key)
+        ..blank_record(node, op, key)
     };
     if let Some(agent) = &outcome.agent {
         let Digests { restart, force_restart, secure, secure_params, .. } =
@@ -51,7 +53,7 @@ pub fn completed(
 }
 
 /// A record without a result.
-pub fn blank(node: &NodeName, op: &ResourceOp, transition_key: String) -> OperationRecord {
+pub fn blank_record(node: &NodeName, op: &ResourceOp, transition_key: String) -> OperationRecord {
     let key = status::operation_key(&op.resource, &op.key.operation, op.key.interval);
     OperationRecord {
         id: if op.key.interval == 0 {
@@ -77,16 +79,17 @@ pub fn blank(node: &NodeName, op: &ResourceOp, transition_key: String) -> Operat
 }
 
 /// `action:transition:expected-rc:uuid`, where the UUID encodes the DC's Raft term.
-pub fn transition_key(op: &ResourceOp, order: Option<&Order>) -> String {
-    let order = order.filter(|order| !order.id.is_own());
-    let (number, transition, term) =
-        order.map_or((0, 0, 0), |order| (order.id.number, order.token.transition, order.id.term.0));
+pub fn transition_key(op: &ResourceOp, request: Option<&ActionRequest>) -> String {
+    let request = request.filter(|request| !request.id.is_local());
+    let (number, transition, term) = request.map_or((0, 0, 0), |request| {
+        (request.id.number, request.token.transition, request.id.term.0)
+    });
     format!("{number}:{transition}:{}:00000000-0000-4000-8000-{term:012x}", op.expected_rc)
 }
 
 /// The typed result for an exit code and execution status. An agent that did not exit by itself has
 /// established nothing.
-pub fn code(rc: i32, op_status: i32) -> OcfCode {
+pub fn ocf_code(rc: i32, op_status: i32) -> OcfCode {
     match OcfCode::parse(rc) {
         code if op_status == status::DONE || code == OcfCode::NotInstalled => code,
         _ => OcfCode::Error,

@@ -14,52 +14,56 @@ use rota_instance::{Op, ProbeCause};
 use rota_transition::{OpKey, ResourceOp};
 use serde::{Deserialize, Serialize};
 
+use crate::action_request::FencingToken;
 use crate::agent::{AgentOutcome, Now, RunId};
-use crate::executor::{Executor, Output, Permit};
-use crate::memory::Memory;
-use crate::order::Token;
-use dialer::{Dial, Dialer};
-pub use message::{Directory, Downstream, Gateway, Hello, PING_INTERVAL, SILENCE, Upstream};
+pub use crate::compat::remote_aliases::*;
+use crate::executor::{ExecutionPermit, Executor, Output};
+use crate::persistent_state::PersistentState;
+use dialer::{DialDecision, Dialer};
+pub use message::{
+    DownstreamMessage, Gateway, GatewayDirectory, Hello, IDLE_TIMEOUT, PING_INTERVAL,
+    UpstreamMessage,
+};
 
 /// The timeout of a stop that no DC has scheduled.
-const OWN_STOP_TIMEOUT_MS: u32 = 60_000;
+const LOCAL_STOP_TIMEOUT_MS: u32 = 60_000;
 
 /// What a remote node keeps across a restart of its daemon, until the host reboots.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub struct Saved {
-    executor: Memory,
+pub struct RemoteSavedState {
+    executor: PersistentState,
     reprobe: Option<ProbeCause>,
 }
 
 /// What the daemon has to do, in this order.
 #[derive(Clone, Debug)]
-pub enum Action {
+pub enum RemoteEffect {
     /// Write this to the run directory.
-    Save(Box<Saved>),
-    /// Call an agent, and answer with [`RemoteNode::call_ended`].
+    Save(Box<RemoteSavedState>),
+    /// Call an agent, and answer with [`RemoteNode::on_call_finished`].
     Call(RunId, Box<ResourceOp>),
     /// Cancel a call.
     Cancel(RunId),
     /// Remove a call from the journal.
     Forget(RunId),
-    /// Drop the present stream, and open one to this member. Answer with [`RemoteNode::connected`] or
-    /// [`RemoteNode::disconnected`].
+    /// Drop the present stream, and open one to this member. Answer with [`RemoteNode::on_connected`] or
+    /// [`RemoteNode::on_disconnected`].
     Connect(Gateway),
     /// Drop the present stream.
     Disconnect,
     /// Send a message on the present stream.
-    Send(Upstream),
+    Send(UpstreamMessage),
     /// Store the gateways on disk, and answer network checks on this port.
-    Configure(Directory),
+    Configure(GatewayDirectory),
     /// Log an event.
-    Log(Notice),
+    Log(RemoteLogEvent),
     /// Exit: the node has left the cluster, or has stopped its resources.
     Exit,
 }
 
 /// An event for the daemon's log.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Notice {
+pub enum RemoteLogEvent {
     /// A session has begun.
     Attached(NodeId),
     /// The gateway has stopped answering, or has closed the stream.
@@ -73,12 +77,12 @@ pub enum Notice {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Intention {
-    Stay,
+enum ShutdownMode {
+    NotRequested,
     /// The DC moves the resources away first.
-    Leave,
+    Graceful,
     /// The node stops them itself.
-    Stop,
+    StopLocally,
 }
 
 /// The state machine of `rota-remoted`.
@@ -94,22 +98,22 @@ pub struct RemoteNode {
     is_registered: bool,
     is_attached: bool,
     is_fenced: bool,
-    intention: Intention,
+    shutdown_mode: ShutdownMode,
     version: Text,
-    is_unsaved: bool,
-    actions: Vec<Action>,
+    is_dirty: bool,
+    effects: Vec<RemoteEffect>,
 }
 
 impl RemoteNode {
     /// A node that continues from what an earlier daemon of this boot has saved.
     pub fn new(
         (name, incarnation): (NodeName, Incarnation),
-        saved: Option<Saved>,
+        saved: Option<RemoteSavedState>,
         gateways: Vec<Gateway>,
         version: Text,
     ) -> Self {
         let was_lost = saved.is_none() && incarnation.start.0 > 1;
-        let Saved { executor, reprobe } = saved.unwrap_or_default();
+        let RemoteSavedState { executor, reprobe } = saved.unwrap_or_default();
         let last_run = RunId(u64::from(incarnation.start.0) << 32);
         Self {
             incarnation,
@@ -120,10 +124,10 @@ impl RemoteNode {
             is_registered: false,
             is_attached: false,
             is_fenced: false,
-            intention: Intention::Stay,
+            shutdown_mode: ShutdownMode::NotRequested,
             version,
-            is_unsaved: true,
-            actions: Vec::new(),
+            is_dirty: true,
+            effects: Vec::new(),
         }
     }
 
@@ -132,65 +136,67 @@ impl RemoteNode {
         self.executor.resume(now, journaled);
     }
 
-    /// The stream that [`Action::Connect`] asked for is open.
-    pub fn connected(&mut self, now: Now) {
-        self.dialer.heard(now.moment);
-        self.greet();
+    /// The stream that [`RemoteEffect::Connect`] asked for is open.
+    pub fn on_connected(&mut self, now: Now) {
+        self.dialer.extend_deadline(now.moment);
+        self.send_hello();
     }
 
     /// The stream could not be opened, or has ended.
-    pub fn disconnected(&mut self, now: Now) {
+    pub fn on_disconnected(&mut self, now: Now) {
         self.detach();
-        self.dialer.failed(now.moment);
+        self.dialer.on_failed(now.moment);
     }
 
     /// Takes a message from the gateway.
-    pub fn received(&mut self, now: Now, message: Downstream) {
-        self.dialer.heard(now.moment);
+    pub fn on_message(&mut self, now: Now, message: DownstreamMessage) {
+        self.dialer.extend_deadline(now.moment);
         match message {
-            Downstream::Ping => self.actions.push(Action::Send(Upstream::Pong)),
-            Downstream::Epoch(epoch) => {
+            DownstreamMessage::Ping => self.effects.push(RemoteEffect::Send(UpstreamMessage::Pong)),
+            DownstreamMessage::Epoch(epoch) => {
                 self.epoch = epoch;
-                self.greet();
+                self.send_hello();
             }
-            Downstream::Accepted { epoch, current: (term, view), sequence, rows } => {
+            DownstreamMessage::Accepted { epoch, current: (term, view), sequence, rows } => {
                 self.executor.expire_before(term, view);
-                self.executor.follow_all(rows.iter().map(|(name, row)| (name, row)));
-                self.executor.continue_after(sequence);
+                self.executor.replace_rows(rows.iter().map(|(name, row)| (name, row)));
+                self.executor.advance_sequence(sequence);
                 self.attach(epoch);
             }
-            Downstream::Rows { rows, committed } => {
-                rows.iter().for_each(|(name, row)| self.executor.follow(name, row.as_ref()));
+            DownstreamMessage::Rows { rows, committed } => {
+                rows.iter().for_each(|(name, row)| self.executor.update_row(name, row.as_ref()));
                 if let Some((instance, sequence)) = committed {
-                    self.executor.sequence_committed(&instance, sequence);
+                    self.executor.on_sequence_committed(&instance, sequence);
                 }
             }
-            Downstream::Directory(directory) => {
-                if self.dialer.follow(&directory, now.moment) {
+            DownstreamMessage::Directory(directory) => {
+                if self.dialer.update_gateways(&directory, now.moment) {
                     self.is_attached = false;
                 }
-                self.actions.push(Action::Configure(directory));
+                self.effects.push(RemoteEffect::Configure(directory));
             }
-            Downstream::Refused(why) => self.refused(now, Notice::Refused(why)),
-            Downstream::Close => {
-                self.actions.push(Action::Disconnect);
-                self.disconnected(now);
+            DownstreamMessage::Refused(reason) => {
+                self.on_refused(now, RemoteLogEvent::Refused(reason))
             }
-            Downstream::Left => {
+            DownstreamMessage::Close => {
+                self.effects.push(RemoteEffect::Disconnect);
+                self.on_disconnected(now);
+            }
+            DownstreamMessage::Left => {
                 self.is_registered = false;
-                self.refused(now, Notice::Left);
+                self.on_refused(now, RemoteLogEvent::Left);
             }
-            Downstream::Fenced => {
+            DownstreamMessage::Fenced => {
                 (self.is_registered, self.is_fenced) = (false, true);
                 self.stop_resources(now);
-                self.refused(now, Notice::Fenced);
+                self.on_refused(now, RemoteLogEvent::Fenced);
             }
         }
     }
 
     /// Takes the result of a call.
-    pub fn call_ended(&mut self, now: Now, run: RunId, outcome: AgentOutcome) {
-        self.executor.call_ended(now, run, outcome);
+    pub fn on_call_finished(&mut self, now: Now, run: RunId, outcome: AgentOutcome) {
+        self.executor.on_call_finished(now, run, outcome);
     }
 
     /// See [`Executor::monitor_now`].
@@ -199,16 +205,19 @@ impl RemoteNode {
     }
 
     /// Begins a graceful shutdown.
-    pub fn leave(&mut self) {
-        if self.intention == Intention::Stay {
-            self.intention = Intention::Leave;
-            self.actions.extend(self.is_attached.then_some(Action::Send(Upstream::Leave)));
+    pub fn begin_shutdown(&mut self) {
+        if self.shutdown_mode == ShutdownMode::NotRequested {
+            self.shutdown_mode = ShutdownMode::Graceful;
+            self.effects
+                .extend(self.is_attached.then_some(RemoteEffect::Send(UpstreamMessage::Leave)));
         }
     }
 
     /// Stops all resources without the cluster, and then exits. For a container that is being removed.
     pub fn stop(&mut self, now: Now) {
-        if std::mem::replace(&mut self.intention, Intention::Stop) != Intention::Stop {
+        if std::mem::replace(&mut self.shutdown_mode, ShutdownMode::StopLocally)
+            != ShutdownMode::StopLocally
+        {
             self.is_registered = false;
             self.stop_resources(now);
         }
@@ -226,83 +235,91 @@ impl RemoteNode {
     }
 
     /// Returns everything that has to be done since the last call.
-    pub fn advance(&mut self, now: Now) -> Vec<Action> {
-        if self.dialer.is_silent(now.moment) {
-            self.actions.push(Action::Disconnect);
-            self.disconnected(now);
+    pub fn advance(&mut self, now: Now) -> Vec<RemoteEffect> {
+        if self.dialer.has_timed_out(now.moment) {
+            self.effects.push(RemoteEffect::Disconnect);
+            self.on_disconnected(now);
         }
-        if let Dial::Now(gateway) = self.dialer.next(now.moment) {
-            self.actions.push(Action::Connect(gateway));
+        if let DialDecision::Now(gateway) = self.dialer.poll_dial(now.moment) {
+            self.effects.push(RemoteEffect::Connect(gateway));
         }
         let permit = match (self.is_registered, self.is_attached) {
-            (false, _) => Permit::Nothing,
-            (true, false) => Permit::DeferActivations,
-            (true, true) => Permit::Everything,
+            (false, _) => ExecutionPermit::Nothing,
+            (true, false) => ExecutionPermit::DeferActivations,
+            (true, true) => ExecutionPermit::Everything,
         };
         for output in self.executor.advance(now, permit) {
-            self.actions.extend(match output {
-                Output::Call(run, op) => Some(Action::Call(run, op)),
-                Output::Cancel(run) => Some(Action::Cancel(run)),
-                Output::Forget(run) => Some(Action::Forget(run)),
+            self.effects.extend(match output {
+                Output::Call(run, op) => Some(RemoteEffect::Call(run, op)),
+                Output::Cancel(run) => Some(RemoteEffect::Cancel(run)),
+                Output::Forget(run) => Some(RemoteEffect::Forget(run)),
                 Output::Report(report) => {
-                    self.is_attached.then_some(Action::Send(Upstream::Report(report)))
+                    self.is_attached.then_some(RemoteEffect::Send(UpstreamMessage::Report(report)))
                 }
             });
         }
-        if self.executor.take_unsaved() | std::mem::take(&mut self.is_unsaved) {
-            let saved = Saved { executor: self.executor.memory().clone(), reprobe: self.reprobe };
-            self.actions.insert(0, Action::Save(Box::new(saved)));
+        if self.executor.take_dirty() | std::mem::take(&mut self.is_dirty) {
+            let saved = RemoteSavedState {
+                executor: self.executor.persistent_state().clone(),
+                reprobe: self.reprobe,
+            };
+            self.effects.insert(0, RemoteEffect::Save(Box::new(saved)));
         }
-        self.actions.extend(self.may_exit().then_some(Action::Exit));
-        std::mem::take(&mut self.actions)
+        self.effects.extend(self.may_exit().then_some(RemoteEffect::Exit));
+        std::mem::take(&mut self.effects)
     }
 
     fn may_exit(&self) -> bool {
-        let is_idle = self.executor.own_orders().next().is_none();
-        match self.intention {
-            Intention::Stay => false,
+        let is_idle = self.executor.unlogged_requests().next().is_none();
+        match self.shutdown_mode {
+            ShutdownMode::NotRequested => false,
             // A node that the cluster refuses is not waited for.
-            Intention::Leave => is_idle && !self.is_registered && self.dialer.was_refused(),
-            Intention::Stop => is_idle,
+            ShutdownMode::Graceful => is_idle && !self.is_registered && self.dialer.was_refused(),
+            ShutdownMode::StopLocally => is_idle,
         }
     }
 
-    fn greet(&mut self) {
+    fn send_hello(&mut self) {
         let running = if self.is_registered || self.is_fenced {
             Default::default()
         } else {
-            self.executor.memory().running.clone()
+            self.executor.persistent_state().running.clone()
         };
         let (incarnation, epoch, reprobe) = (self.incarnation, self.epoch, self.reprobe);
         let hello = Hello { incarnation, epoch, reprobe, running, version: self.version.clone() };
-        self.actions.push(Action::Send(Upstream::Hello(Box::new(hello))));
+        self.effects.push(RemoteEffect::Send(UpstreamMessage::Hello(Box::new(hello))));
     }
 
     fn attach(&mut self, epoch: u64) {
-        self.is_unsaved |= self.reprobe.take().is_some();
-        self.is_registered = self.intention != Intention::Stop;
+        self.is_dirty |= self.reprobe.take().is_some();
+        self.is_registered = self.shutdown_mode != ShutdownMode::StopLocally;
         (self.epoch, self.is_attached) = (epoch, true);
-        self.actions.extend(self.dialer.accepted().map(|it| Action::Log(Notice::Attached(it))));
-        let reports = self.executor.uncommitted().cloned().map(Box::new).map(Upstream::Report);
-        let leave = (self.intention == Intention::Leave).then_some(Upstream::Leave);
-        self.actions.extend(reports.chain(leave).map(Action::Send));
+        self.effects.extend(
+            self.dialer.on_accepted().map(|it| RemoteEffect::Log(RemoteLogEvent::Attached(it))),
+        );
+        let reports =
+            self.executor.uncommitted_reports().cloned().map(Box::new).map(UpstreamMessage::Report);
+        let leave =
+            (self.shutdown_mode == ShutdownMode::Graceful).then_some(UpstreamMessage::Leave);
+        self.effects.extend(reports.chain(leave).map(RemoteEffect::Send));
     }
 
     fn detach(&mut self) {
         let lost = self.dialer.gateway().filter(|_| std::mem::take(&mut self.is_attached));
-        self.actions.extend(lost.map(|gateway| Action::Log(Notice::GatewayLost(gateway))));
+        self.effects
+            .extend(lost.map(|gateway| RemoteEffect::Log(RemoteLogEvent::GatewayLost(gateway))));
     }
 
-    fn refused(&mut self, now: Now, notice: Notice) {
+    fn on_refused(&mut self, now: Now, event: RemoteLogEvent) {
         self.is_attached = false;
-        self.actions.extend([Action::Disconnect, Action::Log(notice)]);
-        self.dialer.refused(now.moment);
+        self.effects.extend([RemoteEffect::Disconnect, RemoteEffect::Log(event)]);
+        self.dialer.on_refused(now.moment);
     }
 
     fn stop_resources(&mut self, now: Now) {
-        let stopping = self.executor.own_orders().filter_map(|order| order.operation());
+        let stopping = self.executor.unlogged_requests().filter_map(|order| order.operation());
         let stopping: BTreeSet<Text> = stopping.map(|op| op.resource.clone()).collect();
-        let running = self.executor.memory().running.keys();
+        let running = self.executor.persistent_state().running.keys();
         for resource in running.filter(|it| !stopping.contains(*it)).cloned().collect::<Vec<_>>() {
             let stop = ResourceOp {
                 key: OpKey {
@@ -312,10 +329,10 @@ impl RemoteNode {
                 },
                 resource,
                 operation: OpKind::Stop.into(),
-                timeout_ms: OWN_STOP_TIMEOUT_MS,
+                timeout_ms: LOCAL_STOP_TIMEOUT_MS,
                 ..ResourceOp::default()
             };
-            self.executor.run_alone(now, Op::Stop, stop, Token::default());
+            self.executor.run_unlogged(now, Op::Stop, stop, FencingToken::default());
         }
     }
 }

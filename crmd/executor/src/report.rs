@@ -8,10 +8,10 @@ use rota_instance::OcfCode;
 use rota_transition::ResourceOp;
 use serde::{Deserialize, Serialize};
 
-use crate::agent::Plugs;
+use crate::action_request::{ActionRequest, ActionRequestId};
+use crate::agent::PlugsByNode;
 use crate::definition::Definition;
-use crate::notices::Notices;
-use crate::order::{Order, OrderId};
+use crate::notifications::PostNotifications;
 
 /// The outcome of an intent, or of an operation that ran without quorum.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -23,7 +23,7 @@ pub struct Report {
     /// The instance's name.
     pub instance: Text,
     /// The intent.
-    pub order: OrderId,
+    pub order: ActionRequestId,
     /// Orders the reports of one boot.
     pub sequence: i64,
     /// None if the executor declined the intent.
@@ -41,7 +41,7 @@ pub struct OperationResult {
     /// The incarnation that ran it.
     pub life: Incarnation,
     /// The action request that it answers; none for a later result of a monitor.
-    pub order: Option<OrderId>,
+    pub order: Option<ActionRequestId>,
     /// The instance's name.
     pub resource: Text,
     /// Class of the agent.
@@ -60,10 +60,10 @@ pub struct OperationResult {
     pub record: OperationRecord,
     /// The nodes that a fence device lists, if it was asked for them.
     #[serde(default)]
-    pub listed: Option<Plugs>,
+    pub listed: Option<PlugsByNode>,
     /// The notifications that follow it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub afterwards: Option<Box<Notices>>,
+    pub afterwards: Option<Box<PostNotifications>>,
 }
 
 impl OperationResult {
@@ -72,13 +72,13 @@ impl OperationResult {
         node: &NodeName,
         incarnation: Incarnation,
         op: &ResourceOp,
-        order: Option<&Order>,
+        request: Option<&ActionRequest>,
         record: OperationRecord,
     ) -> Self {
         Self {
             node: node.clone(),
             life: incarnation,
-            order: order.map(|order| order.id),
+            order: request.map(|request| request.id),
             resource: op.resource.clone(),
             class: op.class.clone(),
             provider: op.provider.clone(),
@@ -88,13 +88,13 @@ impl OperationResult {
             recorded: !op.is_notification(),
             record,
             listed: None,
-            afterwards: order.and_then(|order| order.afterwards.clone()),
+            afterwards: request.and_then(|request| request.afterwards.clone()),
         }
     }
 
     /// The typed exit code.
     pub fn code(&self) -> OcfCode {
-        crate::record::code(self.record.rc, self.record.op_status)
+        crate::record::ocf_code(self.record.rc, self.record.op_status)
     }
 
     /// Whether it raises the fail count. A probe never does.
@@ -105,6 +105,6 @@ impl OperationResult {
     /// Whether it differs from what was expected. Degraded counts as running, and the results of
     /// notifications are ignored.
     pub fn is_unexpected(&self) -> bool {
-        self.recorded && status::state_of_exit(self.record.rc) != self.expected_rc
+        self.recorded && status::normalize_degraded_rc(self.record.rc) != self.expected_rc
     }
 }

@@ -14,18 +14,21 @@ use rota_executor::{AgentOutcome, ExecStatus, RunId};
 use rota_ids::{NodeName, OpKind, Text};
 use rota_instance::OcfCode;
 use rota_runner::{
-    Agent, Config, InFlight, Keeper, OpId, Outcome, Recovered, Request, Runner, Status,
+    Agent, Config, InFlightOperation, Keeper, OpId, Outcome, RecoveredOperations, Request, Runner,
+    Status,
 };
 use rota_transition::ResourceOp;
 use rota_transition::digest::AgentParams;
 
-use self::output::Expected;
+use self::output::ExpectedResult;
+
+pub use crate::compat::agents_aliases::*;
 
 /// The argument that makes a daemon act as the keeper of one agent (see [`rota_runner::keeper`]).
-pub const KEEPER: &str = "keep-agent";
+pub const KEEPER_ARG: &str = "keep-agent";
 
 /// How agents are run on this host.
-pub struct Options {
+pub struct AgentOptions {
     /// The node's name.
     pub name: NodeName,
     /// Its id in the CIB.
@@ -40,22 +43,22 @@ pub struct Options {
     pub agent_env: BTreeMap<String, String>,
 }
 
-type Deliver = Arc<dyn Fn(RunId, AgentOutcome) + Send + Sync>;
+type ResultCallback = Arc<dyn Fn(RunId, AgentOutcome) + Send + Sync>;
 
 /// The agents that run on this node.
 pub struct Agents {
     runner: Runner,
-    name: NodeName,
-    uuid: Text,
-    deliver: Deliver,
-    recovered: Mutex<Option<Recovered>>,
+    node_name: NodeName,
+    node_uuid: Text,
+    on_result: ResultCallback,
+    recovered: Mutex<Option<RecoveredOperations>>,
 }
 
 impl Agents {
-    /// Opens this boot's operation journal. Each result is passed to `deliver`.
+    /// Opens this boot's operation journal. Each result is passed to `on_result`.
     pub fn open(
-        settings: Options,
-        deliver: impl Fn(RunId, AgentOutcome) + Send + Sync + 'static,
+        settings: AgentOptions,
+        on_result: impl Fn(RunId, AgentOutcome) + Send + Sync + 'static,
     ) -> Result<Self> {
         let defaults = Config::default();
         let own =
@@ -64,14 +67,15 @@ impl Agents {
         // upgraded.
         let keeper = own.parent().and_then(Keeper::in_directory).unwrap_or_else(|| Keeper {
             program: "/proc/self/exe".into(),
-            args: vec![KEEPER.to_owned()],
+            args: vec![KEEPER_ARG.to_owned()],
         });
         let socket = settings.run_dir.join("rota.sock");
         let mut agent_env = settings.agent_env.clone();
         agent_env.insert("ROTA_SOCKET".to_owned(), socket.to_string_lossy().into_owned());
         let config = Config {
             ocf_root: settings.ocf_root.clone().unwrap_or(defaults.ocf_root.clone()),
-            tools: configured_tools(&settings).or_else(|| tools::install(&own, &settings.run_dir)),
+            tools: configured_tools(&settings)
+                .or_else(|| tools::install_tools(&own, &settings.run_dir)),
             extra_env: agent_env,
             keeper: Some(keeper),
             journal: Some(settings.run_dir.join("journal")),
@@ -80,9 +84,9 @@ impl Agents {
         let (runner, recovered) = Runner::open(config)?;
         Ok(Self {
             runner,
-            name: settings.name,
-            uuid: settings.uuid,
-            deliver: Arc::new(deliver),
+            node_name: settings.name,
+            node_uuid: settings.uuid,
+            on_result: Arc::new(on_result),
             recovered: Mutex::new(Some(recovered)),
         })
     }
@@ -103,15 +107,15 @@ impl Agents {
             .unwrap_or_else(PoisonError::into_inner)
             .take()
             .unwrap_or_default();
-        let (runner, deliver) = (self.runner.clone(), Arc::clone(&self.deliver));
+        let (runner, on_result) = (self.runner.clone(), Arc::clone(&self.on_result));
         tokio::spawn(async move {
             let results = recovered.finished.into_iter();
-            let lookup =
-                results.map(|result| (metadata::fetch(&runner, result.agent.as_ref()), result));
+            let lookup = results
+                .map(|result| (metadata::start_lookup(&runner, result.agent.as_ref()), result));
             // Metadata is fetched concurrently; results keep their order.
             for (lookup, result) in lookup.collect::<Vec<_>>() {
-                let params = metadata::params(lookup).await;
-                deliver(RunId(result.op.0), translate(result.outcome, params));
+                let params = metadata::await_params(lookup).await;
+                on_result(RunId(result.op.0), to_agent_outcome(result.outcome, params));
             }
         });
         for in_flight in recovered.in_flight {
@@ -124,28 +128,31 @@ impl Agents {
         let runner = self.runner.clone();
         tokio::spawn(async move {
             loop {
-                runner.ended_units().await.into_iter().for_each(&report);
+                runner.wait_for_stopped_units().await.into_iter().for_each(&report);
             }
         });
     }
 
     /// Runs an agent.
     pub fn run(&self, run: RunId, op: ResourceOp) {
-        let request = match request((&self.name, &self.uuid), run, &op) {
+        let request = match runner_request((&self.node_name, &self.node_uuid), run, &op) {
             Ok(request) => request,
-            Err(why) => {
-                let outcome = Outcome::new(OcfCode::NotInstalled, Status::NotInstalled, why);
-                return (self.deliver)(run, translate(outcome, None));
+            Err(reason) => {
+                let outcome = Outcome::new(OcfCode::NotInstalled, Status::NotInstalled, reason);
+                return (self.on_result)(run, to_agent_outcome(outcome, None));
             }
         };
-        let (runner, deliver) = (self.runner.clone(), Arc::clone(&self.deliver));
+        let (runner, on_result) = (self.runner.clone(), Arc::clone(&self.on_result));
         tokio::spawn(async move {
             let (resource, action) = (request.resource.clone(), request.action);
             let (outcome, params) = metadata::run_with_params(&runner, request).await;
-            let expected =
-                if op.is_probe { Expected::AnyState } else { Expected::Code(op.expected_rc) };
-            output::log(&resource, action, expected, &outcome);
-            deliver(run, translate(outcome, params));
+            let expected = if op.is_probe {
+                ExpectedResult::AnyState
+            } else {
+                ExpectedResult::Code(op.expected_rc)
+            };
+            output::log_outcome(&resource, action, expected, &outcome);
+            on_result(run, to_agent_outcome(outcome, params));
         });
     }
 
@@ -156,24 +163,24 @@ impl Agents {
 
     /// Removes a committed result from the journal.
     pub fn forget(&self, run: RunId) {
-        self.runner.reported(OpId(run.0));
+        self.runner.mark_reported(OpId(run.0));
     }
 
-    fn adopt(&self, in_flight: InFlight) {
-        let (runner, deliver) = (self.runner.clone(), Arc::clone(&self.deliver));
+    fn adopt(&self, in_flight: InFlightOperation) {
+        let (runner, on_result) = (self.runner.clone(), Arc::clone(&self.on_result));
         tokio::spawn(async move {
             let run = RunId(in_flight.op.0);
-            let lookup = metadata::fetch(&runner, in_flight.agent());
+            let lookup = metadata::start_lookup(&runner, in_flight.agent());
             let (resource, action) = (in_flight.resource.clone(), in_flight.action);
             let outcome = runner.adopt(in_flight).await;
-            output::log(&resource, action, Expected::Code(0), &outcome);
-            deliver(run, translate(outcome, metadata::params(lookup).await));
+            output::log_outcome(&resource, action, ExpectedResult::Code(0), &outcome);
+            on_result(run, to_agent_outcome(outcome, metadata::await_params(lookup).await));
         });
     }
 }
 
 /// `tools_dir`, if it exists. It may point into a deleted build directory.
-fn configured_tools(settings: &Options) -> Option<PathBuf> {
+fn configured_tools(settings: &AgentOptions) -> Option<PathBuf> {
     let dir = settings.tools_dir.clone()?;
     if !dir.is_dir() {
         tracing::warn!(dir = %dir.display(), "tools_dir is not a directory; using the default tools");
@@ -183,7 +190,7 @@ fn configured_tools(settings: &Options) -> Option<PathBuf> {
 }
 
 /// Translates an operation for the runner.
-pub fn request(
+pub fn runner_request(
     (name, uuid): (&NodeName, &Text),
     run: RunId,
     op: &ResourceOp,
@@ -226,7 +233,7 @@ fn agent_meta(op: &ResourceOp) -> BTreeMap<Text, Text> {
     op.meta.iter().filter_map(own).chain(endpoints).collect()
 }
 
-fn translate(outcome: Outcome, params: Option<AgentParams>) -> AgentOutcome {
+fn to_agent_outcome(outcome: Outcome, params: Option<AgentParams>) -> AgentOutcome {
     let status = match &outcome.status {
         Status::Done => ExecStatus::Done,
         Status::TimedOut => ExecStatus::TimedOut,

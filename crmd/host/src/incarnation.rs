@@ -12,10 +12,12 @@ use std::{fs, io};
 use anyhow::{Context, Result, bail};
 use rota_ids::{BootId, Incarnation, StartId};
 // The marker has the same name in the run and state directories.
-use rota_settings::marks::{BOOT as MARKER, KERNEL_BOOT, OF_BOOT};
+use rota_settings::markers::{BOOT_MARKER as MARKER, HOST_BOOT_MARKER, KERNEL_BOOT_ID_PATH};
 
 use crate::files::{replace, replace_durably};
-use crate::machine::machine;
+use crate::machine_id::machine_id;
+
+pub use crate::compat::incarnation_aliases::*;
 
 /// The marker's name in the configuration directory.
 const CONFIG_MARKER: &str = "last-boot";
@@ -23,28 +25,28 @@ const CONFIG_MARKER: &str = "last-boot";
 /// Identifies a boot of the host or container.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct HostBoot {
-    kernel: String,
+    kernel_boot_id: String,
     /// In clock ticks since the kernel's boot.
-    init_start: u64,
+    init_start_ticks: u64,
 }
 
 /// The stored record of the latest incarnation.
 #[derive(Clone, Debug, PartialEq, Eq)]
-struct Record {
+struct IncarnationRecord {
     boot: BootId,
-    start: u32,
+    start_number: u32,
     host_boot: HostBoot,
 }
 
 /// Counts this start of the daemon. Fails if it cannot tell whether the host has rebooted: a wrong
 /// guess would let other nodes start resources that still run here.
-pub fn begin(run_dir: &Path, state_dir: &Path, config_dir: &Path) -> Result<Start> {
-    begin_in(run_dir, state_dir, &config_dir.join(CONFIG_MARKER), host_boot()?)
+pub fn register_start(run_dir: &Path, state_dir: &Path, config_dir: &Path) -> Result<DaemonStart> {
+    register_start_in(run_dir, state_dir, &config_dir.join(CONFIG_MARKER), read_host_boot()?)
 }
 
 /// This start of the daemon.
 #[derive(Debug)]
-pub struct Start {
+pub struct DaemonStart {
     /// Its incarnation.
     pub incarnation: Incarnation,
     /// The disk writes that are still to be done.
@@ -54,11 +56,11 @@ pub struct Start {
 #[derive(Debug)]
 struct PendingWrite {
     line: String,
-    state: PathBuf,
+    state_marker: PathBuf,
     config_marker: PathBuf,
 }
 
-impl Start {
+impl DaemonStart {
     /// Call this after heartbeats have started, so that a slow disk cannot get the node fenced. A
     /// failure is not fatal, because the run directory holds the same data.
     pub fn persist_or_log(&mut self) {
@@ -71,7 +73,7 @@ impl Start {
 
     fn persist(&mut self) -> Result<()> {
         match self.pending.take() {
-            Some(PendingWrite { line, state, config_marker }) => {
+            Some(PendingWrite { line, state_marker, config_marker }) => {
                 // Not synced: it is only read within this boot.
                 if let Err(error) = replace(&config_marker, line.as_bytes()) {
                     tracing::warn!(
@@ -79,8 +81,8 @@ impl Start {
                          configuration directory: {error:#}"
                     );
                 }
-                replace_durably(&state, line.as_bytes())
-                    .or_else(|error| overwrite(&state, &line).map_err(|_| error))
+                replace_durably(&state_marker, line.as_bytes())
+                    .or_else(|error| overwrite(&state_marker, &line).map_err(|_| error))
             }
             None => Ok(()),
         }
@@ -95,16 +97,16 @@ fn overwrite(path: &Path, line: &str) -> io::Result<()> {
     io::Write::write_all(&mut file, format!("{line:width$}").as_bytes())
 }
 
-fn begin_in(
+fn register_start_in(
     run_dir: &Path,
     state_dir: &Path,
     config_marker: &Path,
     host_boot: HostBoot,
-) -> Result<Start> {
+) -> Result<DaemonStart> {
     let (marker, counter) = (run_dir.join(MARKER), run_dir.join("starts"));
-    let of_boot = run_dir.join(OF_BOOT);
-    let this_boot = format!("{} {}\n", host_boot.kernel, host_boot.init_start);
-    let is_same_boot = read(&of_boot)?.is_none_or(|known| known == this_boot);
+    let host_boot_file = run_dir.join(HOST_BOOT_MARKER);
+    let this_boot = format!("{} {}\n", host_boot.kernel_boot_id, host_boot.init_start_ticks);
+    let is_same_boot = read_optional(&host_boot_file)?.is_none_or(|known| known == this_boot);
     if !is_same_boot {
         clear_run_dir(run_dir)?;
     }
@@ -122,28 +124,32 @@ fn begin_in(
             );
             record.boot
         }
-        (None, None) => new_boot()?,
+        (None, None) => generate_boot_id()?,
     };
-    let earlier = record.filter(|record| record.boot == boot).map_or(0, |record| record.start);
+    let earlier =
+        record.filter(|record| record.boot == boot).map_or(0, |record| record.start_number);
     let is_first = earlier == 0;
-    let start = start_count(&counter)?.unwrap_or(0).max(earlier).saturating_add(1);
+    let start = read_start_count(&counter)?.unwrap_or(0).max(earlier).saturating_add(1);
     let incarnation = Incarnation { boot, start: StartId(start) };
     fs::create_dir_all(state_dir)
         .with_context(|| format!("could not create {}", state_dir.display()))?;
-    let line = format!("{:016x} {start} {} {}\n", boot.0, host_boot.kernel, host_boot.init_start);
+    let line = format!(
+        "{:016x} {start} {} {}\n",
+        boot.0, host_boot.kernel_boot_id, host_boot.init_start_ticks
+    );
     let pending = PendingWrite {
         line,
-        state: state_dir.join(MARKER),
+        state_marker: state_dir.join(MARKER),
         config_marker: config_marker.to_owned(),
     };
-    let mut started = Start { incarnation, pending: Some(pending) };
+    let mut started = DaemonStart { incarnation, pending: Some(pending) };
     if is_first {
         started.persist()?;
     }
     // The state directory holds the same data, so a full /run need not prevent a restart.
     let marked = replace(&marker, format!("{:016x}", boot.0).as_bytes())
         .and_then(|()| replace(&counter, start.to_string().as_bytes()));
-    match marked.and_then(|()| replace(&of_boot, this_boot.as_bytes())) {
+    match marked.and_then(|()| replace(&host_boot_file, this_boot.as_bytes())) {
         // The next start would otherwise count as another boot.
         Err(error) if !is_same_boot => return Err(error),
         Err(error) => {
@@ -160,8 +166,9 @@ fn begin_in(
 fn clear_run_dir(run_dir: &Path) -> Result<()> {
     let remove = |name: &str| {
         let path = run_dir.join(name);
-        let gone = if path.is_dir() { fs::remove_dir_all(&path) } else { fs::remove_file(&path) };
-        match gone {
+        let removed =
+            if path.is_dir() { fs::remove_dir_all(&path) } else { fs::remove_file(&path) };
+        match removed {
             Err(error) if error.kind() != io::ErrorKind::NotFound => {
                 Err(error).context(format!("could not remove {}", path.display()))
             }
@@ -171,21 +178,21 @@ fn clear_run_dir(run_dir: &Path) -> Result<()> {
     ["memory", "journal", "starts", MARKER].into_iter().try_for_each(remove)
 }
 
-fn host_boot() -> Result<HostBoot> {
-    let kernel =
-        fs::read_to_string(KERNEL_BOOT).with_context(|| format!("could not read {KERNEL_BOOT}"))?;
+fn read_host_boot() -> Result<HostBoot> {
+    let kernel = fs::read_to_string(KERNEL_BOOT_ID_PATH)
+        .with_context(|| format!("could not read {KERNEL_BOOT_ID_PATH}"))?;
     let stat = fs::read_to_string("/proc/1/stat").context("could not read /proc/1/stat")?;
-    let init_start = start_time(&stat).context("could not parse /proc/1/stat")?;
-    Ok(HostBoot { kernel: kernel.trim().to_owned(), init_start })
+    let init_start_ticks = parse_start_time(&stat).context("could not parse /proc/1/stat")?;
+    Ok(HostBoot { kernel_boot_id: kernel.trim().to_owned(), init_start_ticks })
 }
 
 /// The 22nd field (proc(5)); the second, a name in brackets, may hold anything.
-fn start_time(stat: &str) -> Option<u64> {
+fn parse_start_time(stat: &str) -> Option<u64> {
     let (_, rest) = stat.rsplit_once(')')?;
     rest.split_whitespace().nth(19)?.parse().ok()
 }
 
-fn read(path: &Path) -> Result<Option<String>> {
+fn read_optional(path: &Path) -> Result<Option<String>> {
     match fs::read_to_string(path) {
         Ok(text) => Ok(Some(text)),
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
@@ -193,7 +200,7 @@ fn read(path: &Path) -> Result<Option<String>> {
     }
 }
 
-fn damaged<T>(path: &Path) -> Result<T> {
+fn damaged_marker_error<T>(path: &Path) -> Result<T> {
     bail!(
         "{} is damaged, so rotad cannot tell whether this host has rebooted since the daemon last ran. Reboot the \
          host, or remove the file if you know that the host has rebooted",
@@ -202,42 +209,44 @@ fn damaged<T>(path: &Path) -> Result<T> {
 }
 
 fn read_boot_id(path: &Path) -> Result<Option<BootId>> {
-    let Some(text) = read(path)? else { return Ok(None) };
+    let Some(text) = read_optional(path)? else { return Ok(None) };
     match u64::from_str_radix(text.trim(), 16) {
         Ok(boot) => Ok(Some(BootId(boot))),
-        Err(_) => damaged(path),
+        Err(_) => damaged_marker_error(path),
     }
 }
 
-fn start_count(path: &Path) -> Result<Option<u32>> {
-    let Some(text) = read(path)? else { return Ok(None) };
-    text.trim().parse().map_or_else(|_| damaged(path), |start_count| Ok(Some(start_count)))
+fn read_start_count(path: &Path) -> Result<Option<u32>> {
+    let Some(text) = read_optional(path)? else { return Ok(None) };
+    text.trim()
+        .parse()
+        .map_or_else(|_| damaged_marker_error(path), |start_count| Ok(Some(start_count)))
 }
 
 /// The record in a marker, if it belongs to this boot.
-fn read_record(path: &Path, host_boot: &HostBoot) -> Result<Option<Record>> {
-    let record = read(path)?.map(|text| parse(path, &text)).transpose()?;
+fn read_record(path: &Path, host_boot: &HostBoot) -> Result<Option<IncarnationRecord>> {
+    let record = read_optional(path)?.map(|text| parse(path, &text)).transpose()?;
     Ok(record.filter(|record| record.host_boot == *host_boot))
 }
 
-fn parse(path: &Path, text: &str) -> Result<Record> {
+fn parse(path: &Path, text: &str) -> Result<IncarnationRecord> {
     let words: Vec<&str> = text.split_whitespace().collect();
     if let [boot, start, kernel, init_start] = words[..]
         && let Ok(boot) = u64::from_str_radix(boot, 16)
-        && let (Ok(start), Ok(init_start)) = (start.parse(), init_start.parse())
+        && let (Ok(start_number), Ok(init_start_ticks)) = (start.parse(), init_start.parse())
     {
-        let host_boot = HostBoot { kernel: kernel.to_owned(), init_start };
-        return Ok(Record { boot: BootId(boot), start, host_boot });
+        let host_boot = HostBoot { kernel_boot_id: kernel.to_owned(), init_start_ticks };
+        return Ok(IncarnationRecord { boot: BootId(boot), start_number, host_boot });
     }
-    damaged(path)
+    damaged_marker_error(path)
 }
 
-fn new_boot() -> Result<BootId> {
+fn generate_boot_id() -> Result<BootId> {
     let mut bytes = [0; 8];
     getrandom::fill(&mut bytes).context(
         "could not generate the random id by which other nodes recognise a reboot of this host",
     )?;
-    Ok(BootId::of(machine(Path::new("/sys")), u64::from_be_bytes(bytes)))
+    Ok(BootId::new(machine_id(Path::new("/sys")), u64::from_be_bytes(bytes)))
 }
 
 #[cfg(test)]

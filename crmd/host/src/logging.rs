@@ -15,7 +15,7 @@ pub fn init(level: Option<LogLevel>) {
     let is_journal = systemd::stdout_is_journal();
     let writer = match is_journal {
         true => BoxMakeWriter::new(journal::Journal),
-        false => BoxMakeWriter::new(|| output::Output),
+        false => BoxMakeWriter::new(|| output::LogWriter),
     };
     // Reporting a failed write would panic if the disk is full.
     let log = tracing_subscriber::fmt().log_internal_errors(false).with_writer(writer);
@@ -30,11 +30,11 @@ pub fn init(level: Option<LogLevel>) {
 }
 
 /// The settings file takes precedence over `ROTA_LOG`, because a reload cannot change the environment.
-fn log_filter(set: Option<LogLevel>) -> EnvFilter {
+fn log_filter(configured: Option<LogLevel>) -> EnvFilter {
     let from = |level: LogLevel| {
         EnvFilter::new(format!("{},h2=error,tonic=warn,hyper=warn", level.as_str()))
     };
-    match set {
+    match configured {
         Some(level) => from(level),
         None => EnvFilter::try_from_env("ROTA_LOG").unwrap_or_else(|_| from(LogLevel::Info)),
     }

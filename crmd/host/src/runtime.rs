@@ -4,13 +4,13 @@ use std::path::Path;
 use std::{fs, io};
 
 use anyhow::{Context, Result};
-use rota_settings::marks::LEFT;
+use rota_settings::markers::SHUTDOWN_MARKER;
 
 use crate::files;
 
 /// Records a graceful shutdown.
 pub fn record_shutdown(run_dir: &Path) {
-    if let Err(error) = files::replace(&run_dir.join(LEFT), b"") {
+    if let Err(error) = files::replace(&run_dir.join(SHUTDOWN_MARKER), b"") {
         tracing::warn!(
             "could not write the file that marks this shutdown of rotad as graceful: {error:#}"
         );
@@ -20,7 +20,7 @@ pub fn record_shutdown(run_dir: &Path) {
 /// Records that resources may run here again.
 pub fn clear_shutdown(run_dir: &Path) {
     // Usually the file does not exist.
-    let _ = fs::remove_file(run_dir.join(LEFT));
+    let _ = fs::remove_file(run_dir.join(SHUTDOWN_MARKER));
 }
 
 /// The executor state that an earlier daemon saved during this boot.

@@ -5,6 +5,8 @@ use std::time::Duration;
 use rota_ids::Moment;
 use sd_notify::NotifyState;
 
+pub use crate::compat::systemd_aliases::*;
+
 /// Compares standard output with `JOURNAL_STREAM`, which may also be inherited from a desktop
 /// session.
 pub fn stdout_is_journal() -> bool {
@@ -14,7 +16,7 @@ pub fn stdout_is_journal() -> bool {
 }
 
 /// Whether systemd runs this daemon, and starts it again when it fails.
-pub fn is_unit() -> bool {
+pub fn runs_under_systemd() -> bool {
     std::env::var_os("NOTIFY_SOCKET").is_some()
 }
 
@@ -22,18 +24,19 @@ pub fn is_unit() -> bool {
 const RELOAD_TIMEOUT: Duration = Duration::from_secs(40);
 
 /// Extends the watchdog timeout for a reload.
-pub fn extend_watchdog(slack: Duration) {
-    set_watchdog(RELOAD_TIMEOUT, slack);
+pub fn extend_watchdog(extra_time: Duration) {
+    set_watchdog(RELOAD_TIMEOUT, extra_time);
 }
 
-/// Sets the watchdog timeout to the unit's plus `slack`, so that a stall that the peers tolerate causes no restart.
-pub fn retime_watchdog(slack: Duration) {
-    set_watchdog(Duration::ZERO, slack);
+/// Sets the watchdog timeout to the unit's plus `extra_time`, so that a stall that the peers tolerate causes no restart.
+pub fn reset_watchdog_timeout(extra_time: Duration) {
+    set_watchdog(Duration::ZERO, extra_time);
 }
 
-fn set_watchdog(minimum: Duration, slack: Duration) {
+fn set_watchdog(minimum: Duration, extra_time: Duration) {
     if let Some(limit) = sd_notify::watchdog_enabled() {
-        let limit = u32::try_from((limit.max(minimum) + slack).as_micros()).unwrap_or(u32::MAX);
+        let limit =
+            u32::try_from((limit.max(minimum) + extra_time).as_micros()).unwrap_or(u32::MAX);
         notify(&[NotifyState::WatchdogUsec(limit)]);
     }
 }
@@ -41,31 +44,31 @@ fn set_watchdog(minimum: Duration, slack: Duration) {
 /// The unit's watchdog (`WatchdogSec=`), which restarts the daemon if the event loop stalls.
 pub struct Watchdog {
     interval: Option<Duration>,
-    next: Moment,
+    next_ping_at: Moment,
 }
 
 impl Watchdog {
     /// Reports that the daemon is ready.
-    pub fn begin(now: Moment, slack: Duration) -> Self {
+    pub fn start(now: Moment, extra_time: Duration) -> Self {
         notify(&[NotifyState::Ready]);
         // A reload has extended the timeout.
-        retime_watchdog(slack);
-        Self { interval: sd_notify::watchdog_enabled().map(|limit| limit / 3), next: now }
+        reset_watchdog_timeout(extra_time);
+        Self { interval: sd_notify::watchdog_enabled().map(|limit| limit / 3), next_ping_at: now }
     }
 
     /// Pings the watchdog if that is due.
     pub fn ping(&mut self, now: Moment) {
         if let Some(interval) = self.interval
-            && now >= self.next
+            && now >= self.next_ping_at
         {
-            self.next = now + interval;
+            self.next_ping_at = now + interval;
             notify(&[NotifyState::Watchdog]);
         }
     }
 }
 
 /// Reports that a graceful shutdown has begun.
-pub fn stopping() {
+pub fn notify_stopping() {
     notify(&[NotifyState::Stopping, NotifyState::Status("moving resources away")]);
 }
 

@@ -68,40 +68,40 @@ impl<D: Clone + PartialEq, P> Instances<D, P> {
             row.presumed > Role::Stopped
                 && row.definitions.len() <= 1
                 && row.migration.is_none()
-                && row.pending.iter().all(|intent| intent.op.target().is_none())
+                && row.pending.iter().all(|intent| intent.op.target_role().is_none())
         };
         match op {
             Op::Probe { .. } | Op::Stop | Op::Demote | Op::Notify => Ok(()),
-            Op::Monitor { expects } => self.require(key, limits, |row| {
-                row.possible().contains(expects) && !row.is_receiving()
+            Op::Monitor { expects } => self.require_state(key, limits, |row| {
+                row.possible_roles().contains(expects) && !row.is_receiving()
             }),
-            Op::Reload => self.require(key, limits, running),
+            Op::Reload => self.require_state(key, limits, running),
             Op::Start => {
-                self.require(key, limits, stopped)?;
-                self.has_room(key, key.node, Role::Started, limits)
+                self.require_state(key, limits, stopped)?;
+                self.check_capacity(key, key.node, Role::Started, limits)
             }
             Op::Promote => {
-                self.require(key, limits, running)?;
-                self.has_room(key, key.node, Role::Promoted, limits)
+                self.require_state(key, limits, running)?;
+                self.check_capacity(key, key.node, Role::Promoted, limits)
             }
             Op::MigrateTo(target) => {
-                self.require(key, limits, |row| {
-                    running(row) && !row.possible().contains(Role::Promoted)
+                self.require_state(key, limits, |row| {
+                    running(row) && !row.possible_roles().contains(Role::Promoted)
                 })?;
-                self.require(&key.on(target), limits, stopped)?;
-                self.has_room(key, target, Role::Started, limits)
+                self.require_state(&key.with_node(target), limits, stopped)?;
+                self.check_capacity(key, target, Role::Started, limits)
             }
             Op::MigrateFrom(source) => {
-                self.require(key, limits, |row| {
+                self.require_state(key, limits, |row| {
                     row.migration == Some(Migration::Received(source))
                         && row.pending.iter().all(|it| it.is_stale || it.op == Op::Notify)
                 })?;
-                self.has_room(key, source, Role::Started, limits)
+                self.check_capacity(key, source, Role::Started, limits)
             }
         }
     }
 
-    fn require(
+    fn require_state(
         &self,
         key: &Key,
         limits: &Limits,
@@ -124,7 +124,7 @@ impl<D: Clone + PartialEq, P> Instances<D, P> {
     }
 
     /// Whether one more instance may take a role. It counts once with its migration `peer`.
-    fn has_room(
+    fn check_capacity(
         &self,
         key: &Key,
         peer: NodeId,
@@ -141,13 +141,13 @@ impl<D: Clone + PartialEq, P> Instances<D, P> {
             !limits.disregarded.contains(&other.node) && (!by_name || other.name == key.name)
         });
         let active = counted.clone().filter(|(_, row)| row.may_be_active());
-        let required = limits.probed_on.iter().map(|node| key.on(*node));
+        let required = limits.probed_on.iter().map(|node| key.with_node(*node));
         let mut relevant = required.chain(active.map(|(other, _)| other.clone()));
         if let Some(unprobed) = relevant.find(|other| self.awaits_probe(other, limits)) {
             return Err(Refusal::NotProbed(unprobed.node));
         }
-        let others = counted.filter(|(other, _)| *other != key && **other != key.on(peer));
-        let mut holders = others.filter(|(_, row)| row.possible().highest() >= role);
+        let others = counted.filter(|(other, _)| *other != key && **other != key.with_node(peer));
+        let mut holders = others.filter(|(_, row)| row.possible_roles().highest() >= role);
         let last_free = limit.checked_sub(1).ok_or(Refusal::NotConfigured(role))?;
         holders.nth(last_free as usize).map_or(Ok(()), |(at, _)| Err(Refusal::Held(role, at.node)))
     }

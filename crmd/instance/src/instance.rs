@@ -90,14 +90,14 @@ pub enum Event<D, P> {
 
 /// What an outcome says about the role.
 #[derive(Clone, Copy)]
-enum Evidence {
+enum RoleEvidence {
     /// It is in this role.
-    Is(Role),
+    Exactly(Role),
     /// It is in this role or a lower one.
     AtMost(Role),
     /// It may also be in this role or a lower one.
-    Maybe(Role),
-    /// As `Maybe`, without a sign of promotion.
+    Possibly(Role),
+    /// As `Possibly`, without a sign of promotion.
     Unknown(Role),
     /// Nothing new.
     None,
@@ -121,8 +121,8 @@ impl<D, P> Default for Instance<D, P> {
 
 impl<D: Clone + PartialEq, P> Instance<D, P> {
     /// The roles that it may be in now.
-    pub fn possible(&self) -> RoleSet {
-        let targets = self.pending.iter().filter_map(|intent| intent.op.target());
+    pub fn possible_roles(&self) -> RoleSet {
+        let targets = self.pending.iter().filter_map(|intent| intent.op.target_role());
         targets.map(RoleSet::only).fold(self.settled, RoleSet::union)
     }
 
@@ -134,7 +134,7 @@ impl<D: Clone + PartialEq, P> Instance<D, P> {
 
     /// Whether it may be running.
     pub fn may_be_active(&self) -> bool {
-        self.possible().highest() > Stopped
+        self.possible_roles().highest() > Stopped
     }
 
     /// Whether a migration can deliver it at any moment.
@@ -159,11 +159,11 @@ impl<D: Clone + PartialEq, P> Instance<D, P> {
             Event::Dispatched(intent) => self.enqueue(intent),
             Event::Reported(id, outcome) => match self.take_pending(id) {
                 Some(intent) => self.complete(intent, outcome),
-                None => self.monitored(id, outcome),
+                None => self.apply_monitor_result(id, outcome),
             },
             Event::Abandoned(id) => {
                 let Some(intent) = self.take_pending(id) else { return };
-                if intent.op.target().is_some() {
+                if intent.op.target_role().is_some() {
                     self.complete(Intent { is_stale: true, ..intent }, OcfCode::Error.into());
                     self.invalidate(ProbeCause::Unknown);
                 }
@@ -175,13 +175,13 @@ impl<D: Clone + PartialEq, P> Instance<D, P> {
                     self.invalidate(ProbeCause::Unknown);
                 }
                 // Reports arrive in execution order, so it ran after the last valid probe.
-                self.learn(self.evidence(op, code, false), self.probe_due.is_none());
+                self.apply_evidence(self.role_evidence(op, code, false), self.probe_due.is_none());
                 self.monitors.clear();
             }
             Event::Invalidated(cause) => self.invalidate(cause),
             Event::Suspected(role, definitions) => {
-                self.retain(definitions);
-                self.learn(Evidence::Maybe(role), false);
+                self.add_definitions(definitions);
+                self.apply_evidence(RoleEvidence::Possibly(role), false);
             }
             Event::MonitorCancelled(id) => self.monitors.retain(|it| it.intent.id != id),
             Event::FailuresCleared => {
@@ -192,7 +192,7 @@ impl<D: Clone + PartialEq, P> Instance<D, P> {
                 }
             }
             Event::Receiving(source, definition) => {
-                self.outdate_intents();
+                self.mark_intents_stale();
                 self.step(Event::Suspected(Started, definition.into_iter().collect()));
                 self.migration = Some(Migration::Receiving(source));
             }
@@ -214,49 +214,49 @@ impl<D: Clone + PartialEq, P> Instance<D, P> {
     }
 
     /// What each outcome of each operation says about the role.
-    fn evidence(&self, op: Op, code: OcfCode, ignores_failure: bool) -> Evidence {
+    fn role_evidence(&self, op: Op, code: OcfCode, ignores_failure: bool) -> RoleEvidence {
         let ok = code.is_success();
         match (op, code.role()) {
-            (Op::Start | Op::MigrateFrom(_), _) if ok => Evidence::Is(Started),
-            (Op::Start | Op::MigrateFrom(_), _) => Evidence::Maybe(Started),
-            (Op::Promote, _) if ok => Evidence::Is(Promoted),
-            (Op::Promote, _) => Evidence::Maybe(Promoted),
-            (Op::Demote, _) if ok => Evidence::Is(Started),
-            (Op::Demote, Some(Stopped)) => Evidence::AtMost(Started),
-            (Op::Demote, _) => Evidence::Maybe(Started),
-            (Op::Stop, _) if ok || ignores_failure => Evidence::Is(Stopped),
-            (Op::Stop, _) => Evidence::Maybe(Started),
+            (Op::Start | Op::MigrateFrom(_), _) if ok => RoleEvidence::Exactly(Started),
+            (Op::Start | Op::MigrateFrom(_), _) => RoleEvidence::Possibly(Started),
+            (Op::Promote, _) if ok => RoleEvidence::Exactly(Promoted),
+            (Op::Promote, _) => RoleEvidence::Possibly(Promoted),
+            (Op::Demote, _) if ok => RoleEvidence::Exactly(Started),
+            (Op::Demote, Some(Stopped)) => RoleEvidence::AtMost(Started),
+            (Op::Demote, _) => RoleEvidence::Possibly(Started),
+            (Op::Stop, _) if ok || ignores_failure => RoleEvidence::Exactly(Stopped),
+            (Op::Stop, _) => RoleEvidence::Possibly(Started),
             // Only the stop that follows proves the source clean.
-            (Op::MigrateTo(_), _) => Evidence::Maybe(Stopped),
-            (Op::Reload, _) if !ok => Evidence::Maybe(Stopped),
-            (Op::Reload | Op::Notify, _) => Evidence::None,
-            (Op::Probe { .. }, Some(role)) => Evidence::Is(role),
-            (Op::Monitor { expects }, Some(role)) if role == expects => Evidence::Is(role),
+            (Op::MigrateTo(_), _) => RoleEvidence::Possibly(Stopped),
+            (Op::Reload, _) if !ok => RoleEvidence::Possibly(Stopped),
+            (Op::Reload | Op::Notify, _) => RoleEvidence::None,
+            (Op::Probe { .. }, Some(role)) => RoleEvidence::Exactly(role),
+            (Op::Monitor { expects }, Some(role)) if role == expects => RoleEvidence::Exactly(role),
             // A crashed instance is still stopped before it starts elsewhere.
-            (Op::Monitor { .. }, Some(role)) => Evidence::Maybe(role),
-            (_, None) if code == OcfCode::FailedPromoted => Evidence::Maybe(Promoted),
+            (Op::Monitor { .. }, Some(role)) => RoleEvidence::Possibly(role),
+            (_, None) if code == OcfCode::FailedPromoted => RoleEvidence::Possibly(Promoted),
             (Op::Probe { .. }, None) if code.is_unavailable() && !self.was_running => {
-                Evidence::Is(Stopped)
+                RoleEvidence::Exactly(Stopped)
             }
-            (Op::Probe { at_most }, None) => Evidence::Unknown(at_most),
-            (Op::Monitor { .. }, None) if ignores_failure => Evidence::None,
-            (Op::Monitor { .. }, None) => Evidence::Maybe(Started),
+            (Op::Probe { at_most }, None) => RoleEvidence::Unknown(at_most),
+            (Op::Monitor { .. }, None) if ignores_failure => RoleEvidence::None,
+            (Op::Monitor { .. }, None) => RoleEvidence::Possibly(Started),
         }
     }
 
     /// The only place where the set of roles shrinks, and only for `conclusive` evidence.
-    fn learn(&mut self, evidence: Evidence, conclusive: bool) {
+    fn apply_evidence(&mut self, evidence: RoleEvidence, conclusive: bool) {
         let widened = |role| self.settled.union(RoleSet::up_to(role));
         (self.settled, self.presumed) = match evidence {
-            Evidence::Is(role) if conclusive => (RoleSet::only(role), role),
-            Evidence::AtMost(role) if conclusive => (RoleSet::up_to(role), role),
-            Evidence::Is(role) | Evidence::AtMost(role) | Evidence::Maybe(role) => {
-                (widened(role), self.presumed.max(role))
-            }
-            Evidence::Unknown(role) => (widened(role), self.presumed.max(Started)),
-            Evidence::None => (self.settled, self.presumed),
+            RoleEvidence::Exactly(role) if conclusive => (RoleSet::only(role), role),
+            RoleEvidence::AtMost(role) if conclusive => (RoleSet::up_to(role), role),
+            RoleEvidence::Exactly(role)
+            | RoleEvidence::AtMost(role)
+            | RoleEvidence::Possibly(role) => (widened(role), self.presumed.max(role)),
+            RoleEvidence::Unknown(role) => (widened(role), self.presumed.max(Started)),
+            RoleEvidence::None => (self.settled, self.presumed),
         };
-        self.was_running |= matches!(evidence, Evidence::Is(Started | Promoted));
+        self.was_running |= matches!(evidence, RoleEvidence::Exactly(Started | Promoted));
         if self.settled.highest() == Stopped {
             (self.was_running, self.migration) = (false, None);
             self.definitions.clear();
@@ -277,7 +277,7 @@ impl<D: Clone + PartialEq, P> Instance<D, P> {
         let (code, is_fresh) = (outcome.code, !is_stale);
         match op {
             Op::Notify => return,
-            Op::Start => self.retain(definition),
+            Op::Start => self.add_definitions(definition),
             // Definitions that differ only in reloadable parameters address the same copy.
             Op::Reload if (code.is_success() || ignores_failure) && self.presumed > Stopped => {
                 self.definitions = definition.into_iter().collect();
@@ -285,7 +285,7 @@ impl<D: Clone + PartialEq, P> Instance<D, P> {
             Op::Probe { .. } if is_fresh => {
                 (self.probe_due, self.definitions) = (None, outcome.definitions);
             }
-            _ => self.retain(outcome.definitions),
+            _ => self.add_definitions(outcome.definitions),
         }
         if is_fresh {
             self.migration = match op {
@@ -295,7 +295,7 @@ impl<D: Clone + PartialEq, P> Instance<D, P> {
         }
         // A demotion addresses one definition; stops and probes address all.
         let is_partial = op == Op::Demote && self.definitions.len() > 1;
-        self.learn(self.evidence(op, code, ignores_failure), is_fresh && !is_partial);
+        self.apply_evidence(self.role_evidence(op, code, ignores_failure), is_fresh && !is_partial);
         if is_partial {
             self.presumed = self.presumed.min(Started);
         }
@@ -305,7 +305,7 @@ impl<D: Clone + PartialEq, P> Instance<D, P> {
         );
     }
 
-    fn monitored(&mut self, id: IntentId, outcome: Outcome<D>) {
+    fn apply_monitor_result(&mut self, id: IntentId, outcome: Outcome<D>) {
         let Some(monitor) = self.monitors.iter_mut().find(|it| it.intent.id == id) else { return };
         monitor.last = Some(outcome.code);
         let Intent { op, ignores_failure, .. } = monitor.intent;
@@ -315,20 +315,20 @@ impl<D: Clone + PartialEq, P> Instance<D, P> {
         // An invalidation cancels monitors, so this one is as good as a probe.
         self.probe_due.take_if(|_| outcome.code.role().is_some());
         self.was_running &= outcome.code != OcfCode::NotRunning;
-        self.learn(self.evidence(op, outcome.code, ignores_failure), true);
+        self.apply_evidence(self.role_evidence(op, outcome.code, ignores_failure), true);
     }
 
     fn invalidate(&mut self, cause: ProbeCause) {
-        self.outdate_intents();
+        self.mark_intents_stale();
         self.probe_due = self.probe_due.max(Some(cause));
     }
 
-    fn outdate_intents(&mut self) {
+    fn mark_intents_stale(&mut self) {
         self.pending.iter_mut().for_each(|intent| intent.is_stale = true);
         self.monitors.clear();
     }
 
-    fn retain(&mut self, definitions: impl IntoIterator<Item = D>) {
+    fn add_definitions(&mut self, definitions: impl IntoIterator<Item = D>) {
         for definition in definitions {
             if !self.definitions.contains(&definition) {
                 self.definitions.push(definition);

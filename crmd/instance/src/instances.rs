@@ -20,7 +20,7 @@ pub struct Key {
 impl Key {
     /// The instance of the same name on another node.
     #[must_use]
-    pub fn on(&self, node: NodeId) -> Self {
+    pub fn with_node(&self, node: NodeId) -> Self {
         Self { node, name: self.name.clone() }
     }
 }
@@ -43,14 +43,14 @@ impl<D: Clone + PartialEq, P> Instances<D, P> {
     /// Applies an event to an instance. Returns the target of its migration if that changed too.
     pub fn step(&mut self, key: &Key, event: Event<D, P>) -> Option<Key> {
         let succeeded = matches!(&event, Event::Reported(_, outcome) if outcome.code.is_success());
-        let before = self.outbound(key);
+        let before = self.outbound_migration(key);
         self.rows.entry(key.clone()).or_default().step(event);
-        match (before, self.outbound(key)) {
+        match (before, self.outbound_migration(key)) {
             (None, Some((target, definition))) => {
                 self.step(&target, Event::Receiving(key.node, definition));
                 Some(target)
             }
-            (Some((target, _)), None) => self.release_target(key, target, succeeded),
+            (Some((target, _)), None) => self.release_migration_target(key, target, succeeded),
             _ => None,
         }
     }
@@ -58,26 +58,27 @@ impl<D: Clone + PartialEq, P> Instances<D, P> {
     /// Removes an instance whose host is known to have been powered off, or that an administrator
     /// has released. Returns the other end of its migration if that changed too.
     pub fn remove(&mut self, key: &Key) -> Option<Key> {
-        let (source, outbound) = (self.withdraw_delivery(key), self.outbound(key));
+        let (source, outbound) = (self.cancel_inbound_migration(key), self.outbound_migration(key));
         self.rows.remove(key);
-        source.or_else(|| self.release_target(key, outbound?.0, false))
+        source.or_else(|| self.release_migration_target(key, outbound?.0, false))
     }
 
     /// Keeps a pending migration to this instance from beginning, because its node is lost or off.
     /// The host may boot and accept the instance without ever joining. Returns the source.
-    pub fn withdraw_delivery(&mut self, target: &Key) -> Option<Key> {
+    pub fn cancel_inbound_migration(&mut self, target: &Key) -> Option<Key> {
         let Some(Migration::Receiving(node)) = self.rows.get(target)?.migration else {
             return None;
         };
-        let source = target.on(node);
+        let source = target.with_node(node);
         self.rows.get_mut(&source)?.step(Event::Invalidated(ProbeCause::Unknown));
         Some(source)
     }
 
     /// A host has joined after a reboot. A migration that is still pending can reach its new boot.
     /// Returns the instances that changed.
-    pub fn rebooted(&mut self, node: NodeId) -> Vec<Key> {
-        let all = self.rows.keys().filter_map(|key| Some((key.node, self.outbound(key)?)));
+    pub fn on_node_rebooted(&mut self, node: NodeId) -> Vec<Key> {
+        let all =
+            self.rows.keys().filter_map(|key| Some((key.node, self.outbound_migration(key)?)));
         let inbound: Vec<_> = all.filter(|(_, (target, _))| target.node == node).collect();
         let receive = |(source, (target, definition))| {
             self.step(&target, Event::Receiving(source, definition));
@@ -86,14 +87,19 @@ impl<D: Clone + PartialEq, P> Instances<D, P> {
         inbound.into_iter().map(receive).collect()
     }
 
-    fn outbound(&self, source: &Key) -> Option<(Key, Option<D>)> {
+    fn outbound_migration(&self, source: &Key) -> Option<(Key, Option<D>)> {
         self.rows.get(source)?.pending.iter().find_map(|intent| match intent.op {
-            Op::MigrateTo(target) => Some((source.on(target), intent.definition.clone())),
+            Op::MigrateTo(target) => Some((source.with_node(target), intent.definition.clone())),
             _ => None,
         })
     }
 
-    fn release_target(&mut self, source: &Key, target: Key, succeeded: bool) -> Option<Key> {
+    fn release_migration_target(
+        &mut self,
+        source: &Key,
+        target: Key,
+        succeeded: bool,
+    ) -> Option<Key> {
         let receiving = Some(Migration::Receiving(source.node));
         let row = self.rows.get_mut(&target).filter(|row| row.migration == receiving)?;
         row.step(Event::SourceFinished { succeeded });

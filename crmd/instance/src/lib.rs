@@ -1,6 +1,6 @@
 //! What each resource instance may be doing, and which actions are safe to begin (pure).
 //!
-//! **Invariant:** an instance is never in a higher role than [`Instance::possible`] allows, and runs
+//! **Invariant:** an instance is never in a higher role than [`Instance::possible_roles`] allows, and runs
 //! only under one of [`Instance::possible_definitions`]. Manual changes are exempt until the probe
 //! that a refresh requests, and [`Instances::admit`] refuses activations until then.
 //!
@@ -11,6 +11,7 @@
 //! feature level.
 
 mod admission;
+mod compat;
 mod instance;
 mod instances;
 mod operation;

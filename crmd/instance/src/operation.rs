@@ -38,7 +38,7 @@ pub enum Op {
 
 impl Op {
     /// The role that it leads to, if it changes the role.
-    pub const fn target(self) -> Option<Role> {
+    pub const fn target_role(self) -> Option<Role> {
         match self {
             Self::Stop | Self::MigrateTo(_) => Some(Role::Stopped),
             Self::Start | Self::Demote | Self::MigrateFrom(_) => Some(Role::Started),
@@ -48,12 +48,12 @@ impl Op {
     }
 
     /// Whether it can raise the role of an instance, here or on another node.
-    pub const fn activates(self) -> bool {
+    pub const fn is_activation(self) -> bool {
         matches!(self, Self::Start | Self::Promote | Self::MigrateTo(_) | Self::MigrateFrom(_))
     }
 
     /// Whether it only observes.
-    pub const fn observes(self) -> bool {
+    pub const fn is_probe_or_monitor(self) -> bool {
         matches!(self, Self::Probe { .. } | Self::Monitor { .. })
     }
 }
@@ -114,7 +114,7 @@ impl OcfCode {
     }
 
     /// What a monitor returns for a healthy instance in this role.
-    pub const fn of(role: Role) -> Self {
+    pub const fn for_role(role: Role) -> Self {
         match role {
             Role::Stopped => Self::NotRunning,
             Role::Started => Self::Success,

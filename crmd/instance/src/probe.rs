@@ -9,11 +9,15 @@ use crate::instance::{Instance, ProbeCause};
 use crate::operation::{OcfCode, Outcome};
 use crate::role::Role;
 
+pub use crate::compat::probe_aliases::*;
+
 /// A probe or monitor in progress.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Probe<D> {
-    configured: Option<D>,
-    retained: Vec<D>,
+    #[serde(rename = "configured")]
+    configured_definition: Option<D>,
+    #[serde(rename = "retained")]
+    retained_definitions: Vec<D>,
     is_refresh: bool,
     was_running: bool,
     results: Vec<(D, OcfCode)>,
@@ -21,7 +25,7 @@ pub struct Probe<D> {
 
 /// What the executor does next.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Next<D> {
+pub enum ProbeStep<D> {
     /// Call the agent with this definition.
     Call(D),
     /// Report this outcome.
@@ -34,11 +38,11 @@ pub enum Next<D> {
 }
 
 impl<D: Clone + PartialEq> Probe<D> {
-    /// A probe of an instance; `configured` is none for an orphan.
-    pub fn new<P>(instance: &Instance<D, P>, configured: Option<D>) -> Self {
+    /// A probe of an instance; `configured_definition` is none for an orphan.
+    pub fn new<P>(instance: &Instance<D, P>, configured_definition: Option<D>) -> Self {
         Self {
-            configured,
-            retained: instance.definitions.clone(),
+            configured_definition,
+            retained_definitions: instance.definitions.clone(),
             is_refresh: instance.probe_due == Some(ProbeCause::Refresh),
             was_running: instance.was_running,
             results: Vec::new(),
@@ -47,29 +51,30 @@ impl<D: Clone + PartialEq> Probe<D> {
 
     /// Records the result of the call that [`Self::next`] asks for.
     pub fn record(&mut self, code: OcfCode) {
-        if let Next::Call(definition) = self.next() {
+        if let ProbeStep::Call(definition) = self.next() {
             self.results.push((definition, code));
         }
     }
 
     /// The next call, or the outcome.
-    pub fn next(&self) -> Next<D> {
+    pub fn next(&self) -> ProbeStep<D> {
         let call_of = |wanted: &D| self.results.iter().position(|(tried, _)| tried == wanted);
         let code = |call: usize| self.results[call].1;
-        let runs = |call: &usize| code(*call).role() > Some(Role::Stopped);
-        let configured = self.configured.as_ref().and_then(call_of);
-        let untried = self.configured.clone().filter(|_| configured.is_none());
+        let is_running = |call: &usize| code(*call).role() > Some(Role::Stopped);
+        let configured = self.configured_definition.as_ref().and_then(call_of);
+        let untried = self.configured_definition.clone().filter(|_| configured.is_none());
         if self.is_refresh {
             if let Some(definition) = untried {
-                return Next::Call(definition);
+                return ProbeStep::Call(definition);
             }
             // The administrator has applied the change by hand.
-            if let Some(call) = configured.filter(runs) {
+            if let Some(call) = configured.filter(is_running) {
                 return self.report(call, &[call]);
             }
         }
-        if let Some(definition) = self.retained.iter().find(|it| call_of(it).is_none()) {
-            return Next::Call(definition.clone());
+        if let Some(definition) = self.retained_definitions.iter().find(|it| call_of(it).is_none())
+        {
+            return ProbeStep::Call(definition.clone());
         }
         // A definition that never ran and cannot be probed is a mistake that has been corrected.
         let is_corrected = self.is_refresh && configured.map(code) == Some(OcfCode::NotRunning);
@@ -77,12 +82,12 @@ impl<D: Clone + PartialEq> Probe<D> {
             Some(role) => role == Role::Stopped,
             None => !self.was_running && (code(*call).is_unavailable() || is_corrected),
         };
-        let retained = self.retained.iter().filter_map(call_of);
+        let retained = self.retained_definitions.iter().filter_map(call_of);
         let mut present: Vec<usize> = retained.filter(|call| !is_absent(call)).collect();
         if let Some(definition) = untried.filter(|_| present.is_empty()) {
-            return Next::Call(definition);
+            return ProbeStep::Call(definition);
         }
-        if !present.iter().any(runs) {
+        if !present.iter().any(is_running) {
             let other = configured.filter(|call| !is_absent(call) && !present.contains(call));
             present.extend(other);
         }
@@ -94,9 +99,9 @@ impl<D: Clone + PartialEq> Probe<D> {
         self.report(worst.or(configured).unwrap_or(0), &present)
     }
 
-    fn report(&self, call: usize, present: &[usize]) -> Next<D> {
+    fn report(&self, call: usize, present: &[usize]) -> ProbeStep<D> {
         let code = self.results.get(call).map_or(OcfCode::Error, |(_, code)| *code);
         let definitions = present.iter().map(|call| self.results[*call].0.clone()).collect();
-        Next::Report { outcome: Outcome { code, definitions }, call }
+        ProbeStep::Report { outcome: Outcome { code, definitions }, call }
     }
 }

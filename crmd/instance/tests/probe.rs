@@ -3,7 +3,7 @@
 use rota_instance::Instance;
 use rota_instance::OcfCode::{self, Error, NotInstalled, NotRunning, Success};
 use rota_instance::ProbeCause::{Refresh, Unknown};
-use rota_instance::probe::{Next, Probe};
+use rota_instance::probe::{Probe, ProbeStep};
 
 #[test]
 fn each_combination_of_results_has_one_outcome() {
@@ -30,8 +30,10 @@ fn each_combination_of_results_has_one_outcome() {
         let mut probe = Probe::new(&instance, Some("new"));
         let outcome = loop {
             match probe.next() {
-                Next::Call(definition) => probe.record(if definition == "old" { old } else { new }),
-                Next::Report { outcome, .. } => break outcome,
+                ProbeStep::Call(definition) => {
+                    probe.record(if definition == "old" { old } else { new })
+                }
+                ProbeStep::Report { outcome, .. } => break outcome,
             }
         };
         assert_eq!((outcome.code, &*outcome.definitions.join(" ")), (code, retained), "{case:?}");

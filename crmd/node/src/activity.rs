@@ -1,16 +1,16 @@
 //! What the cluster is doing: the DC's reports to the other members, and the clients that wait until it is idle.
 
-use rota_executor::order::OrderId;
+use rota_executor::action_request::ActionRequestId;
 use rota_ids::NodeId;
 use rota_replica::LogStore;
 
 use crate::context::Context;
 use crate::controller::{Controller, Input};
-use crate::event::{Effect, Now, RequestId, Told};
+use crate::event::{ClientReply, Effect, Now, RequestId};
 use crate::fencing::{self, Fencing};
 use crate::limits::CLIENTS_MAX;
-use crate::protocol::doings::{Doings, Heard, Teller};
 use crate::protocol::message::Message;
+use crate::protocol::pending_actions::{ActivityPublisher, PendingActions, ReceivedActivity};
 use crate::request_error::RequestError;
 use crate::retries::Retry;
 use crate::watchdogs::WatchdogExpiry;
@@ -25,31 +25,32 @@ pub(crate) struct Sources<'a> {
 /// The activity reports that this node sends as the DC, or receives from it.
 #[derive(Default)]
 pub(crate) struct ActivityReports {
-    sender: Teller,
-    received: Heard,
+    sender: ActivityPublisher,
+    received: ReceivedActivity,
 }
 
 impl ActivityReports {
-    pub fn receive(&mut self, report: Doings, now: Now) {
-        self.received = Heard::new(report, now.moment);
+    pub fn receive(&mut self, report: PendingActions, now: Now) {
+        self.received = ReceivedActivity::new(report, now.moment);
     }
 
-    pub fn action_ended(&mut self, id: OrderId) {
-        self.received.ended(id);
+    pub fn action_ended(&mut self, id: ActionRequestId) {
+        self.received.remove_completed(id);
     }
 
-    pub fn current(&self, sources: &Sources<'_>, cx: &Context<impl LogStore>) -> Doings {
+    pub fn current(&self, sources: &Sources<'_>, cx: &Context<impl LogStore>) -> PendingActions {
         sources.build_report(&self.received, cx)
     }
 
     /// Sends the DC's report to the other members, if one is due.
     pub fn publish(&mut self, sources: &Sources<'_>, cx: &mut Context<impl LogStore>) {
-        self.received.forget_what_is_old(cx.now.moment);
+        self.received.expire_if_stale(cx.now.moment);
         let Some(controller) = sources.controller else { return };
-        let is_idle =
-            controller.is_idle() && !controller.was_refused() && sources.fencing.is_idle();
+        let is_idle = controller.is_idle()
+            && !controller.was_transition_rejected()
+            && sources.fencing.is_idle();
         let build = || sources.build_report(&self.received, cx);
-        let Some(report) = self.sender.due(cx.now.moment, is_idle, build) else { return };
+        let Some(report) = self.sender.next_report(cx.now.moment, is_idle, build) else { return };
         for &to in cx.state.view.members.keys().filter(|node| **node != cx.config.me) {
             cx.effects
                 .push(Effect::Peer { to, message: Message::Doings(Box::new(report.clone())) });
@@ -58,7 +59,11 @@ impl ActivityReports {
 }
 
 impl Sources<'_> {
-    fn build_report(&self, received: &Heard, cx: &Context<impl LogStore>) -> Doings {
+    fn build_report(
+        &self,
+        received: &ReceivedActivity,
+        cx: &Context<impl LogStore>,
+    ) -> PendingActions {
         let mut report = match self.controller {
             Some(controller) => {
                 let jobs = self.fencing.jobs().map(|job| {
@@ -68,9 +73,9 @@ impl Sources<'_> {
                 });
                 let fencing =
                     jobs.chain(self.fencing.waiting_requests(controller, &cx.state)).collect();
-                Doings { fencing, ..controller.doings(&cx.state) }
+                PendingActions { fencing, ..controller.pending_actions(&cx.state) }
             }
-            None => received.doings().clone(),
+            None => received.pending_actions().clone(),
         };
         report.fencing.extend(self.fencing.race_progress(&cx.state));
         report
@@ -109,7 +114,7 @@ impl IdleWaiters {
     pub fn resend_queries(&self, cx: &mut Context<impl LogStore>) {
         if let Some(leader) =
             cx.replica.leader().filter(|it| *it != cx.config.me && !self.0.is_empty())
-            && cx.claim_retry(Retry::AskForIdle)
+            && cx.claim_retry(Retry::IdleQuery)
         {
             self.query_all(leader, cx);
         }
@@ -120,7 +125,7 @@ impl IdleWaiters {
         if node != cx.config.me {
             cx.send(node, Message::IdleNow { question: request.0 });
         } else if let Some(position) = self.0.iter().position(|it| *it == request) {
-            cx.reply(self.0.remove(position), Told::Idle);
+            cx.reply(self.0.remove(position), ClientReply::Idle);
         }
     }
 }

@@ -1,20 +1,20 @@
 //! What all components of a node share: the facts that they read, and the queues for their output.
 
 use rota_cib::zone::Zone;
-use rota_executor::order::Token;
+use rota_executor::action_request::FencingToken;
 use rota_ids::{Incarnation, NodeId, NodeName, Text};
 use rota_replica::{LogStore, Replica, Role};
 
 use crate::cib;
-use crate::consensus::proposals::{Proposals, Purpose};
-use crate::event::{Effect, Now, RequestId, Told};
-use crate::peers::Neighbours;
+use crate::consensus::proposals::{ProposalPurpose, Proposals};
+use crate::event::{ClientReply, Effect, Now, RequestId};
+use crate::log_event::LogEvent;
+use crate::peers::Peers;
 use crate::protocol::entry::Entry;
 use crate::protocol::message::Message;
 use crate::request_error::RequestError;
-use crate::retries::{Retries, Retry};
+use crate::retries::{Retry, RetryTimers};
 use crate::state::ClusterState;
-use crate::story::Story;
 
 /// A node's startup configuration.
 #[derive(Clone, Debug)]
@@ -40,10 +40,10 @@ pub(crate) struct Context<S: LogStore> {
     pub zone: Zone,
     /// Changed only by applying the Raft log.
     pub state: ClusterState,
-    pub peers: Neighbours,
+    pub peers: Peers,
     pub replica: Replica<S>,
     pub proposals: Proposals,
-    pub retries: Retries,
+    pub retries: RetryTimers,
     pub effects: Vec<Effect>,
     pub refusals: Vec<(RequestId, RequestError)>,
 }
@@ -54,10 +54,10 @@ impl<S: LogStore> Context<S> {
             now,
             zone: Zone::default(),
             state: ClusterState::default(),
-            peers: Neighbours::new(config.me, config.life),
+            peers: Peers::new(config.me, config.life),
             replica,
             proposals: Proposals::new(config.me, config.life),
-            retries: Retries::default(),
+            retries: RetryTimers::default(),
             effects: Vec::new(),
             refusals: Vec::new(),
             config,
@@ -86,13 +86,13 @@ impl<S: LogStore> Context<S> {
     }
 
     pub fn is_fencing_enabled(&self) -> bool {
-        rota_policy::fences(&self.state.cib, self.now.wall, &self.zone)
+        rota_policy::is_fencing_enabled(&self.state.cib, self.now.wall, &self.zone)
     }
 
     /// Whether a node is a member without a pending shutdown.
     pub fn is_staying_member(&self, node: NodeId) -> bool {
         self.state.view.members.contains_key(&node)
-            && !cib::is_asked_to_leave(&self.state.cib, node)
+            && !cib::has_shutdown_request(&self.state.cib, node)
     }
 
     /// Whether the other nodes keep their majority when this node leaves.
@@ -105,20 +105,20 @@ impl<S: LogStore> Context<S> {
     }
 
     /// The lowest fencing token of the current term and membership.
-    pub fn lowest_token(&self) -> Token {
-        Token { term: self.replica.term(), view: self.state.view.id, transition: 0 }
+    pub fn lowest_token(&self) -> FencingToken {
+        FencingToken { term: self.replica.term(), view: self.state.view.id, transition: 0 }
     }
 
     /// Whether a periodic task is due. If so, its timer restarts.
     pub fn claim_retry(&mut self, retry: Retry) -> bool {
-        self.retries.take_turn(retry, self.now.moment)
+        self.retries.restart_if_due(retry, self.now.moment)
     }
 
     pub fn propose(&mut self, entry: Entry) {
-        self.propose_for(Purpose::Plain, entry);
+        self.propose_for(ProposalPurpose::Plain, entry);
     }
 
-    pub fn propose_for(&mut self, purpose: Purpose, entry: Entry) {
+    pub fn propose_for(&mut self, purpose: ProposalPurpose, entry: Entry) {
         self.proposals.submit(self.now, entry, purpose);
     }
 
@@ -131,24 +131,24 @@ impl<S: LogStore> Context<S> {
     }
 
     /// Writes to the daemon log.
-    pub fn log(&mut self, event: Story) {
+    pub fn log(&mut self, event: LogEvent) {
         self.effects.push(Effect::Tale(event));
     }
 
     /// Logs a committed event, unless it precedes this incarnation's join: replayed events would look new.
-    pub fn log_committed(&mut self, event: Story) {
+    pub fn log_committed(&mut self, event: LogEvent) {
         if self.is_member() {
             self.log(event);
         }
     }
 
-    pub fn reply(&mut self, request: RequestId, reply: Told) {
+    pub fn reply(&mut self, request: RequestId, reply: ClientReply) {
         self.effects.push(Effect::Tell { request, told: reply });
     }
 
     /// Reports success for a request that needed no log entry.
     pub fn reply_done(&mut self, request: RequestId) {
-        self.reply(request, Told::Done(self.state.cib.header.version));
+        self.reply(request, ClientReply::Done(self.state.cib.header.version));
     }
 
     pub fn refuse(&mut self, request: RequestId, error: RequestError) {
@@ -157,7 +157,9 @@ impl<S: LogStore> Context<S> {
 
     /// Refuses the queued writes of transient attributes, which must not wait for quorum.
     pub fn refuse_transient_writes(&mut self) {
-        for request in self.proposals.give_up(|entry, _| entry.is_of_this_boot()) {
+        for request in
+            self.proposals.withdraw_requests(|entry, _| entry.writes_transient_attribute())
+        {
             self.refuse(request, RequestError::TransientWithoutQuorum);
         }
     }

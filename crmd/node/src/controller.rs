@@ -8,12 +8,12 @@
 //!
 //! Events enter through `Controller::step`. The state is in components with private fields; `scheduling` has the phase.
 
+mod admission_limits;
 mod dispatch;
 mod execution;
 mod fencing;
 mod handshake;
 mod input;
-mod limits;
 mod lost_dependencies;
 mod node_events;
 mod requests;
@@ -27,31 +27,32 @@ mod wait_conditions;
 use std::collections::BTreeSet;
 
 use rota_cib::zone::Zone;
-use rota_executor::order::{Order, Token};
+use rota_executor::action_request::{ActionRequest, FencingToken};
 use rota_ids::{Moment, NodeId, NodeName, Term, Text};
 use rota_transition::executor::Input as StepInput;
 use rota_transition::{AbortReason, Executor, FenceAction, Task};
 
-use crate::consensus::proposals::Purpose;
+use crate::consensus::proposals::ProposalPurpose;
 use crate::event::{Effect, Now};
 use crate::protocol::entry::Entry;
 use crate::state::ClusterState;
 use dispatch::Dispatcher;
 use fencing::{FencingTargets, QuorumGuard};
-use handshake::Handshake;
+use handshake::DcHandshake;
 use requests::Requests;
 use scheduling::{InputChange, Scheduling};
-use throttle::Throttle;
+use throttle::RestartThrottle;
 use transitions::Transitions;
 
-pub use crate::planner::relations::{Doing, Relations};
+pub use crate::compat::controller_aliases::*;
+pub use crate::planner::ordering::{NodeOperation, OrderingRelations};
 pub(crate) use input::{Input, MemberHealth};
 
 /// A request from the controller to its node.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Want {
+pub enum ControllerRequest {
     /// Propose this entry.
-    Propose(Box<Entry>, Purpose),
+    Propose(Box<Entry>, ProposalPurpose),
     /// Fence a node.
     Fence {
         /// The node.
@@ -64,11 +65,11 @@ pub enum Want {
     /// Cancel all scheduled fencing except that of these nodes.
     FenceOnly(BTreeSet<NodeName>),
     /// An action request for the local node.
-    OrderHere(Box<Order>),
+    OrderHere(Box<ActionRequest>),
 }
 
 /// The context of one call to the controller.
-pub struct Desk<'a> {
+pub struct ControllerContext<'a> {
     /// The time.
     pub now: Now,
     /// The replicated state.
@@ -76,50 +77,50 @@ pub struct Desk<'a> {
     /// Collects effects.
     pub todo: &'a mut Vec<Effect>,
     /// Collects requests to the node.
-    pub wants: &'a mut Vec<Want>,
+    pub wants: &'a mut Vec<ControllerRequest>,
 }
 
 /// The DC's loop.
 pub struct Controller {
-    me: NodeId,
+    local_node: NodeId,
     term: Term,
     elected_at: Moment,
-    zone: Zone,
+    time_zone: Zone,
     health: MemberHealth,
-    handshake: Handshake,
+    handshake: DcHandshake,
     scheduling: Scheduling,
     transitions: Transitions,
     requests: Requests,
     dispatcher: Dispatcher,
     fencing: FencingTargets,
-    throttle: Throttle,
+    throttle: RestartThrottle,
     /// The client requests that wait for the cluster to become idle, with their nodes.
     idle_waiters: Vec<(NodeId, u64)>,
 }
 
 impl Controller {
     /// A controller for a term that has just begun.
-    pub fn new(me: NodeId, term: Term, now: Now) -> Self {
+    pub fn new(local_node: NodeId, term: Term, now: Now) -> Self {
         Self {
-            me,
+            local_node,
             term,
             elected_at: now.moment,
-            zone: Zone::default(),
+            time_zone: Zone::default(),
             health: MemberHealth::default(),
-            handshake: Handshake::default(),
+            handshake: DcHandshake::default(),
             scheduling: Scheduling::new(term, now),
             transitions: Transitions::default(),
             requests: Requests::default(),
             dispatcher: Dispatcher::default(),
             fencing: FencingTargets::default(),
-            throttle: Throttle::default(),
+            throttle: RestartThrottle::default(),
             idle_waiters: Vec::new(),
         }
     }
 
     /// Sets the time zone for dates in rules.
-    pub fn in_zone(mut self, zone: Zone) -> Self {
-        self.zone = zone;
+    pub fn with_time_zone(mut self, zone: Zone) -> Self {
+        self.time_zone = zone;
         self
     }
 
@@ -133,49 +134,49 @@ impl Controller {
     }
 
     /// When it began to lead.
-    pub fn began(&self) -> Moment {
+    pub fn elected_at(&self) -> Moment {
         self.elected_at
     }
 
     /// The number of the latest transition of this term.
-    pub fn transition(&self) -> u64 {
+    pub fn transition_number(&self) -> u64 {
         self.transitions.current_number()
     }
 
     /// The fencing token for new action requests.
-    pub fn token(&self, state: &ClusterState) -> Token {
-        Token { term: self.term, view: state.view.id, transition: self.transition() }
+    pub fn fencing_token(&self, state: &ClusterState) -> FencingToken {
+        FencingToken { term: self.term, view: state.view.id, transition: self.transition_number() }
     }
 
     /// Aborts the transition. Only work that has begun continues.
-    pub fn stale(&mut self, why: AbortReason, desk: &mut Desk<'_>) {
-        self.scheduling.record_input_change(InputChange::from(&why));
-        if matches!(why, AbortReason::Configuration | AbortReason::Status)
-            && self.transitions.withdraw_unmanaged(&desk.state.cib)
+    pub fn abort_transition(&mut self, reason: AbortReason, context: &mut ControllerContext<'_>) {
+        self.scheduling.record_input_change(InputChange::from(&reason));
+        if matches!(reason, AbortReason::Configuration | AbortReason::Status)
+            && self.transitions.withdraw_unmanaged(&context.state.cib)
         {
-            self.resume(desk);
+            self.start_ready_actions(context);
         }
-        self.scheduling.request_run(why);
-        self.step_current(StepInput::Drain, desk);
+        self.scheduling.request_run(reason);
+        self.step_current_transition(StepInput::Drain, context);
     }
 
     /// Aborts the transition after a status change, and discards any that is still being computed.
-    pub(crate) fn invalidate(&mut self, desk: &mut Desk<'_>) {
+    pub(crate) fn invalidate_schedule(&mut self, context: &mut ControllerContext<'_>) {
         self.scheduling.record_input_change(InputChange::ActualState);
         self.scheduling.request_run(AbortReason::Status);
-        self.step_current(StepInput::Drain, desk);
+        self.step_current_transition(StepInput::Drain, context);
     }
 
     /// Registers a request to be notified when the cluster is idle.
-    pub fn tell_when_idle(&mut self, asker: NodeId, question: u64) {
-        if !self.idle_waiters.contains(&(asker, question)) {
-            self.idle_waiters.push((asker, question));
+    pub fn add_idle_waiter(&mut self, node: NodeId, request_id: u64) {
+        if !self.idle_waiters.contains(&(node, request_id)) {
+            self.idle_waiters.push((node, request_id));
         }
     }
 
     /// Takes these requests if the cluster is idle.
-    pub fn idle_askers(&mut self, nothing_else: bool) -> Vec<(NodeId, u64)> {
-        if nothing_else && self.is_idle() {
+    pub fn take_idle_waiters(&mut self, is_node_idle: bool) -> Vec<(NodeId, u64)> {
+        if is_node_idle && self.is_idle() {
             std::mem::take(&mut self.idle_waiters)
         } else {
             Vec::new()
@@ -192,41 +193,41 @@ impl Controller {
     fn has_other_work(&self) -> bool {
         !self.scheduling.is_up_to_date()
             || !self.requests.is_empty()
-            || self.transitions.has_remainders()
+            || self.transitions.has_unfinished()
             || !self.handshake.is_complete()
     }
 
     /// Whether the current transition reflects all events.
-    pub fn has_fresh_plan(&self) -> bool {
+    pub fn is_transition_current(&self) -> bool {
         self.scheduling.is_up_to_date()
     }
 
     /// Whether all members are leaving and the results of all stops are committed.
-    pub fn may_end_together(&self) -> bool {
+    pub fn is_cluster_shutdown_ready(&self) -> bool {
         self.transitions.only_cluster_shutdown_remains() && !self.has_other_work()
     }
 
     /// Whether actions are in flight that the activation of the table would interrupt.
     pub(crate) fn has_unlogged_actions(&self, state: &ClusterState) -> bool {
-        state.table().is_none() && self.requests.operations().any(|op| op.interval == 0)
+        state.instance_table().is_none() && self.requests.operations().any(|op| op.interval == 0)
     }
 
     /// The nodes that the current transition needs unfenced, each with the purpose of the entry that records it.
-    pub fn to_be_let_in(&self) -> Vec<(NodeName, Purpose)> {
-        let transition = self.transition();
+    pub fn pending_unfencing(&self) -> Vec<(NodeName, ProposalPurpose)> {
+        let transition = self.transition_number();
         let in_flight =
             self.transitions.current_executor().into_iter().flat_map(Executor::fencing_in_flight);
-        let wanted = in_flight.filter_map(|action| match &action.task {
+        let targets = in_flight.filter_map(|action| match &action.task {
             Task::Fence { target, action: FenceAction::On, .. } => {
-                Some((target.clone(), Purpose::Action { transition, action: action.id }))
+                Some((target.clone(), ProposalPurpose::Action { transition, action: action.id }))
             }
             _ => None,
         });
-        wanted.collect()
+        targets.collect()
     }
 
     /// Whether a transition is fencing this node.
-    pub(crate) fn fences(&self, target: &NodeName) -> bool {
+    pub(crate) fn is_fencing_scheduled(&self, target: &NodeName) -> bool {
         self.fencing.scheduled().contains(target)
     }
 
@@ -237,61 +238,67 @@ impl Controller {
 
     /// Whether the cluster is known to keep quorum without this member.
     pub(crate) fn keeps_quorum_without(&self, target: &NodeName, state: &ClusterState) -> bool {
-        !self.health.raft_members.voters.is_empty() && !self.needed(state).contains(&target.0)
+        !self.health.raft_members.voters.is_empty()
+            && !self.members_needed_for_quorum(state).contains(&target.0)
     }
 
     /// Members without which there would be no quorum. Unreachable members are included: they are not fenced for a
     /// resource failure until it is known whether they have left or are lost.
-    pub fn needed(&self, state: &ClusterState) -> BTreeSet<Text> {
+    pub fn members_needed_for_quorum(&self, state: &ClusterState) -> BTreeSet<Text> {
         self.quorum_guard(state).into_needed_members(state)
     }
 
     fn quorum_guard(&self, state: &ClusterState) -> QuorumGuard {
-        self.fencing.quorum_guard(self.me, self.transitions.current_executor(), &self.health, state)
+        self.fencing.quorum_guard(
+            self.local_node,
+            self.transitions.current_executor(),
+            &self.health,
+            state,
+        )
     }
 
     /// Queries members, starts the scheduler and resends requests as needed. Call it after every batch of events.
-    pub fn advance(&mut self, may_act: bool, desk: &mut Desk<'_>) {
+    pub fn advance(&mut self, may_act: bool, context: &mut ControllerContext<'_>) {
         self.check_invariants();
-        self.handshake.query_members(self.me, self.term, desk);
+        self.handshake.query_members(self.local_node, self.term, context);
         if !self.handshake.is_complete() || !may_act {
             return;
         }
-        self.send_missed_notifications(desk);
-        let (now, state) = (desk.now, desk.state);
+        self.send_missed_notifications(context);
+        let (now, state) = (context.now, context.state);
         if self.scheduling.take_due_recheck(now) {
-            self.stale(AbortReason::Time, desk);
+            self.abort_transition(AbortReason::Time, context);
         }
         self.scheduling.cancel_stuck_run(now.moment);
         self.fencing.expire_cancellations(now.moment);
         // A failure on such a node may now require fencing.
-        if self.scheduling.has_outdated_exemption(|| self.needed(state), state) {
-            self.stale(AbortReason::Status, desk);
+        if self.scheduling.has_outdated_exemption(|| self.members_needed_for_quorum(state), state) {
+            self.abort_transition(AbortReason::Status, context);
         }
-        if let Some(ticket) = self.scheduling.poll_due_run(now.moment) {
-            self.start_scheduler(ticket, desk);
+        if let Some(run_id) = self.scheduling.poll_due_run(now.moment) {
+            self.start_scheduler(run_id, context);
         }
-        self.scheduling.report_slow_run(desk);
+        self.scheduling.report_slow_run(context);
         if self.throttle.has_delayed() {
-            self.resume(desk);
+            self.start_ready_actions(context);
         }
-        self.requests.resend_unacknowledged(self.token(state), desk);
-        for order in self.requests.poll_overdue(now.moment, state) {
-            self.abandon_overdue(order, desk);
+        self.requests.resend_unacknowledged(self.fencing_token(state), context);
+        for request_id in self.requests.poll_overdue(now.moment, state) {
+            self.abandon_overdue_request(request_id, context);
         }
     }
 
     fn check_invariants(&self) {
         debug_assert!(
             self.handshake.has_completed_once()
-                || self.transition() == 0 && !self.scheduling.is_running(),
+                || self.transition_number() == 0 && !self.scheduling.is_running(),
             "nothing is scheduled until the members have reported their in-flight actions"
         );
         debug_assert!(
             self.requests
                 .iter()
                 .filter_map(|request| request.action_ref)
-                .all(|it| (1..=self.transition()).contains(&it.transition)),
+                .all(|it| (1..=self.transition_number()).contains(&it.transition)),
             "a request belongs to a transition that has begun"
         );
     }

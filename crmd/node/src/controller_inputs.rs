@@ -5,11 +5,11 @@ use rota_membership::ViewChange;
 use rota_replica::LogStore;
 use rota_transition::AbortReason;
 
-use crate::consensus::proposals::Purpose;
+use crate::consensus::proposals::ProposalPurpose;
 use crate::context::Context;
 use crate::controller::Input;
 use crate::protocol::entry::{Entry, ExecutorEvent};
-use crate::protocol::remote::Response;
+use crate::protocol::remote::LossResponse;
 use crate::state::RemoteChange;
 
 /// A lost node's actions may be in flight until it is fenced. Without fencing, it is assumed to be down.
@@ -17,7 +17,7 @@ pub(crate) fn for_membership(
     change: &ViewChange,
     cx: &Context<impl LogStore>,
 ) -> Vec<Input<'static>> {
-    let awaits_fencing = |node| cx.is_fencing_enabled() && !cx.state.runs_nothing(node);
+    let awaits_fencing = |node| cx.is_fencing_enabled() && !cx.state.is_idle_witness(node);
     let left = change.left.iter().map(|&(node, _)| Input::NodeDown(node));
     let lost = change.lost.iter().map(|&(node, _)| {
         if awaits_fencing(node) { Input::NodeLost(node) } else { Input::NodeDown(node) }
@@ -39,14 +39,14 @@ pub(crate) fn for_disabled_fencing(cx: &Context<impl LogStore>) -> Vec<Input<'st
 
 /// Without fencing, the DC gives up the intents of a lost node, so that they do not run on its return.
 pub(crate) fn assume_lost_nodes_down(cx: &mut Context<impl LogStore>) {
-    let Some(table) = cx.state.table() else { return };
+    let Some(table) = cx.state.instance_table() else { return };
     for (node, incarnation) in cx.state.lost_nodes() {
         if table.rows_on(node).any(|(_, row)| !row.pending.is_empty())
-            && !cx.proposals.waits_for(Purpose::AssumeDown(node))
+            && !cx.proposals.has_pending(ProposalPurpose::AssumeDown(node))
             && !cx.is_fencing_enabled()
         {
             let entry = Entry::Executor { node, event: ExecutorEvent::AssumedDown(incarnation) };
-            cx.proposals.submit(cx.now, entry, Purpose::AssumeDown(node));
+            cx.proposals.submit(cx.now, entry, ProposalPurpose::AssumeDown(node));
         }
     }
 }
@@ -79,7 +79,7 @@ pub(crate) fn for_remote(
             Input::Adopt { node, in_flight: Vec::new() }
         }
         // The stop of a guest's parent is its fencing, and must not wait for its actions.
-        RemoteChange::Lost(Response::Recover) if is_guest || !cx.is_fencing_enabled() => {
+        RemoteChange::Lost(LossResponse::Recover) if is_guest || !cx.is_fencing_enabled() => {
             Input::NodeDown(node)
         }
         RemoteChange::Lost(_) => Input::NodeLost(node),

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use rota_ids::{Moment, Text};
 use rota_replica::{LogStore, Role};
 
-use crate::consensus::proposals::Purpose;
+use crate::consensus::proposals::ProposalPurpose;
 use crate::context::Context;
 use crate::protocol::entry::Entry;
 
@@ -23,7 +23,11 @@ impl DampeningTimers {
         for (name, attribute) in dampened.iter().filter(|(_, it)| !it.waiting.is_empty()) {
             let since = self.0.entry(name.clone()).or_insert(Some(cx.now.moment));
             if since.take_if(|since| cx.now.moment.since(*since) >= attribute.delay).is_some() {
-                cx.proposals.submit(cx.now, Entry::Released { name: name.clone() }, Purpose::Plain);
+                cx.proposals.submit(
+                    cx.now,
+                    Entry::Released { name: name.clone() },
+                    ProposalPurpose::Plain,
+                );
             }
         }
     }

@@ -1,26 +1,26 @@
 //! The inputs and outputs of a node.
 
 mod client;
-pub(crate) mod logged;
+pub(crate) mod observer;
 
 use rota_fencing::{AttemptId, Reply};
 use rota_ids::{Moment, NodeId, NodeName, Text};
 use rota_membership::Report;
 use rota_transition::ResourceOp;
 
-use crate::event::logged::Logged;
-use crate::planner::{PlanJob, PlanMade};
+use crate::event::observer::ObserverEvent;
+use crate::log_event::LogEvent;
+use crate::planner::{SchedulerJob, SchedulerResult};
 use crate::protocol::entry::Member;
-use crate::protocol::keys::{KeyChange, Step};
+use crate::protocol::keys::{KeyRotation, RotationStep};
 use crate::protocol::links::LinkTrial;
-use crate::protocol::message::{DeviceOrder, Message, StateDigest};
+use crate::protocol::message::{FenceDeviceRequest, Message, StateDigest};
 use crate::protocol::stream::{CheckTarget, StreamEvent, StreamId};
 use crate::state::DigestJob;
-use crate::story::Story;
 
-pub use client::{Ask, Told};
+pub use client::{ClientReply, ClientRequest};
 pub use rota_executor::{AgentOutcome, ExecStatus, Now, RunId};
-pub use rota_protocol::refusal::NOT_WRITTEN_ALONE;
+pub use rota_protocol::refusal::NO_QUORUM_MESSAGE;
 
 /// Identifies a request of a local client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -68,16 +68,16 @@ pub enum Event {
         reply: Reply,
     },
     /// The power status that fence devices report for reachable nodes.
-    DevicesLooked(Vec<Shown>),
+    DevicesLooked(Vec<ObservedPowerStatus>),
     /// The ARP check found one of two nodes cut off from the network of the fence devices.
     CutOff {
         /// As in [`Effect::RollCall`].
         race: AttemptId,
         /// Which one.
-        who: rota_fencing::roll_call::CutOff,
+        who: rota_fencing::arp_check::IsolatedHost,
     },
     /// The result of [`Effect::Plan`].
-    Planned(Box<PlanMade>),
+    Planned(Box<SchedulerResult>),
     /// The result of [`Effect::Digest`].
     Digested(StateDigest),
     /// The stores on this host that hold committed changes which the cluster has lost.
@@ -85,7 +85,7 @@ pub enum Event {
     /// Write a snapshot in the next flush: the daemon is about to be replaced.
     SnapshotWanted,
     /// This host has completed its part of a cluster-wide change.
-    Followed(Followed),
+    Followed(HostAcknowledgement),
     /// Something has happened on the stream of a remote node.
     Remote {
         /// The stream.
@@ -100,13 +100,13 @@ pub enum Event {
         /// For the answer.
         request: RequestId,
         /// The request.
-        ask: Ask,
+        ask: ClientRequest,
     },
 }
 
 /// The power status that a fence device reports for a reachable node.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Shown {
+pub struct ObservedPowerStatus {
     /// The node.
     pub target: NodeName,
     /// The device.
@@ -117,13 +117,13 @@ pub struct Shown {
 
 /// A host's completed part of a cluster-wide change.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Followed {
+pub enum HostAcknowledgement {
     /// A step of a key rotation.
     Keys {
         /// Which change.
         number: u64,
         /// Which step.
-        step: Step,
+        step: RotationStep,
     },
     /// A test of new links.
     Links {
@@ -165,13 +165,13 @@ pub enum Effect {
     /// Discard the saved result of this run, which is now committed.
     ForgetRun(RunId),
     /// Run the scheduler off the event loop; [`Event::Planned`] follows.
-    Plan(Box<PlanJob>),
+    Plan(Box<SchedulerJob>),
     /// Run this job off the main loop, and answer with [`Event::Digested`].
     Digest(Box<DigestJob>),
     /// Record durably whether this replica is diverged; see [`crate::Node::set_diverged`].
     Diverged(bool),
     /// Run a fence device; [`Event::DeviceEnded`] follows.
-    RunDevice(Box<DeviceOrder>),
+    RunDevice(Box<FenceDeviceRequest>),
     /// Cancel a fence device operation.
     CancelDevice(AttemptId),
     /// Run the ARP check on the network of the fence devices; [`Event::CutOff`] may follow.
@@ -188,7 +188,7 @@ pub enum Effect {
         /// The stream.
         stream: StreamId,
         /// The message.
-        message: rota_executor::remote::Downstream,
+        message: rota_executor::remote::DownstreamMessage,
     },
     /// Send each target a network check; [`Event::NetworksChecked`] follows within a second.
     CheckNetworks(std::sync::Arc<Vec<CheckTarget>>),
@@ -197,12 +197,12 @@ pub enum Effect {
         /// The request.
         request: RequestId,
         /// The answer.
-        told: Told,
+        told: ClientReply,
     },
     /// The node list has changed: accept, connect to and save these nodes.
     Roster(Vec<Member>),
     /// Apply a step of a key rotation; [`Event::Followed`] follows once it is durable.
-    Keys(Box<KeyChange>),
+    Keys(Box<KeyRotation>),
     /// Test new links; [`Event::Followed`] follows.
     TryLinks(Box<LinkTrial>),
     /// Save this runtime state for a restarted daemon of the same boot.
@@ -214,7 +214,7 @@ pub enum Effect {
     /// Set the link priorities.
     Prefer(std::collections::BTreeMap<rota_ids::LinkId, u8>),
     /// Set the link mode.
-    LinkMode(crate::protocol::common::LinkMode),
+    LinkMode(crate::protocol::cluster_settings::LinkMode),
     /// Save the cluster's name if it has changed.
     Named(Text),
     /// Arm or feed the watchdog; [`Event::Followed`] reports a changed result.
@@ -233,7 +233,7 @@ pub enum Effect {
     /// Exit at once with this fatal error.
     Die(Text),
     /// Log a message for operators.
-    Tale(Story),
+    Tale(LogEvent),
     /// Notify the observers of the Raft log, without waiting for them.
-    Log(Logged),
+    Log(ObserverEvent),
 }

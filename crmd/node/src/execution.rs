@@ -8,7 +8,9 @@ mod table_backend;
 use std::collections::BTreeSet;
 
 use rota_executor::OperationResult;
-use rota_executor::order::{Order, OrderId, OrderTask, Token};
+use rota_executor::action_request::{
+    ActionRequest, ActionRequestId, FencingToken, RequestedAction,
+};
 use rota_ids::{Moment, NodeId, Text};
 use rota_instance::{Op, ProbeCause};
 use rota_replica::LogStore;
@@ -16,12 +18,12 @@ use rota_transition::{Graph, ResourceOp};
 
 use crate::context::Context;
 use crate::event::{AgentOutcome, Effect, RunId};
-use crate::fencing::Kept;
-use crate::limits::REMEMBERED_ORDERS;
+use crate::fencing::SavedPowerOns;
+use crate::limits::REMEMBERED_REQUESTS;
+use crate::log_event::LogEvent;
 use crate::protocol::entry::{Entry, Proposal};
 use crate::protocol::message::Message;
 use crate::state::ClusterState;
-use crate::story::Story;
 use crate::table::Key;
 use crate::{cib, controller, legacy};
 use runtime_state::RuntimeState;
@@ -34,7 +36,7 @@ pub(crate) use table_backend::Conditions;
 pub(crate) struct Execution {
     backend: Backend,
     /// The latest requests with a committed result. A lagging node may still report them as in flight.
-    completed_requests: BTreeSet<OrderId>,
+    completed_requests: BTreeSet<ActionRequestId>,
 }
 
 enum Backend {
@@ -70,7 +72,7 @@ impl Backend {
 
 impl Execution {
     /// Continues from the saved runtime state, if it belongs to this cluster. Returns the saved power-ons too.
-    pub fn load(cx: &mut Context<impl LogStore>) -> (Self, Kept) {
+    pub fn load(cx: &mut Context<impl LogStore>) -> (Self, SavedPowerOns) {
         let (backend, power_ons) = match cx.config.memory.as_deref().and_then(RuntimeState::decode)
         {
             Some(saved) if saved.cluster == cx.config.cluster => {
@@ -79,8 +81,11 @@ impl Execution {
             }
             Some(foreign) => {
                 let running = foreign.running.into_keys().collect();
-                cx.log(Story::OtherMemory { node: cx.config.name.clone(), running });
-                (Backend::Legacy(Box::new(legacy::Execution::new(None, cx))), Kept::default())
+                cx.log(LogEvent::OtherMemory { node: cx.config.name.clone(), running });
+                (
+                    Backend::Legacy(Box::new(legacy::Execution::new(None, cx))),
+                    SavedPowerOns::default(),
+                )
             }
             None => {
                 let (backend, power_ons) = legacy::Execution::load(cx);
@@ -93,7 +98,7 @@ impl Execution {
     /// Switches to the backend that the cluster's feature level calls for.
     pub fn select_backend(&mut self, cx: &mut Context<impl LogStore>) {
         let token = self.newest_token();
-        match (&mut self.backend, cx.state.table()) {
+        match (&mut self.backend, cx.state.instance_table()) {
             (Backend::Legacy(old), Some(_)) => {
                 let Some((memory, last_run, reprobe)) = old.retire(&mut cx.effects) else { return };
                 let mut backend = TableBackend::new(memory, last_run, reprobe, cx);
@@ -129,7 +134,7 @@ impl Execution {
     /// Saves the runtime state, if it has changed, before the agents and devices that it mentions are run.
     pub fn finish_flush(
         &mut self,
-        (power_ons, have_changed): (&Kept, bool),
+        (power_ons, have_changed): (&SavedPowerOns, bool),
         cx: &mut Context<impl LogStore>,
     ) {
         if let Some(backend) = self.legacy_mut() {
@@ -202,8 +207,8 @@ impl Execution {
         {
             let (me, op) = (cx.config.me, request.intent.op);
             // A daemon that restarts without quorum must know what it may have to stop.
-            if request.key.node == me && op.activates() || op == Op::MigrateTo(me) {
-                cx.replica.keep_commit();
+            if request.key.node == me && op.is_activation() || op == Op::MigrateTo(me) {
+                cx.replica.request_commit_save();
             }
         }
         match &mut self.backend {
@@ -213,9 +218,9 @@ impl Execution {
     }
 
     /// The result of a request is committed, or was rejected.
-    pub fn result_committed(&mut self, id: OrderId, is_own: bool) {
+    pub fn result_committed(&mut self, id: ActionRequestId, is_own: bool) {
         self.completed_requests.insert(id);
-        if self.completed_requests.len() > REMEMBERED_ORDERS {
+        if self.completed_requests.len() > REMEMBERED_REQUESTS {
             self.completed_requests.pop_first();
         }
         if let Some(backend) = self.legacy_mut().filter(|_| is_own) {
@@ -223,7 +228,7 @@ impl Execution {
         }
     }
 
-    pub fn has_committed_result(&self, id: OrderId) -> bool {
+    pub fn has_committed_result(&self, id: ActionRequestId) -> bool {
         self.completed_requests.contains(&id)
     }
 
@@ -250,19 +255,20 @@ impl Execution {
     pub fn classify_request(
         &self,
         from: NodeId,
-        request: &Order,
+        request: &ActionRequest,
         waits_for_lease: bool,
         cx: &Context<impl LogStore>,
     ) -> Disposition {
-        let (is_shutdown, is_own) = (request.task == OrderTask::Leave, from == cx.config.me);
-        let uses_table = self.legacy().is_none() || cx.state.table().is_some();
+        let (is_shutdown, is_own) = (request.task == RequestedAction::Leave, from == cx.config.me);
+        let uses_table = self.legacy().is_none() || cx.state.instance_table().is_some();
         if !cx.is_member() || uses_table && !is_shutdown {
             // The request is for this incarnation's predecessor, or from before the activation of the table.
             Disposition::Ignore
-        } else if request.brings_up() && waits_for_lease {
+        } else if request.is_activation() && waits_for_lease {
             // Peers may be waiting for the watchdog timeout, and the request may be old. A peer resends it.
             if is_own { Disposition::HoldForLease } else { Disposition::Ignore }
-        } else if request.brings_up() && !is_own && cx.peers.reads_its_backlog(cx.now.moment) {
+        } else if request.is_activation() && !is_own && cx.peers.is_draining_backlog(cx.now.moment)
+        {
             // After a stall its prerequisites may be gone, and this node may no longer be a member.
             Disposition::Ignore
         } else if is_shutdown && request.token >= self.newest_token() {
@@ -276,20 +282,21 @@ impl Execution {
     pub fn execute_request(
         &mut self,
         from: NodeId,
-        request: Order,
+        request: ActionRequest,
         is_departing: bool,
         cx: &mut Context<impl LogStore>,
     ) {
         let (id, key, term, newest) =
-            (request.id, cib::order_key(&request), request.token.term, self.newest_token());
+            (request.id, cib::request_key(&request), request.token.term, self.newest_token());
         // A departing node starts nothing, because it would leave it running. Neither does a witness, because recovery
         // does not wait for a lost witness to be fenced.
-        let reply = if is_departing || cx.state.is_witness(cx.config.me) && request.brings_up() {
+        let reply = if is_departing || cx.state.is_witness(cx.config.me) && request.is_activation()
+        {
             Message::OrderRefused { order: id, newest }
         } else if self.legacy_mut().is_some_and(|backend| backend.take(request, cx)) {
             Message::OrderTaken(id)
         } else {
-            cx.log(Story::Refused { key, term, newest: newest.term });
+            cx.log(LogEvent::Refused { key, term, newest: newest.term });
             Message::OrderRefused { order: id, newest }
         };
         if from != cx.config.me {
@@ -298,7 +305,12 @@ impl Execution {
     }
 
     /// Reports the in-flight actions to a new DC, which repeats its query until it is answered.
-    pub fn answer_sync(&mut self, dc: NodeId, token: Token, cx: &mut Context<impl LogStore>) {
+    pub fn answer_sync(
+        &mut self,
+        dc: NodeId,
+        token: FencingToken,
+        cx: &mut Context<impl LogStore>,
+    ) {
         if !self.needs_reprobe(cx) {
             self.raise_token(token);
             cx.send(dc, Message::Synced { term: token.term, in_flight: self.open_requests() });
@@ -311,7 +323,7 @@ impl Execution {
         &self,
         cx: &mut Context<impl LogStore>,
     ) -> Option<controller::Input<'static>> {
-        self.open_requests().iter().find(|request| request.id.is_own())?;
+        self.open_requests().iter().find(|request| request.id.is_local())?;
         let (from, term, in_flight) =
             (cx.config.me, self.newest_token().term, self.unlogged_actions());
         let Some(leader) = cx.replica.leader().filter(|leader| *leader != from) else {
@@ -322,16 +334,16 @@ impl Execution {
     }
 
     /// The actions in flight that have neither an intent nor a result in the log.
-    pub fn unlogged_actions(&self) -> Vec<Order> {
+    pub fn unlogged_actions(&self) -> Vec<ActionRequest> {
         self.open_requests().into_iter().filter(|it| !self.has_committed_result(it.id)).collect()
     }
 
     /// Requests of a DC with an older token are refused.
-    pub fn newest_token(&self) -> Token {
+    pub fn newest_token(&self) -> FencingToken {
         on_backend!(&self.backend, newest_token())
     }
 
-    pub fn raise_token(&mut self, token: Token) {
+    pub fn raise_token(&mut self, token: FencingToken) {
         on_backend!(&mut self.backend, raise_token(token));
         if let Backend::Table(_, retired) = &mut self.backend {
             retired.see(token);
@@ -421,7 +433,7 @@ impl Execution {
         }
     }
 
-    fn open_requests(&self) -> Vec<Order> {
+    fn open_requests(&self) -> Vec<ActionRequest> {
         on_backend!(&self.backend, open_requests().cloned().collect())
     }
 

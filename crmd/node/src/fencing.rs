@@ -3,42 +3,42 @@
 //! Every node runs [`devices`] and keeps the queue of [`manual`] requests. The DC also runs [`jobs`] and
 //! [`unfencing`]. In a pair, [`two_node`] and [`restart`] decide when one node may continue alone.
 
-mod attempts;
 pub mod configured;
 mod confirmation;
+mod device_requests;
 mod devices;
 mod jobs;
 mod manual;
-mod names;
+mod node_names;
 mod power_on;
 mod progress;
 mod restart;
-pub mod strangers;
 mod targets;
 mod two_node;
 mod unfencing;
+pub mod wrong_target;
 
 use std::collections::BTreeSet;
 
-use rota_fencing::roll_call::CutOff;
+use rota_fencing::arp_check::IsolatedHost;
 use rota_fencing::two_node::LogState;
-use rota_fencing::{AttemptId, Event, Fencer, Proof, Reply, Verdict, Wish};
+use rota_fencing::{AttemptId, Event, FenceGoal, Fencer, Proof, Reply, Verdict};
 use rota_ids::{Incarnation, NodeId, NodeName, Term, Text};
 use rota_replica::{LogIndex, LogStore};
-use rota_status::FencingNow;
+use rota_status::PendingFencing;
 use rota_transition::FenceAction;
 
 use crate::context::Context;
 use crate::controller::Controller;
-use crate::event::Shown;
+use crate::event::ObservedPowerStatus;
+use crate::log_event::LogEvent;
 use crate::protocol::entry::ProposalId;
-use crate::protocol::message::DeviceOrder;
+use crate::protocol::message::FenceDeviceRequest;
 use crate::remote::Remotes;
 use crate::replica_health::ReplicaHealth;
 use crate::request_error::RequestError;
 use crate::shutdown::Shutdown;
-use crate::state::{ClusterState, News, RemoteChange};
-use crate::story::Story;
+use crate::state::{ClusterState, RemoteChange, StateChange};
 use devices::DeviceRunner;
 use jobs::{JobContext, Jobs};
 use manual::ManualQueue;
@@ -47,7 +47,7 @@ use two_node::TwoNode;
 use unfencing::Unfencing;
 
 pub(crate) use manual::request_entry;
-pub use power_on::Kept;
+pub use power_on::SavedPowerOns;
 pub use progress::progress;
 
 /// An event for [`Fencing::step`].
@@ -65,7 +65,7 @@ pub(crate) enum Input<'a> {
     /// A snapshot at this index has replaced the state.
     Restored(LogIndex),
     /// This proposal has changed the state.
-    StateChanged(&'a News, ProposalId),
+    StateChanged(&'a StateChange, ProposalId),
     /// A member or a remote node has joined.
     Joined(NodeName, Incarnation),
     /// The fencing of a node is committed.
@@ -75,7 +75,7 @@ pub(crate) enum Input<'a> {
     /// The transition fences no nodes but these.
     ScheduledTargets(BTreeSet<NodeName>),
     /// A leader asks this node to run a device.
-    RunDevice(NodeId, Box<DeviceOrder>),
+    RunDevice(NodeId, Box<FenceDeviceRequest>),
     /// A leader cancels its device request.
     CancelDevice(AttemptId),
     /// A device that this node ran has replied.
@@ -83,9 +83,9 @@ pub(crate) enum Input<'a> {
     /// A device that a peer ran for this node has replied.
     PeerReply(AttemptId, Reply),
     /// The power status that devices report for reachable nodes.
-    PowerStatus(Vec<Shown>),
+    PowerStatus(Vec<ObservedPowerStatus>),
     /// The result of a race's ARP check.
-    ArpChecked(AttemptId, CutOff),
+    ArpChecked(AttemptId, IsolatedHost),
     /// A restarted sole voter asks for the state of this node's log.
     LogQuery(NodeId),
     /// A peer's answer to that query.
@@ -125,7 +125,7 @@ struct DcParts<'a, S: LogStore> {
 }
 
 impl Fencing {
-    pub fn new(saved: Kept, cx: &mut Context<impl LogStore>) -> Self {
+    pub fn new(saved: SavedPowerOns, cx: &mut Context<impl LogStore>) -> Self {
         Self {
             phase: Phase::Follower,
             devices: DeviceRunner::new(saved, cx.now),
@@ -234,7 +234,7 @@ impl Fencing {
     }
 
     /// The pending power-ons for the runtime state, and whether they have changed since the last call.
-    pub fn power_ons_to_save(&mut self, cx: &Context<impl LogStore>) -> (&Kept, bool) {
+    pub fn power_ons_to_save(&mut self, cx: &Context<impl LogStore>) -> (&SavedPowerOns, bool) {
         self.devices.power_ons_to_save(cx)
     }
 
@@ -253,7 +253,7 @@ impl Fencing {
         &self,
         controller: &Controller,
         state: &ClusterState,
-    ) -> Vec<FencingNow> {
+    ) -> Vec<PendingFencing> {
         self.dc_jobs()
             .map(|jobs| self.manual.waiting_requests(jobs, controller, state))
             .unwrap_or_default()
@@ -265,7 +265,7 @@ impl Fencing {
     }
 
     /// The two-node race, for the status.
-    pub fn race_progress(&self, state: &ClusterState) -> Option<FencingNow> {
+    pub fn race_progress(&self, state: &ClusterState) -> Option<PendingFencing> {
         self.two_node.progress(state)
     }
 
@@ -275,7 +275,7 @@ impl Fencing {
     }
 
     /// Why this node, the only voter, does not elect itself.
-    pub fn awaited_peer(&self, state: &ClusterState) -> Option<Story> {
+    pub fn awaited_peer(&self, state: &ClusterState) -> Option<LogEvent> {
         self.restart.awaited_peer(state)
     }
 
@@ -350,22 +350,24 @@ impl Fencing {
         let controller = deps.controller.as_deref();
         self.unfencing.advance(controller, cx, &mut self.devices);
         if let Some(controller) = controller {
-            self.devices.resend_requests(controller.token(&cx.state), cx);
+            self.devices.resend_requests(controller.fencing_token(&cx.state), cx);
         }
     }
 
     fn state_changed(
         &mut self,
-        change: &News,
+        change: &StateChange,
         origin: ProposalId,
         cx: &mut Context<impl LogStore>,
         deps: &mut Dependencies<'_>,
     ) {
         let may_affect_devices = match change {
-            News::Instances(_) => false,
-            News::Remotes(changes) => changes.iter().any(|(_, it)| *it == RemoteChange::Added),
+            StateChange::Instances(_) => false,
+            StateChange::Remotes(changes) => {
+                changes.iter().any(|(_, it)| *it == RemoteChange::Added)
+            }
             // Only members test fence devices.
-            News::Operation { node, .. } => cx.state.remote_named(node).is_none(),
+            StateChange::Operation { node, .. } => cx.state.remote_named(node).is_none(),
             _ => true,
         };
         if let Phase::Dc(_, jobs) = &mut self.phase
@@ -374,17 +376,17 @@ impl Fencing {
             jobs.mark_outdated();
         }
         match change {
-            News::Configuration | News::Roster => self.devices.update_power_ons(cx),
-            News::View(change) => {
+            StateChange::Configuration | StateChange::Roster => self.devices.update_power_ons(cx),
+            StateChange::View(change) => {
                 change
                     .left
                     .iter()
                     .chain(&change.lost)
                     .for_each(|(node, _)| self.devices.member_gone(*node));
             }
-            News::FenceAsked(target) => {
+            StateChange::FenceAsked(target) => {
                 if let Some(request) = cx.state.fence_request(target) {
-                    if request.wish == Wish::Off {
+                    if request.wish == FenceGoal::Off {
                         self.devices.keep_off(target);
                     }
                     if request.wish.needs_off() {

@@ -8,18 +8,18 @@ use rota_replica::LogStore;
 
 use crate::context::Context;
 use crate::event::Effect;
-use crate::limits::{REMOVED_WITHIN, RESEND_KEYS, RESEND_TRIAL};
-use crate::protocol::common::LinkMode;
+use crate::limits::{NODE_REMOVAL_TIMEOUT, RESEND_KEYS, RESEND_LINK_TEST};
+use crate::protocol::cluster_settings::LinkMode;
 use crate::protocol::entry::Entry;
-use crate::protocol::keys::{KeyChange, KeySet, Step};
-use crate::protocol::level::KEYS;
+use crate::protocol::keys::{KeyRotation, KeySet, RotationStep};
+use crate::protocol::level::KEY_ROTATION;
 use crate::protocol::links::LinkTrial;
 
 /// The settings that the host was last asked to apply.
 #[derive(Default)]
 pub(crate) struct HostSettings {
-    requested_key_step: Option<(u64, Step, Moment)>,
-    completed_key_step: Option<(u64, Step)>,
+    requested_key_step: Option<(u64, RotationStep, Moment)>,
+    completed_key_step: Option<(u64, RotationStep)>,
     requested_link_trial: Option<(u64, Moment)>,
     feature_level: u32,
     detection_time: Option<Duration>,
@@ -66,7 +66,7 @@ impl HostSettings {
     pub fn record_feature_level(&mut self, cx: &mut Context<impl LogStore>) {
         if cx.state.reached > self.feature_level {
             self.feature_level = cx.state.reached;
-            cx.replica.keep_commit();
+            cx.replica.request_commit_save();
             cx.effects.push(Effect::KeepLevel(self.feature_level));
         }
     }
@@ -76,11 +76,18 @@ impl HostSettings {
         self.keys_after_removal.push((node, keys, now));
     }
 
-    pub fn key_step_completed(&mut self, number: u64, step: Step, cx: &mut Context<impl LogStore>) {
+    pub fn key_step_completed(
+        &mut self,
+        number: u64,
+        step: RotationStep,
+        cx: &mut Context<impl LogStore>,
+    ) {
         self.completed_key_step = Some((number, step));
         let node = cx.config.me;
-        let is_awaited = |it: &KeyChange| {
-            it.is_open() && !it.done.contains(&node) && (it.number, it.step) == (number, step)
+        let is_awaited = |it: &KeyRotation| {
+            it.is_in_progress()
+                && !it.done.contains(&node)
+                && (it.number, it.step) == (number, step)
         };
         if cx.state.keys.as_ref().is_some_and(is_awaited) {
             cx.propose(Entry::KeysFollowed { node, number, step });
@@ -97,7 +104,7 @@ impl HostSettings {
         for (node, keys, since) in std::mem::take(&mut self.keys_after_removal) {
             let since = if cx.is_quorate() { since } else { cx.now.moment };
             let is_in_roster = cx.state.roster.contains_key(&node);
-            if is_in_roster && cx.now.moment.since(since) > REMOVED_WITHIN {
+            if is_in_roster && cx.now.moment.since(since) > NODE_REMOVAL_TIMEOUT {
                 // The removal was refused.
                 continue;
             }
@@ -111,20 +118,20 @@ impl HostSettings {
                     .any(|it| *it == node)
             {
                 self.keys_after_removal.push((node, keys, since));
-            } else if cx.state.level() >= KEYS {
+            } else if cx.state.feature_level() >= KEY_ROTATION {
                 cx.propose(Entry::KeysMade(keys));
             }
         }
     }
 
-    fn is_key_step_due(&self, change: &KeyChange, cx: &Context<impl LogStore>) -> bool {
+    fn is_key_step_due(&self, change: &KeyRotation, cx: &Context<impl LogStore>) -> bool {
         let current = (change.number, change.step);
         let Some((.., requested_at)) = self.requested_key_step.filter(|it| (it.0, it.1) == current)
         else {
             return true;
         };
         // No node waits for the last step, but a full disk must not leave the old keys valid forever.
-        let is_done = match change.is_open() {
+        let is_done = match change.is_in_progress() {
             true => change.done.contains(&cx.config.me),
             false => self.completed_key_step == Some(current),
         };
@@ -134,7 +141,7 @@ impl HostSettings {
     fn is_link_trial_due(&self, trial: &LinkTrial, cx: &Context<impl LogStore>) -> bool {
         let is_done = trial.outcome.is_some() || trial.agreed.contains(&cx.config.me);
         let is_pending =
-            |(number, at)| number == trial.number && cx.now.moment.since(at) < RESEND_TRIAL;
+            |(number, at)| number == trial.number && cx.now.moment.since(at) < RESEND_LINK_TEST;
         !is_done && !self.requested_link_trial.is_some_and(is_pending) && cx.is_member()
     }
 }

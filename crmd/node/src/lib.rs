@@ -13,14 +13,15 @@ mod context;
 pub mod controller;
 mod controller_inputs;
 mod dampening;
-pub mod drive;
 mod event;
+pub mod event_loop;
 mod execution;
 mod fencing;
 mod hash;
 mod host_settings;
 mod legacy;
 pub mod limits;
+mod log_event;
 mod membership;
 mod node;
 mod peers;
@@ -35,31 +36,33 @@ mod request_error;
 mod restore;
 mod retries;
 mod shutdown;
-pub mod sight;
 pub mod state;
-mod story;
+pub mod status_snapshot;
 pub mod table;
 mod upgrade;
 mod watchdogs;
 
 use rota_protocol as protocol;
 
+pub use crate::compat::root_aliases::*;
 pub use compat::local;
 pub use consensus::consistency;
 pub use consensus::stall::CommitStall;
-pub use event::logged::{Logged, PlanTold};
+pub use event::observer::{ObserverEvent, TransitionSummary};
 pub use event::{
-    AgentOutcome, Ask, Effect, Event, ExecStatus, Followed, NOT_WRITTEN_ALONE, Now, RequestId,
-    RunId, Shown, Told,
+    AgentOutcome, ClientReply, ClientRequest, Effect, Event, ExecStatus, HostAcknowledgement,
+    NO_QUORUM_MESSAGE, Now, ObservedPowerStatus, RequestId, RunId,
 };
 pub use fencing::configured as fences;
-pub use membership::following;
+pub use log_event::LogEvent;
+pub use membership::follower_progress;
 pub use node::{Config, Error, Node};
-pub use planner::{PlanJob, PlanMade, unreachable};
+pub use planner::{SchedulerJob, SchedulerResult, unreachable};
 pub use protocol::remote as remotes;
 pub use protocol::stream::{CheckTarget, StreamEvent, StreamId};
-pub use protocol::{common, disk, doings, entry, keys, level, links, message, timing, watchdog};
+pub use protocol::{
+    cluster_settings, disk, entry, keys, level, links, message, pending_actions, timing, watchdog,
+};
 pub use restore::{RestoreError, beyond_lost_log};
-pub use rota_executor::{notices, order};
-pub use rota_policy::agents::AgentParams;
-pub use story::Story;
+pub use rota_executor::{action_request, notifications};
+pub use rota_policy::agent_params::AgentParams;

@@ -1,6 +1,6 @@
 //! Elections and memberships. A node belongs in the next membership if it has heartbeats and acknowledgements.
 
-pub mod following;
+pub mod follower_progress;
 mod voters;
 
 use std::collections::BTreeMap;
@@ -8,20 +8,20 @@ use std::time::Duration;
 
 use rota_fencing::Phase as JobPhase;
 use rota_ids::{Moment, NodeId};
-use rota_membership::{Birth, Report};
+use rota_membership::{JoinKind, Report};
 use rota_replica::{self as replica, LogStore, Role, StoreId};
 
-use crate::consensus::proposals::Purpose;
+use crate::consensus::proposals::ProposalPurpose;
 use crate::context::Context;
 use crate::controller::{Controller, MemberHealth};
 use crate::event::Effect;
 use crate::fencing::Fencing;
-use crate::peers::Next;
+use crate::log_event::LogEvent;
+use crate::peers::MembershipDecision;
 use crate::protocol::entry::Entry;
 use crate::protocol::message::Message;
 use crate::replica_health::ReplicaHealth;
-use crate::story::Story;
-use following::{Following, Log};
+use follower_progress::{FollowerProgress, LeaderLog};
 
 /// An event for [`Membership::step`].
 pub(crate) enum Input<'a> {
@@ -57,7 +57,7 @@ enum Phase {
     #[default]
     Follower,
     /// This node leads, and tracks which nodes respond to it.
-    Leader(Following),
+    Leader(FollowerProgress),
 }
 
 /// This node's part in deciding the membership.
@@ -93,7 +93,7 @@ impl Membership {
             }
             Input::Received(from, message) => {
                 if let Phase::Leader(followers) = &mut self.phase {
-                    followers.answered(from, message, cx.replica.term());
+                    followers.record_reply(from, message, cx.replica.term());
                 }
             }
             Input::Sending if is_dc => self.start_reply_deadlines(cx),
@@ -116,19 +116,19 @@ impl Membership {
         fencing: &Fencing,
         health: &ReplicaHealth,
     ) -> MemberHealth {
-        let mut unreachable = cx.peers.silent(&cx.state);
+        let mut unreachable = cx.peers.members_without_heartbeats(&cx.state);
         unreachable
             .extend(cx.state.watchdogs.armed.iter().filter(|(_, it)| it.is_doomed).map(|it| it.0));
         let catching_up =
             cx.replica.followers().into_iter().filter(|it| it.has.0 == 0 || it.takes_snapshot);
-        let slow = self.followers().into_iter().flat_map(Following::faltering);
+        let slow = self.followers().into_iter().flat_map(FollowerProgress::slow_nodes);
         // A watchdog still fences a node that all devices have failed for.
         let failed = fencing.jobs().filter(|job| {
             matches!(job.phase, JobPhase::Exhausted { .. })
                 && cx.state.watchdog_of(job.target).is_none()
         });
         MemberHealth {
-            lost: cx.peers.lost(&cx.state),
+            lost: cx.peers.lost_members(&cx.state),
             unreachable,
             lagging: catching_up
                 .map(|it| it.node)
@@ -140,7 +140,7 @@ impl Membership {
         }
     }
 
-    const fn followers(&self) -> Option<&Following> {
+    const fn followers(&self) -> Option<&FollowerProgress> {
         if let Phase::Leader(followers) = &self.phase { Some(followers) } else { None }
     }
 
@@ -151,7 +151,7 @@ impl Membership {
             return;
         }
         if self.followers().is_none() {
-            self.phase = Phase::Leader(Following::default());
+            self.phase = Phase::Leader(FollowerProgress::default());
         }
         let (Phase::Leader(tracker), replica) = (&mut self.phase, &cx.replica) else { return };
         let committed = replica.commit_index();
@@ -164,23 +164,30 @@ impl Membership {
         // A node whose disk is stalled acknowledges nothing, but still applies what it receives.
         let mut followers = replica.followers();
         for follower in &mut followers {
-            follower.has = follower.has.max(replica.received_by(follower.node).unwrap_or_default());
+            follower.has = follower
+                .has
+                .max(replica.follower_received_index(follower.node).unwrap_or_default());
         }
-        let log = Log { last, committed, more_patience: cx.state.more_patience() };
-        let newly_behind =
-            tracker.observe(cx.now, cx.peers.lives(), &cx.state.view.members, &followers, log);
+        let log = LeaderLog { last, committed, more_patience: cx.state.extra_detection_time() };
+        let newly_behind = tracker.observe(
+            cx.now,
+            cx.peers.reachable_incarnations(),
+            &cx.state.view.members,
+            &followers,
+            log,
+        );
         if newly_behind.is_empty() {
             return;
         }
         for (node, why) in newly_behind {
             if let Some(node) = cx.state.name_of(node).cloned() {
-                cx.log(Story::NotFollowing { node, why });
+                cx.log(LogEvent::NotFollowing { node, why });
             }
         }
-        let behind = tracker.fallen();
+        let behind = tracker.unresponsive_nodes();
         if !cx.replica.members().is_quorum(|node| !behind.contains(&node)) {
-            cx.log(Story::NobodyFollows);
-            cx.replica.step_aside();
+            cx.log(LogEvent::NobodyFollows);
+            cx.replica.step_down();
         }
     }
 
@@ -189,39 +196,42 @@ impl Membership {
         let Phase::Leader(followers) = &mut self.phase else { return };
         for effect in &cx.effects {
             if let Effect::Peer { to, message } = effect
-                && cx.state.view.members.get(to) == cx.peers.life_of(*to).as_ref()
+                && cx.state.view.members.get(to) == cx.peers.incarnation_of(*to).as_ref()
             {
-                followers.sent(*to, message);
+                followers.record_request(*to, message);
             }
         }
     }
 
     fn propose_membership(&mut self, cx: &mut Context<impl LogStore>, deps: &Dependencies<'_>) {
-        let Some(controller) = deps.controller.filter(|_| !cx.proposals.waits_for(Purpose::View))
+        let Some(controller) =
+            deps.controller.filter(|_| !cx.proposals.has_pending(ProposalPurpose::View))
         else {
             return;
         };
         let (state, peers, now) = (&cx.state, &cx.peers, cx.now.moment);
-        if controller.may_end_together() {
+        if controller.is_cluster_shutdown_ready() {
             let view = state.view.next(BTreeMap::new(), &state.view.members);
-            return cx.propose_for(Purpose::View, Entry::View(view));
+            return cx.propose_for(ProposalPurpose::View, Entry::View(view));
         }
         // A node whose fencing has failed may rejoin. Otherwise, without a working device, a short outage would exclude
         // it permanently.
         let running =
             deps.fencing.jobs().filter(|job| !matches!(job.phase, JobPhase::Exhausted { .. }));
         let being_fenced = running.map(|job| job.target.clone()).collect();
-        let keeps_up = |node, is_member| matches!(&self.phase, Phase::Leader(it) if it.may_belong(node, is_member));
+        let keeps_up = |node, is_member| matches!(&self.phase, Phase::Leader(it) if it.is_eligible(node, is_member));
         let delay = &mut self.removal_delayed_since;
-        match peers.next(delay, state, &cx.replica.members(), &being_fenced, &keeps_up) {
-            Some(Next::Propose(view))
-                if peers.may_return(delay, now, state, &view)
-                    || peers.may_trust_soon(delay, now, state, &view) => {}
-            Some(Next::Propose(view)) => cx.propose_for(Purpose::View, Entry::View(view)),
-            Some(Next::HandOver(to)) if !peers.may_be_trusted_soon(delay, now) => {
+        match peers.next_membership(delay, state, &cx.replica.members(), &being_fenced, &keeps_up) {
+            Some(MembershipDecision::Propose(view))
+                if peers.awaits_lost_member(delay, now, state, &view)
+                    || peers.awaits_reconnection(delay, now, state, &view) => {}
+            Some(MembershipDecision::Propose(view)) => {
+                cx.propose_for(ProposalPurpose::View, Entry::View(view))
+            }
+            Some(MembershipDecision::HandOver(to)) if !peers.delays_handover(delay, now) => {
                 let _already_deposed = cx.replica.transfer_leadership(to);
             }
-            Some(Next::HandOver(_)) | None => {}
+            Some(MembershipDecision::HandOver(_)) | None => {}
         }
     }
 }
@@ -235,7 +245,7 @@ pub(crate) fn receive_raft_message(
     fencing: &Fencing,
 ) -> Result<(), replica::Error> {
     let is_ignored = matches!(cx.replica.role(), Role::Follower | Role::Candidate)
-        && cx.peers.is_lost_to_most(from, &cx.replica.members());
+        && cx.peers.is_lost_to_majority(from, &cx.replica.members());
     if is_ignored || cx.state.was_removed(from) {
         return Ok(());
     }
@@ -254,7 +264,7 @@ pub(crate) fn receive_heartbeat_report(
     report: &Report,
     cx: &mut Context<impl LogStore>,
 ) -> Result<(), replica::Error> {
-    cx.peers.hear(cx.now.moment, report);
+    cx.peers.apply_report(cx.now.moment, report);
     let leader = cx.replica.leader();
     let (lost, excluded) = match *report {
         Report::PeerLost { peer, .. }
@@ -266,22 +276,27 @@ pub(crate) fn receive_heartbeat_report(
         }
         // A restarted leader no longer leads, which Raft would be slow to notice.
         Report::PeerHeard {
-            peer, birth: Birth::DaemonRestarted | Birth::HostRestarted, ..
+            peer,
+            birth: JoinKind::DaemonRestarted | JoinKind::HostRestarted,
+            ..
         } if leader == Some(peer) => (peer, peer),
         // After a cold start, start the election without waiting for a timeout.
         Report::HearingChanged(_) if leader.is_none() => (NodeId(0), cx.config.me),
         _ => return Ok(()),
     };
-    let rank = cx.peers.rank_without(excluded, &cx.replica.members());
+    let rank = cx.peers.election_rank(excluded, &cx.replica.members());
     cx.replica.step(replica::Input::LeaderLost { leader: lost, rank })
 }
 
 /// Extends Raft's timeouts along with the detection time, so that a slow node causes no election.
 fn scale_raft_timeouts(cx: &mut Context<impl LogStore>) {
-    let extra = cx.state.more_patience();
+    let extra = cx.state.extra_detection_time();
     // An isolated node must notice that at once, and so must any node that nothing will fence.
     let keeps_quorum = !extra.is_zero()
-        && cx.replica.members().is_quorum(|node| node == cx.config.me || cx.peers.talks(node))
+        && cx
+            .replica
+            .members()
+            .is_quorum(|node| node == cx.config.me || cx.peers.sends_heartbeats(node))
         && cx.is_fencing_enabled();
     cx.replica.extend_timeouts(extra, if keeps_quorum { extra } else { Duration::ZERO });
 }

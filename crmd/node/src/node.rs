@@ -14,13 +14,13 @@ use rota_replica::{self as replica, LogStore, Replica};
 
 use crate::activity::{ActivityReports, IdleWaiters};
 use crate::context::Context;
-use crate::controller::{self, Controller, Desk, Want};
+use crate::controller::{self, Controller, ControllerContext, ControllerRequest};
 use crate::dampening::DampeningTimers;
-use crate::event::{Effect, Event, Followed, Now, RequestId, RunId};
+use crate::event::{Effect, Event, HostAcknowledgement, Now, RequestId, RunId};
 use crate::execution::Execution;
 use crate::fencing::{self, Fencing};
 use crate::host_settings::HostSettings;
-use crate::limits::GIVEN_UP;
+use crate::limits::LOOP_STALL_LOST_AFTER;
 use crate::membership::{self, Membership};
 use crate::proposer::Proposer;
 use crate::protocol::entry::Entry;
@@ -34,7 +34,7 @@ use crate::watchdogs::{Watchdog, WatchdogExpiry};
 pub use crate::context::Config;
 pub use error::Error;
 
-/// One cluster node. [`crate::drive::round`] passes it events, and executes its effects.
+/// One cluster node. [`crate::event_loop::run_round`] passes it events, and executes its effects.
 pub struct Node<S: LogStore> {
     cx: Context<S>,
     health: ReplicaHealth,
@@ -107,7 +107,7 @@ impl<S: LogStore> Node<S> {
             Event::Peer { from, message } => self.route_message(from, message),
             Event::Unreachable(peer) => cx.replica.step(replica::Input::PeerUnreachable(peer))?,
             Event::StandBack if cx.is_member() => {}
-            Event::StandBack => cx.replica.stand_back(),
+            Event::StandBack => cx.replica.suspend_campaigns(),
             Event::Membership(report) => membership::receive_heartbeat_report(&report, cx)?,
             Event::AgentEnded { run, outcome } => {
                 self.quorum_loss.agent_ended(now, run, &outcome, &self.execution);
@@ -132,14 +132,16 @@ impl<S: LogStore> Node<S> {
                     self.cx.refuse(request, error);
                 }
             }
-            Event::Followed(Followed::Keys { number, step }) => {
+            Event::Followed(HostAcknowledgement::Keys { number, step }) => {
                 self.host_settings.key_step_completed(number, step, cx)
             }
-            Event::Followed(Followed::Links { number, refused }) => {
+            Event::Followed(HostAcknowledgement::Links { number, refused }) => {
                 HostSettings::link_trial_completed(number, refused, cx)
             }
-            Event::Followed(Followed::Watchdog(result)) => self.watchdog.device_replied(result, cx),
-            Event::SnapshotWanted => self.is_snapshot_requested |= cx.replica.applied().0 > 0,
+            Event::Followed(HostAcknowledgement::Watchdog(result)) => {
+                self.watchdog.device_replied(result, cx)
+            }
+            Event::SnapshotWanted => self.is_snapshot_requested |= cx.replica.applied_index().0 > 0,
             Event::Digested(digest) => self.health.update_status(|own| own.digest = Some(digest)),
             Event::ForkedStores(paths) => {
                 self.health.update_status(|own| own.forked_stores = paths)
@@ -154,12 +156,12 @@ impl<S: LogStore> Node<S> {
 
     /// The leader's new entries, which may be sent before they are durable locally, so that all disks write in
     /// parallel. Execute these effects and then flush directly.
-    pub fn early(&mut self, now: Now) -> Vec<Effect> {
+    pub fn take_early_messages(&mut self, now: Now) -> Vec<Effect> {
         self.cx.now = now;
         self.run_executor();
         self.send_proposals();
         let mut effects = Vec::new();
-        self.cx.replica.send_early(&mut effects);
+        self.cx.replica.send_before_persist(&mut effects);
         let to_message = |effect| match effect {
             replica::Effect::Send { to, message } => Some(Effect::Raft { to, message }),
             _ => None,
@@ -168,12 +170,12 @@ impl<S: LogStore> Node<S> {
     }
 
     /// Whether the last flush returned only part of the effects. Execute them and flush again.
-    pub fn has_more(&self) -> bool {
+    pub fn has_more_effects(&self) -> bool {
         self.has_more_effects
     }
 
     /// Queues log writes, applies committed entries, and returns all effects in execution order. If
-    /// [`Self::has_more`], it returns only the answers to clients, so that they do not wait for the transition that
+    /// [`Self::has_more_effects`], it returns only the answers to clients, so that they do not wait for the transition that
     /// their change causes. Deliver [`Self::take_refusals`] before the effects.
     ///
     /// # Errors
@@ -214,8 +216,8 @@ impl<S: LogStore> Node<S> {
 
     /// Raft counts ticks, so after a long stall it would rely on a majority that has since removed this node.
     fn detect_loop_stall(&mut self) {
-        if self.cx.peers.is_awake(self.cx.now.moment) >= GIVEN_UP {
-            self.cx.replica.forget_contacts();
+        if self.cx.peers.record_loop_run(self.cx.now.moment) >= LOOP_STALL_LOST_AFTER {
+            self.cx.replica.expire_contacts();
             self.step_controller([controller::Input::Stalled]);
         }
     }
@@ -250,26 +252,32 @@ impl<S: LogStore> Node<S> {
     fn step_controller<'a>(&mut self, inputs: impl IntoIterator<Item = controller::Input<'a>>) {
         let Some(controller) = &mut self.controller else { return };
         let (cx, mut requests) = (&mut self.cx, Vec::new());
-        let mut context =
-            Desk { now: cx.now, state: &cx.state, todo: &mut cx.effects, wants: &mut requests };
+        let mut context = ControllerContext {
+            now: cx.now,
+            state: &cx.state,
+            todo: &mut cx.effects,
+            wants: &mut requests,
+        };
         inputs.into_iter().for_each(|input| controller.step(input, &mut context));
         requests.into_iter().for_each(|request| self.route_controller_request(request));
     }
 
-    fn route_controller_request(&mut self, request: Want) {
+    fn route_controller_request(&mut self, request: ControllerRequest) {
         match request {
-            Want::Propose(entry, purpose) => {
+            ControllerRequest::Propose(entry, purpose) => {
                 // A DC that is handing over would be gone before this is committed.
                 self.stay_for_dispatch(&entry);
                 self.cx.propose_for(purpose, *entry);
             }
-            Want::Fence { target, action, delay_s } => {
+            ControllerRequest::Fence { target, action, delay_s } => {
                 self.step_fencing(fencing::Input::Scheduled { target, action, delay_s })
             }
-            Want::FenceOnly(targets) => {
+            ControllerRequest::FenceOnly(targets) => {
                 self.step_fencing(fencing::Input::ScheduledTargets(targets))
             }
-            Want::OrderHere(request) => self.route_action_request(self.cx.config.me, *request),
+            ControllerRequest::OrderHere(request) => {
+                self.route_action_request(self.cx.config.me, *request)
+            }
         }
     }
 

@@ -4,120 +4,123 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use rota_ids::{Incarnation, Moment, NodeId};
-use rota_membership::{Birth, Hearing, Report, Row};
+use rota_membership::{JoinKind, Reachability, ReachabilityRow, Report};
 use rota_replica::Members;
 
-use crate::limits::{BACKLOG, GIVEN_UP, RETURNS_AGAIN, STOOD_STILL};
+use crate::limits::{
+    BACKLOG_GRACE, LOOP_STALL_LOST_AFTER, LOOP_STALL_THRESHOLD, REJOIN_GRACE_COOLDOWN,
+};
 use crate::state::ClusterState;
-pub(crate) use selection::Next;
-use standing::is_being_fenced;
+use eligibility::is_being_fenced;
+pub(crate) use selection::MembershipDecision;
 
-mod deaf;
-mod patience;
+mod eligibility;
+mod grace_period;
+mod leader_isolation;
 mod selection;
-mod standing;
 #[cfg(test)]
 mod tests;
 
 /// The reachability of a peer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Standing {
-    Heard(Incarnation),
+enum PeerStatus {
+    Reachable(Incarnation),
     Lost,
     Left(Incarnation),
     Absent,
 }
 
 /// The peers, as the membership layer reports them.
-pub struct Neighbours {
-    me: NodeId,
-    hearing: Hearing,
-    standing: BTreeMap<NodeId, Standing>,
+pub struct Peers {
+    own_id: NodeId,
+    matrix: Reachability,
+    statuses: BTreeMap<NodeId, PeerStatus>,
     /// Peers that count as lost although their heartbeats arrive.
-    talking: BTreeMap<NodeId, Incarnation>,
+    lost_with_heartbeats: BTreeMap<NodeId, Incarnation>,
     /// Since when each peer has been reachable.
-    heard_since: BTreeMap<NodeId, Moment>,
+    reachable_since: BTreeMap<NodeId, Moment>,
     /// Peers that are not lost yet and whose heartbeats do not arrive.
-    quiet: BTreeSet<NodeId>,
+    missing_heartbeats: BTreeSet<NodeId>,
     /// When the first of the recently lost peers returned in the same incarnation.
-    returned: Option<Moment>,
+    first_return_at: Option<Moment>,
     /// When a peer was last lost, and when all were, which indicates a local fault.
-    lost_one: Option<Moment>,
-    was_deaf: Option<Moment>,
+    last_loss_at: Option<Moment>,
+    isolated_at: Option<Moment>,
     /// When the event loop last ran, and when it last resumed after a stall.
-    awake: Moment,
-    woke: Option<Moment>,
+    last_loop_run_at: Moment,
+    stall_ended_at: Option<Moment>,
     /// When it last resumed after a stall long enough for peers to declare it lost.
-    came_back: Option<Moment>,
+    long_stall_ended_at: Option<Moment>,
 }
 
-impl Neighbours {
+impl Peers {
     /// Starts with no reachable peers.
-    pub fn new(me: NodeId, life: Incarnation) -> Self {
-        let own = Row::deaf(life);
-        let hearing = Hearing { rows: BTreeMap::from([(me, own)]) };
+    pub fn new(own_id: NodeId, incarnation: Incarnation) -> Self {
+        let own = ReachabilityRow::isolated(incarnation);
+        let matrix = Reachability { rows: BTreeMap::from([(own_id, own)]) };
         Self {
-            me,
-            hearing,
-            standing: BTreeMap::new(),
-            talking: BTreeMap::new(),
-            heard_since: BTreeMap::new(),
-            quiet: BTreeSet::new(),
-            returned: None,
-            lost_one: None,
-            was_deaf: None,
-            awake: Moment::default(),
-            woke: None,
-            came_back: None,
+            own_id,
+            matrix,
+            statuses: BTreeMap::new(),
+            lost_with_heartbeats: BTreeMap::new(),
+            reachable_since: BTreeMap::new(),
+            missing_heartbeats: BTreeSet::new(),
+            first_return_at: None,
+            last_loss_at: None,
+            isolated_at: None,
+            last_loop_run_at: Moment::default(),
+            stall_ended_at: None,
+            long_stall_ended_at: None,
         }
     }
 
     /// Records that the event loop runs. Returns the time since the last call.
-    pub fn is_awake(&mut self, now: Moment) -> Duration {
-        let is_first = self.awake == Moment::default();
-        let slept = now.since(std::mem::replace(&mut self.awake, now));
-        if slept >= STOOD_STILL {
-            self.woke = Some(now);
+    pub fn record_loop_run(&mut self, now: Moment) -> Duration {
+        let is_first = self.last_loop_run_at == Moment::default();
+        let gap = now.since(std::mem::replace(&mut self.last_loop_run_at, now));
+        if gap >= LOOP_STALL_THRESHOLD {
+            self.stall_ended_at = Some(now);
         }
-        if slept >= GIVEN_UP && !is_first {
-            self.came_back = Some(now);
+        if gap >= LOOP_STALL_LOST_AFTER && !is_first {
+            self.long_stall_ended_at = Some(now);
         }
-        slept
+        gap
     }
 
     /// Whether current messages may have been queued during a stall in which peers declared this node lost.
-    pub fn reads_its_backlog(&self, now: Moment) -> bool {
-        self.came_back.is_some_and(|at| now.since(at) < BACKLOG)
+    pub fn is_draining_backlog(&self, now: Moment) -> bool {
+        self.long_stall_ended_at.is_some_and(|at| now.since(at) < BACKLOG_GRACE)
     }
 
     /// Takes in a report.
-    pub fn hear(&mut self, now: Moment, report: &Report) {
+    pub fn apply_report(&mut self, now: Moment, report: &Report) {
         match report {
             Report::PeerHeard { peer, incarnation, birth } => {
-                let is_first = self.returned.is_none_or(|at| now.since(at) >= RETURNS_AGAIN);
-                if *birth == Birth::Returned && is_first {
-                    self.returned = Some(now);
+                let is_first =
+                    self.first_return_at.is_none_or(|at| now.since(at) >= REJOIN_GRACE_COOLDOWN);
+                if *birth == JoinKind::Returned && is_first {
+                    self.first_return_at = Some(now);
                 }
-                self.heard_since.insert(*peer, now);
-                self.standing.insert(*peer, Standing::Heard(*incarnation));
+                self.reachable_since.insert(*peer, now);
+                self.statuses.insert(*peer, PeerStatus::Reachable(*incarnation));
             }
             Report::PeerLost { peer, .. } => {
-                self.lost_one = Some(now);
-                self.standing.insert(*peer, Standing::Lost);
-                let hears_somebody = self.standing.keys().any(|peer| self.hears(*peer));
-                if !hears_somebody && self.standing.len() > 1 {
-                    self.was_deaf = Some(now);
+                self.last_loss_at = Some(now);
+                self.statuses.insert(*peer, PeerStatus::Lost);
+                let reaches_any_peer = self.statuses.keys().any(|peer| self.is_reachable(*peer));
+                if !reaches_any_peer && self.statuses.len() > 1 {
+                    self.isolated_at = Some(now);
                 }
             }
             Report::PeerLeft { peer, incarnation } => {
-                self.standing.insert(*peer, Standing::Left(*incarnation));
+                self.statuses.insert(*peer, PeerStatus::Left(*incarnation));
             }
             Report::PeerAbsent { peer } => {
-                self.standing.insert(*peer, Standing::Absent);
+                self.statuses.insert(*peer, PeerStatus::Absent);
             }
-            Report::StillTalking(talking) => self.talking = talking.clone(),
-            Report::Quiet(quiet) => self.quiet = quiet.clone(),
-            Report::HearingChanged(hearing) => self.hearing = hearing.clone(),
+            Report::StillTalking(senders) => self.lost_with_heartbeats = senders.clone(),
+            Report::Quiet(quiet) => self.missing_heartbeats = quiet.clone(),
+            Report::HearingChanged(matrix) => self.matrix = matrix.clone(),
             Report::LinkChanged { .. }
             | Report::BestLinkChanged { .. }
             | Report::Overslept { .. }
@@ -126,108 +129,112 @@ impl Neighbours {
     }
 
     /// The reachability matrix.
-    pub fn hearing(&self) -> &Hearing {
-        &self.hearing
+    pub fn reachability(&self) -> &Reachability {
+        &self.matrix
     }
 
     /// The incarnations of peers that have announced their shutdown.
-    pub fn goodbyes(&self) -> impl Iterator<Item = (NodeId, Incarnation)> {
-        self.standing.iter().filter_map(|(peer, standing)| match standing {
-            Standing::Left(life) => Some((*peer, *life)),
-            Standing::Heard(_) | Standing::Lost | Standing::Absent => None,
+    pub fn departed_peers(&self) -> impl Iterator<Item = (NodeId, Incarnation)> {
+        self.statuses.iter().filter_map(|(peer, status)| match status {
+            PeerStatus::Left(incarnation) => Some((*peer, *incarnation)),
+            PeerStatus::Reachable(_) | PeerStatus::Lost | PeerStatus::Absent => None,
         })
     }
 
     /// Whether the peer counts as reachable.
-    pub fn hears(&self, peer: NodeId) -> bool {
-        matches!(self.standing.get(&peer), Some(Standing::Heard(_)))
+    pub fn is_reachable(&self, peer: NodeId) -> bool {
+        matches!(self.statuses.get(&peer), Some(PeerStatus::Reachable(_)))
     }
 
     /// Whether this node and the peer each receive the other's heartbeats.
-    pub fn is_mutual(&self, peer: NodeId) -> bool {
-        self.hears(peer)
-            && self.hearing.rows.get(&peer).is_some_and(|row| row.hears.contains_key(&self.me))
+    pub fn is_mutually_reachable(&self, peer: NodeId) -> bool {
+        self.is_reachable(peer)
+            && self.matrix.rows.get(&peer).is_some_and(|row| row.hears.contains_key(&self.own_id))
     }
 
     /// Whether the peer's heartbeats have stopped, but a long detection time has not expired yet. It may be off.
-    pub fn is_quiet(&self, peer: NodeId) -> bool {
-        self.quiet.contains(&peer)
+    pub fn has_missed_heartbeats(&self, peer: NodeId) -> bool {
+        self.missing_heartbeats.contains(&peer)
     }
 
     /// Whether the peer counts as reachable and its heartbeats arrive.
-    pub fn talks(&self, peer: NodeId) -> bool {
-        self.hears(peer) && !self.is_quiet(peer)
+    pub fn sends_heartbeats(&self, peer: NodeId) -> bool {
+        self.is_reachable(peer) && !self.has_missed_heartbeats(peer)
     }
 
     /// Whether the peer has announced its shutdown in this boot.
-    pub fn has_left(&self, peer: NodeId, life: Incarnation) -> bool {
-        matches!(self.standing.get(&peer), Some(Standing::Left(left)) if left.boot == life.boot)
+    pub fn has_left(&self, peer: NodeId, incarnation: Incarnation) -> bool {
+        matches!(self.statuses.get(&peer), Some(PeerStatus::Left(left)) if left.boot == incarnation.boot)
     }
 
     /// The current members whose heartbeats do not arrive.
-    pub fn silent(&self, state: &ClusterState) -> BTreeSet<NodeId> {
-        let others = state.view.members.keys().filter(|id| **id != self.me);
-        others.copied().filter(|id| !self.talks(*id)).collect()
+    pub fn members_without_heartbeats(&self, state: &ClusterState) -> BTreeSet<NodeId> {
+        let others = state.view.members.keys().filter(|id| **id != self.own_id);
+        others.copied().filter(|id| !self.sends_heartbeats(*id)).collect()
     }
 
     /// The current members that this node considers lost.
-    pub fn lost(&self, state: &ClusterState) -> BTreeSet<NodeId> {
-        let is_lost = |id: &NodeId| self.standing.get(id) == Some(&Standing::Lost);
+    pub fn lost_members(&self, state: &ClusterState) -> BTreeSet<NodeId> {
+        let is_lost = |id: &NodeId| self.statuses.get(id) == Some(&PeerStatus::Lost);
         state.view.members.keys().copied().filter(is_lost).collect()
     }
 
     /// The peer's incarnation, if it is reachable.
-    pub fn life_of(&self, peer: NodeId) -> Option<Incarnation> {
-        match self.standing.get(&peer) {
-            Some(Standing::Heard(life)) => Some(*life),
-            Some(Standing::Lost | Standing::Left(_) | Standing::Absent) | None => None,
+    pub fn incarnation_of(&self, peer: NodeId) -> Option<Incarnation> {
+        match self.statuses.get(&peer) {
+            Some(PeerStatus::Reachable(incarnation)) => Some(*incarnation),
+            Some(PeerStatus::Lost | PeerStatus::Left(_) | PeerStatus::Absent) | None => None,
         }
     }
 
     /// The reachable peers.
-    pub fn heard(&self) -> impl Iterator<Item = NodeId> + '_ {
-        self.standing
+    pub fn reachable_peers(&self) -> impl Iterator<Item = NodeId> + '_ {
+        self.statuses
             .iter()
-            .filter(|(_, standing)| matches!(standing, Standing::Heard(_)))
+            .filter(|(_, status)| matches!(status, PeerStatus::Reachable(_)))
             .map(|(peer, _)| *peer)
     }
 
     /// The reachable peers and their incarnations.
-    pub fn lives(&self) -> impl Iterator<Item = (NodeId, Incarnation)> + '_ {
-        self.standing.iter().filter_map(|(peer, standing)| match standing {
-            Standing::Heard(life) => Some((*peer, *life)),
-            Standing::Lost | Standing::Left(_) | Standing::Absent => None,
+    pub fn reachable_incarnations(&self) -> impl Iterator<Item = (NodeId, Incarnation)> + '_ {
+        self.statuses.iter().filter_map(|(peer, status)| match status {
+            PeerStatus::Reachable(incarnation) => Some((*peer, *incarnation)),
+            PeerStatus::Lost | PeerStatus::Left(_) | PeerStatus::Absent => None,
         })
     }
 
     /// The peers whose heartbeats arrive, and that are therefore on whatever a device reports. This includes stalled
     /// peers and those on probation, but not quiet ones.
-    pub fn audible(&self) -> impl Iterator<Item = (NodeId, Incarnation)> + '_ {
-        let lives = self.lives().filter(|(peer, _)| !self.is_quiet(*peer));
-        lives.chain(self.talking.iter().map(|(peer, life)| (*peer, *life)))
+    pub fn heartbeat_senders(&self) -> impl Iterator<Item = (NodeId, Incarnation)> + '_ {
+        let reachable =
+            self.reachable_incarnations().filter(|(peer, _)| !self.has_missed_heartbeats(*peer));
+        reachable.chain(
+            self.lost_with_heartbeats.iter().map(|(peer, incarnation)| (*peer, *incarnation)),
+        )
     }
 
     /// The incarnation whose heartbeats arrive, even if the peer counts as lost.
-    pub fn audible_life_of(&self, peer: NodeId) -> Option<Incarnation> {
-        let heard = self.life_of(peer).filter(|_| !self.is_quiet(peer));
-        heard.or_else(|| self.talking.get(&peer).copied())
+    pub fn heartbeat_incarnation(&self, peer: NodeId) -> Option<Incarnation> {
+        let current = self.incarnation_of(peer).filter(|_| !self.has_missed_heartbeats(peer));
+        current.or_else(|| self.lost_with_heartbeats.get(&peer).copied())
     }
 
     /// Whether no heartbeat of this peer arrives any more, here and at a majority.
-    pub fn is_lost_to_most(&self, peer: NodeId, members: &Members) -> bool {
-        let misses = |row: &Row| !row.hears.contains_key(&peer) && !row.wary.contains_key(&peer);
-        let is_deaf = |node| node != peer && self.hearing.rows.get(&node).is_some_and(misses);
-        self.standing.get(&peer) == Some(&Standing::Lost)
-            && !self.talking.contains_key(&peer)
-            && members.is_quorum(is_deaf)
+    pub fn is_lost_to_majority(&self, peer: NodeId, members: &Members) -> bool {
+        let misses =
+            |row: &ReachabilityRow| !row.hears.contains_key(&peer) && !row.wary.contains_key(&peer);
+        let has_lost_peer = |node| node != peer && self.matrix.rows.get(&node).is_some_and(misses);
+        self.statuses.get(&peer) == Some(&PeerStatus::Lost)
+            && !self.lost_with_heartbeats.contains_key(&peer)
+            && members.is_quorum(has_lost_peer)
     }
 
-    /// This node's rank among the reachable voters other than `gone`. Rank 0 campaigns first.
-    pub fn rank_without(&self, gone: NodeId, members: &Members) -> u32 {
+    /// This node's rank among the reachable voters other than `excluded`. Rank 0 campaigns first.
+    pub fn election_rank(&self, excluded: NodeId, members: &Members) -> u32 {
         let before = members
             .voters
             .iter()
-            .filter(|&&voter| voter != gone && voter < self.me && self.hears(voter))
+            .filter(|&&voter| voter != excluded && voter < self.own_id && self.is_reachable(voter))
             .count();
         u32::try_from(before).unwrap_or(u32::MAX)
     }

@@ -6,8 +6,8 @@
 mod failure_times;
 mod forecast;
 mod moves;
-mod refusal;
-pub(crate) mod relations;
+pub(crate) mod ordering;
+mod rejection;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -20,23 +20,24 @@ use rota_cib::{Cib, Config};
 use rota_ids::{NodeId, NodeName, OpKind, Term, Text, WallTime};
 pub use rota_policy::{Cancellation, Cancelled};
 use rota_policy::{Options, Plan, plan_since};
-pub use rota_status::Restraint;
+pub use rota_status::SchedulerContext;
 use rota_transition::executor::Limits;
 use rota_transition::{Action, Executor, FenceAction, Graph, OpKey, ResourceOp, Task};
 
 use crate::cib;
+pub use crate::compat::planner_aliases::*;
 use crate::legacy;
 use crate::limits::FAILED_PLANNER_PAUSE;
 use crate::state::ClusterState;
-use crate::table::Table;
+use crate::table::InstanceTable;
 use failure_times::FailureTimes;
-pub use refusal::Refusal;
-use relations::Relations;
-use rota_executor::order::Order;
+use ordering::OrderingRelations;
+pub use rejection::TransitionRejection;
+use rota_executor::action_request::ActionRequest;
 
 /// Identifies a scheduler run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Ticket {
+pub struct SchedulerRunId {
     /// The DC's term.
     pub term: Term,
     /// Counted from 1 in that term.
@@ -45,20 +46,20 @@ pub struct Ticket {
 
 /// An action that is in flight or certain to run.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Expected {
+pub struct ExpectedResult {
     /// Its node.
     pub node: NodeName,
     /// Its expected effect.
-    pub what: ExpectedEnd,
+    pub what: ExpectedEffect,
     /// Its request, if it came from an earlier DC or the node itself, or was overtaken by such a request.
-    pub order: Option<Order>,
+    pub order: Option<ActionRequest>,
     /// Whether the node is online to complete it. On a lost node it may only have begun.
     pub is_there: bool,
 }
 
 /// The effect of a successful action.
 #[derive(Clone, Debug, PartialEq)]
-pub enum ExpectedEnd {
+pub enum ExpectedEffect {
     /// This operation has run.
     Did(Box<ResourceOp>),
     /// This recurring operation is cancelled.
@@ -67,28 +68,28 @@ pub enum ExpectedEnd {
 
 /// State carried between scheduler runs, including the configurations whose differences are reported.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Lately {
-    latest: Option<Arc<Config>>,
-    before: Option<Arc<Config>>,
+pub struct SchedulerHistory {
+    latest_config: Option<Arc<Config>>,
+    previous_config: Option<Arc<Config>>,
     /// See [`Options::recovering`].
-    recovers: BTreeSet<(Text, NodeName)>,
-    moves: moves::Moves,
+    recovering_instances: BTreeSet<(Text, NodeName)>,
+    moves: moves::PlannedMoves,
     failure_times: FailureTimes,
     /// The instance table, while a job holds it.
-    instances: Option<Arc<Table>>,
+    instances: Option<Arc<InstanceTable>>,
 }
 
 /// The input of a scheduler run.
 #[derive(Clone, Debug, PartialEq)]
-pub struct PlanJob {
+pub struct SchedulerJob {
     /// Identifies the run.
-    pub ticket: Ticket,
+    pub ticket: SchedulerRunId,
     /// The state to plan with.
     pub cib: Arc<Cib>,
     /// The DC.
     pub dc: NodeId,
     /// The actions in flight.
-    pub expected: Vec<Expected>,
+    pub expected: Vec<ExpectedResult>,
     /// Lost nodes, whose shutdown requests are ignored.
     pub lost: Vec<NodeName>,
     /// The unmanaged resources that nodes left running at their shutdown.
@@ -104,30 +105,30 @@ pub struct PlanJob {
     /// The time zone for rules.
     pub zone: Zone,
     /// State from earlier runs.
-    pub lately: Lately,
+    pub lately: SchedulerHistory,
 }
 
 /// The result of a scheduler run.
 #[derive(Clone, Debug)]
-pub struct PlanMade {
+pub struct SchedulerResult {
     /// Identifies the run.
-    pub ticket: Ticket,
+    pub ticket: SchedulerRunId,
     /// The transition graph; an error if the checker rejected every attempt.
     pub graph: Result<Graph, Text>,
     /// Why the checker rejected the first graph.
-    pub refusal: Option<Refusal>,
+    pub refusal: Option<TransitionRejection>,
     /// The nodes to fence.
     pub fences: BTreeSet<NodeName>,
     /// Limits of its execution.
     pub limits: Limits,
     /// The ordering between resources.
-    pub relations: Relations,
+    pub relations: OrderingRelations,
     /// `cluster-recheck-interval`.
     pub recheck_every: Option<Duration>,
     /// The explanations.
-    pub reasons: Reasons,
+    pub reasons: TransitionReasons,
     /// State for the next run.
-    pub lately: Lately,
+    pub lately: SchedulerHistory,
     /// Promoted instances that await their first monitor. They got the best promotion score, so the scheduler must run
     /// again afterwards.
     pub settling: BTreeSet<(NodeName, Text)>,
@@ -135,27 +136,27 @@ pub struct PlanMade {
 
 /// The explanations of a transition.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Reasons {
-    actions: Vec<Text>,
-    stuck: BTreeMap<Text, Text>,
+pub struct TransitionReasons {
+    by_action: Vec<Text>,
+    blocked_resources: BTreeMap<Text, Text>,
 }
 
-impl Reasons {
+impl TransitionReasons {
     /// Why an action was scheduled.
-    pub fn of(&self, action: &Action) -> Option<&Text> {
-        self.actions.get(usize::try_from(action.note?).ok()?)
+    pub fn for_action(&self, action: &Action) -> Option<&Text> {
+        self.by_action.get(usize::try_from(action.note?).ok()?)
     }
 
     /// Why each stopped or blocked resource is in that state.
-    pub fn stuck(&self) -> &BTreeMap<Text, Text> {
-        &self.stuck
+    pub fn blocked_resources(&self) -> &BTreeMap<Text, Text> {
+        &self.blocked_resources
     }
 }
 
-impl PlanJob {
+impl SchedulerJob {
     /// A job for this state, with nothing in flight and no earlier transition.
     pub fn new(
-        ticket: Ticket,
+        run_id: SchedulerRunId,
         state: &ClusterState,
         dc: NodeId,
         now: WallTime,
@@ -164,86 +165,90 @@ impl PlanJob {
         let lost = state.lost_nodes().filter_map(|(node, _)| state.name_of(node));
         let lost = lost.chain(state.lost_remotes().map(|(remote, _)| &remote.node.name));
         Self {
-            ticket,
+            ticket: run_id,
             cib: Arc::clone(&state.cib),
             dc,
             expected: Vec::new(),
             lost: lost.cloned().collect(),
-            left_behind: state.left_running(),
+            left_behind: state.resources_left_running(),
             doubted: state.legacy_doubted(),
-            spared: state.spared(),
+            spared: state.fencing_exemptions(),
             needed: BTreeSet::new(),
             now,
             zone,
-            lately: Lately { instances: state.instances.clone(), ..Lately::default() },
+            lately: SchedulerHistory {
+                instances: state.instances.clone(),
+                ..SchedulerHistory::default()
+            },
         }
     }
 
     /// The same job after earlier transitions.
-    pub(crate) fn after(self, earlier: Lately) -> Self {
-        Self { lately: Lately { instances: self.lately.instances, ..earlier }, ..self }
+    pub(crate) fn with_history(self, history: SchedulerHistory) -> Self {
+        Self { lately: SchedulerHistory { instances: self.lately.instances, ..history }, ..self }
     }
 
     /// The result of a run in which the scheduler itself failed.
-    pub fn failed(ticket: Ticket, why: Text) -> PlanMade {
-        PlanMade {
-            ticket,
-            graph: Err(why.clone()),
-            refusal: Some(Refusal { why, left_alone: BTreeSet::new() }),
+    pub fn failed_result(run_id: SchedulerRunId, reason: Text) -> SchedulerResult {
+        SchedulerResult {
+            ticket: run_id,
+            graph: Err(reason.clone()),
+            refusal: Some(TransitionRejection { why: reason, left_alone: BTreeSet::new() }),
             fences: BTreeSet::new(),
             limits: Limits::DEFAULT,
-            relations: Relations::default(),
+            relations: OrderingRelations::default(),
             recheck_every: Some(FAILED_PLANNER_PAUSE),
-            reasons: Reasons::default(),
-            lately: Lately::default(),
+            reasons: TransitionReasons::default(),
+            lately: SchedulerHistory::default(),
             settling: BTreeSet::new(),
         }
     }
 
     /// The dated scheduler input, from which the run can be reproduced.
-    pub fn input(&self) -> (Cib, Restraint) {
-        let (mut cib, restraint, _) = self.cib_to_plan_with();
+    pub fn input(&self) -> (Cib, SchedulerContext) {
+        let (mut cib, context, _) = self.projected_input();
         self.correct_failure_times(&mut cib);
         cib.header.execution_date = Some(self.now.0);
-        (cib, restraint)
+        (cib, context)
     }
 
     /// Runs the scheduler. This can be slow, so do not call it on the event loop.
-    pub fn run(self) -> PlanMade {
+    pub fn run(self) -> SchedulerResult {
         self.run_until(Cancellation::default())
     }
 
     /// [`Self::run`], which unwinds with [`Cancelled`] once it is cancelled.
-    pub fn run_until(mut self, cancellation: Cancellation) -> PlanMade {
-        let (mut cib, restraint, settling) = self.cib_to_plan_with();
+    pub fn run_until(mut self, cancellation: Cancellation) -> SchedulerResult {
+        let (mut cib, context, unconfirmed_promotions) = self.projected_input();
         self.lately.failure_times = self.correct_failure_times(&mut cib);
         self.lately.instances = None;
-        let recovering = self.lately.recovers.clone();
+        let recovering = self.lately.recovering_instances.clone();
         let options =
-            &Options { recovering, cancellation, ..restraint.into_options(self.zone.clone()) };
-        self.lately = std::mem::take(&mut self.lately).and_now(&cib.config);
-        let mut plan = self.plan(&cib, options);
+            &Options { recovering, cancellation, ..context.into_options(self.zone.clone()) };
+        self.lately = std::mem::take(&mut self.lately).with_config(&cib.config);
+        let mut plan = self.compute_plan(&cib, options);
         let when = (self.now, &self.zone);
-        let left_alone = cib::protect_left_running(&mut cib, &self.left_behind, &plan.graph, when);
-        if left_alone.is_some() {
-            plan = self.plan(&cib, options);
+        let unmanaged = cib::protect_left_running(&mut cib, &self.left_behind, &plan.graph, when);
+        if unmanaged.is_some() {
+            plan = self.compute_plan(&cib, options);
         }
-        let fences = rota_policy::fences(&cib, self.now, &self.zone);
-        let (mut plan, refusal) =
-            refusal::accepted(plan, &mut cib, fences, |cib| self.plan(cib, options));
+        let fences = rota_policy::is_fencing_enabled(&cib, self.now, &self.zone);
+        let (mut plan, refusal) = rejection::verify_or_reschedule(plan, &mut cib, fences, |cib| {
+            self.compute_plan(cib, options)
+        });
         // Every node executes its own intents, whichever member holds its connection.
         plan.graph.actions.iter_mut().for_each(|action| action.router = None);
-        self.lately.moves = self.lately.moves.next(&plan);
-        self.lately.recovers = std::mem::take(&mut plan.recovers);
-        let stuck = plan.stuck.iter().map(|s| (s.resource.clone(), Text::from(s.line())));
+        self.lately.moves = self.lately.moves.updated_for(&plan);
+        self.lately.recovering_instances = std::mem::take(&mut plan.recovers);
+        let blocked = plan.stuck.iter().map(|s| (s.resource.clone(), Text::from(s.to_line())));
         // These are unmanaged in this transition only.
-        let stuck = stuck.chain(left_alone.unwrap_or_default());
+        let blocked = blocked.chain(unmanaged.unwrap_or_default());
         let refused = refusal.iter().flat_map(|it| &it.left_alone);
-        let why = || Text::from("the transition for this resource failed the safety check");
-        let stuck = stuck.chain(refused.map(|id| (id.clone(), why())));
-        let reasons = Reasons {
-            actions: plan.explained.iter().map(|e| e.text.as_str().into()).collect(),
-            stuck: stuck.collect(),
+        let reason = || Text::from("the transition for this resource failed the safety check");
+        let blocked = blocked.chain(refused.map(|id| (id.clone(), reason())));
+        let reasons = TransitionReasons {
+            by_action: plan.explained.iter().map(|e| e.text.as_str().into()).collect(),
+            blocked_resources: blocked.collect(),
         };
         let fences = plan.graph.actions.iter().filter_map(|action| match &action.task {
             Task::Fence { target, action, .. } if *action != FenceAction::On => {
@@ -251,80 +256,89 @@ impl PlanJob {
             }
             _ => None,
         });
-        PlanMade {
+        SchedulerResult {
             ticket: self.ticket,
             fences: fences.collect(),
-            limits: cib::limits(&cib, self.now, &self.zone).unwrap_or(Limits::DEFAULT),
-            relations: Relations::of(&cib),
+            limits: cib::executor_limits(&cib, self.now, &self.zone).unwrap_or(Limits::DEFAULT),
+            relations: OrderingRelations::from_cib(&cib),
             recheck_every: rota_policy::recheck_interval(&cib, self.now, &self.zone),
             graph: match &refusal {
-                Some(Refusal { why, left_alone }) if left_alone.is_empty() => Err(why.clone()),
+                Some(TransitionRejection { why, left_alone: unmanaged })
+                    if unmanaged.is_empty() =>
+                {
+                    Err(why.clone())
+                }
                 _ => Ok(plan.graph),
             },
             refusal,
             reasons,
             lately: self.lately,
-            settling,
+            settling: unconfirmed_promotions,
         }
     }
 
     /// Without the instance table, roles are inferred from the order of the dates, which must then stay.
     fn correct_failure_times(&self, cib: &mut Cib) -> FailureTimes {
         match self.lately.instances {
-            Some(_) => self.lately.failure_times.correct(cib, self.now),
+            Some(_) => self.lately.failure_times.correct_future_dates(cib, self.now),
             None => FailureTimes::default(),
         }
     }
 
-    fn plan(&self, cib: &Cib, options: &Options) -> Plan {
-        let with =
-            |options: &Options| plan_since(self.lately.before.as_deref(), cib, self.now, options);
-        let (plan, moves) = (with(options), &self.lately.moves);
-        if !moves.are_called_off_by(&plan) && !moves.are_left_by(&plan) {
+    fn compute_plan(&self, cib: &Cib, options: &Options) -> Plan {
+        let plan_with = |options: &Options| {
+            plan_since(self.lately.previous_config.as_deref(), cib, self.now, options)
+        };
+        let (plan, moves) = (plan_with(options), &self.lately.moves);
+        if !moves.are_reverted_by(&plan) && !moves.displaces_unmoved_resource(&plan) {
             return plan;
         }
         let steady =
-            with(&Options { returning: moves.stopped_meanwhile(&plan), ..options.clone() });
-        if moves.are_called_off_by(&steady) { plan } else { steady }
+            plan_with(&Options { returning: moves.temporarily_stopped(&plan), ..options.clone() });
+        if moves.are_reverted_by(&steady) { plan } else { steady }
     }
 
     /// The state after the actions in flight have succeeded, with the instances that await their first promoted
     /// monitor.
-    fn cib_to_plan_with(&self) -> (Cib, Restraint, BTreeSet<(NodeName, Text)>) {
+    fn projected_input(&self) -> (Cib, SchedulerContext, BTreeSet<(NodeName, Text)>) {
         let mut cib = Cib::clone(&self.cib);
         cib.header.have_quorum = Some(true);
         cib.header.dc_uuid = Some(self.dc.to_string().into());
         for name in &self.lost {
-            cib::forget_that_it_leaves(&mut cib, name);
+            cib::clear_shutdown_request(&mut cib, name);
         }
         cib::force_probes(&mut cib);
-        let mut expected: Vec<&Expected> = self.expected.iter().collect();
+        let mut expected: Vec<&ExpectedResult> = self.expected.iter().collect();
         // Requests of earlier DCs and of the node itself are ordered by ID. Ordered by rank, a start followed by a stop
         // without quorum would look like a restart.
-        let order = |one: &Expected| one.order.as_ref().map(|order| order.id);
-        expected.sort_by_key(|one| (one.order.is_none(), order(one), one.rank()));
+        let order = |result: &ExpectedResult| result.order.as_ref().map(|order| order.id);
+        expected.sort_by_key(|result| {
+            (result.order.is_none(), order(result), result.completion_rank())
+        });
         let (spared, needed, left_behind) =
             (self.spared.clone(), self.needed.clone(), self.left_behind.clone());
-        let mut restraint = Restraint { spared, needed, left_behind, ..Restraint::default() };
-        let settling = match &self.lately.instances {
+        let mut context =
+            SchedulerContext { spared, needed, left_behind, ..SchedulerContext::default() };
+        let unconfirmed_promotions = match &self.lately.instances {
             Some(table) => {
-                let (observed, settling) = forecast::write(&mut cib, table, &expected, self.now);
-                restraint.observed = Some(Arc::new(observed));
-                settling
+                let (observed, unconfirmed_promotions) =
+                    forecast::write_forecast(&mut cib, table, &expected, self.now);
+                context.observed = Some(Arc::new(observed));
+                unconfirmed_promotions
             }
             None => {
-                restraint.doubted.clone_from(&self.doubted);
+                context.doubted.clone_from(&self.doubted);
                 legacy::assume_success(&mut cib, expected, self.now)
             }
         };
-        crate::planner::unreachable::leave_out(&mut cib);
-        (cib, restraint, settling)
+        crate::planner::unreachable::remove_unenrolled_nodes(&mut cib);
+        (cib, context, unconfirmed_promotions)
     }
 }
 
-impl Expected {
+impl ExpectedResult {
     /// The order in which operations of one resource on one node complete.
-    fn rank(&self) -> usize {
+    fn completion_rank(&self) -> usize {
         const ORDER: [OpKind; 8] = [
             OpKind::MigrateTo,
             OpKind::MigrateFrom,
@@ -336,20 +350,24 @@ impl Expected {
             OpKind::Monitor,
         ];
         match &self.what {
-            ExpectedEnd::Did(op) => {
+            ExpectedEffect::Did(op) => {
                 ORDER.iter().position(|kind| *kind == op.kind()).unwrap_or(ORDER.len())
             }
-            ExpectedEnd::Ended(_) => 0,
+            ExpectedEffect::Ended(_) => 0,
         }
     }
 }
 
-impl Lately {
-    fn and_now(self, config: &Config) -> Self {
-        if self.latest.as_deref() == Some(config) {
+impl SchedulerHistory {
+    fn with_config(self, config: &Config) -> Self {
+        if self.latest_config.as_deref() == Some(config) {
             return self;
         }
-        Self { before: self.latest, latest: Some(Arc::new(config.clone())), ..self }
+        Self {
+            previous_config: self.latest_config,
+            latest_config: Some(Arc::new(config.clone())),
+            ..self
+        }
     }
 }
 
@@ -360,7 +378,7 @@ pub(crate) fn migration_targets<'a>(
     transition: &'a Executor,
     state: &ClusterState,
 ) -> BTreeSet<NodeName> {
-    if state.table().is_none() {
+    if state.instance_table().is_none() {
         return legacy::migration_targets(requested, transition, state);
     }
     let migrations = requested.filter(|op| op.kind() == OpKind::MigrateTo);

@@ -9,12 +9,12 @@ use std::collections::BTreeMap;
 use rota_ids::NodeId;
 use rota_replica::{LogIndex, LogStore, Role};
 
-use crate::consensus::proposals::Purpose;
-use crate::consensus::validation::Validation;
+use crate::consensus::proposals::ProposalPurpose;
+use crate::consensus::validation::ValidationQueue;
 use crate::context::Context;
 use crate::controller::Controller;
 use crate::event::RequestId;
-use crate::limits::{FENCE_WISH_HOLDS, UNCHANGED_MAX};
+use crate::limits::{FENCE_REQUEST_TIMEOUT, PENDING_NO_OPS_MAX};
 use crate::protocol::entry::{Entry, Proposal, ProposalId};
 use crate::protocol::message::Message;
 use crate::protocol::watchdog::Lease;
@@ -25,7 +25,7 @@ use crate::upgrade;
 /// The proposals that wait for validation or for a leadership check.
 #[derive(Default)]
 pub(crate) struct Proposer {
-    validation: Validation,
+    validation: ValidationQueue,
     next_read_id: u64,
     pending_reads: BTreeMap<u64, PendingRead>,
     /// Local changes that the leader found to be no-ops at this index.
@@ -60,7 +60,7 @@ impl Proposer {
         {
             self.pending_reads.insert(id, PendingRead::LocalChange(request, entry));
         } else {
-            cx.propose_for(Purpose::Client(request), entry);
+            cx.propose_for(ProposalPurpose::Client(request), entry);
         }
     }
 
@@ -98,8 +98,8 @@ impl Proposer {
         if matches!(proposal.entry, Entry::Dispatch(_)) {
             return;
         }
-        let is_redated = proposal.put_on_clock(cx.now.wall);
-        if Validation::covers(&proposal.entry) {
+        let is_redated = proposal.adjust_to_leader_clock(cx.now.wall);
+        if ValidationQueue::is_required_for(&proposal.entry) {
             return self.validation.enqueue(proposal);
         }
         if cx.state.is_unversioned() && !proposal.entry.is_unversioned() {
@@ -132,13 +132,13 @@ impl Proposer {
         cx: &mut Context<impl LogStore>,
         health: &ReplicaHealth,
     ) -> Option<Lease> {
-        let applied = cx.replica.applied();
+        let applied = cx.replica.applied_index();
         let is_current = index.is_some_and(|index| applied >= index);
-        let is_no_op = |entry: &Entry| is_current && cx.state.changes_nothing(entry);
+        let is_no_op = |entry: &Entry| is_current && cx.state.is_noop(entry);
         match self.pending_reads.remove(&id)? {
             PendingRead::LocalChange(request, entry) if is_no_op(&entry) => cx.reply_done(request),
             PendingRead::LocalChange(request, entry) => {
-                cx.propose_for(Purpose::Client(request), entry)
+                cx.propose_for(ProposalPurpose::Client(request), entry)
             }
             PendingRead::PeerChange(peer, proposal) if is_no_op(&proposal.entry) => {
                 cx.send(peer, Message::Unchanged { id: proposal.id, applied: applied.0 });
@@ -147,7 +147,7 @@ impl Proposer {
                 self.receive_proposal(proposal.encode().ok()?, cx, health)
             }
             PendingRead::WatchdogLease(node, lease)
-                if !is_current || !cx.state.may_feed(node, lease.boot) => {}
+                if !is_current || !cx.state.may_feed_watchdog(node, lease.boot) => {}
             PendingRead::WatchdogLease(node, lease) if node == cx.config.me => return Some(lease),
             PendingRead::WatchdogLease(node, lease) => cx.send(node, Message::Leased(lease)),
         }
@@ -157,16 +157,16 @@ impl Proposer {
     /// The leader has found a local change to be a no-op. The client is answered once this node has applied the same
     /// index, so that it reads its own write.
     pub fn no_op_confirmed(&mut self, id: ProposalId, index: LogIndex) {
-        if self.confirmed_no_ops.len() < UNCHANGED_MAX {
+        if self.confirmed_no_ops.len() < PENDING_NO_OPS_MAX {
             self.confirmed_no_ops.push((index, id));
         }
     }
 
     pub fn answer_no_ops(&mut self, cx: &mut Context<impl LogStore>) {
-        let applied = cx.replica.applied();
+        let applied = cx.replica.applied_index();
         for (_, id) in self.confirmed_no_ops.extract_if(.., |(index, _)| *index <= applied) {
             if cx.proposals.was_sent_once(id)
-                && let Some(Purpose::Client(request)) = cx.proposals.settle(id)
+                && let Some(ProposalPurpose::Client(request)) = cx.proposals.mark_committed(id)
             {
                 cx.reply_done(request);
             }
@@ -183,9 +183,9 @@ impl Proposer {
         // To an isolated host the others look lost. Its request must not fence a healthy node when it returns.
         let is_expired = |entry: &Entry, since| {
             matches!(entry, Entry::FenceAsked { .. })
-                && cx.now.moment.since(since) >= FENCE_WISH_HOLDS
+                && cx.now.moment.since(since) >= FENCE_REQUEST_TIMEOUT
         };
-        for request in cx.proposals.give_up(is_expired) {
+        for request in cx.proposals.withdraw_requests(is_expired) {
             cx.refuse(request, RequestError::FenceRequestExpired);
         }
         upgrade::fit_proposals_to_level(cx, health);
@@ -213,7 +213,7 @@ impl Proposer {
         health: &ReplicaHealth,
         controller: &Controller,
     ) -> bool {
-        let Some(proposal) = self.validation.next(cx.replica.applied()) else { return false };
+        let Some(proposal) = self.validation.next(cx.replica.applied_index()) else { return false };
         // A node may have been rolled back since the proposer checked. Actions in flight end first.
         if let Entry::Finalize { level } = proposal.entry
             && (upgrade::check_finalize(level, cx, health).is_err()
@@ -228,7 +228,7 @@ impl Proposer {
     fn begin_read(&mut self, cx: &mut Context<impl LogStore>) -> Option<u64> {
         let id = self.next_read_id;
         let has_begun =
-            self.pending_reads.len() < UNCHANGED_MAX && cx.replica.read_barrier(id).is_ok();
+            self.pending_reads.len() < PENDING_NO_OPS_MAX && cx.replica.read_barrier(id).is_ok();
         self.next_read_id += u64::from(has_begun);
         has_begun.then_some(id)
     }
@@ -238,6 +238,6 @@ impl Proposer {
 fn is_likely_no_op(entry: &Entry, cx: &Context<impl LogStore>, health: &ReplicaHealth) -> bool {
     cx.replica.role() == Role::Leader
         && health.is_trusted()
-        && cx.replica.applied() == cx.replica.last_index()
-        && cx.state.changes_nothing(entry)
+        && cx.replica.applied_index() == cx.replica.last_index()
+        && cx.state.is_noop(entry)
 }

@@ -9,14 +9,14 @@ use rota_ids::{Moment, NodeId};
 use rota_replica::LogStore;
 
 use crate::context::{Config, Context};
-use crate::event::logged::Logged;
+use crate::event::observer::ObserverEvent;
 use crate::event::{AgentOutcome, Effect, Now, RunId};
 use crate::execution::Execution;
 use crate::fencing::Fencing;
 use crate::limits::{QUORUM_GRACE, SLOW_DISKS_GRACE};
+use crate::log_event::LogEvent;
 use crate::replica_health::{ReplicaHealth, STALL_TIMEOUT};
 use crate::shutdown::{Shutdown, answer_shutdown_requests};
-use crate::story::Story;
 use local_transition::LocalTransition;
 
 enum Phase {
@@ -89,7 +89,7 @@ impl QuorumLoss {
                 || fencing.is_racing()
                 || self.outwaits_stall(cx, health));
         if keeps_resources {
-            cx.effects.extend(was_alone.then_some(Effect::Tale(Story::QuorumBack)));
+            cx.effects.extend(was_alone.then_some(Effect::Tale(LogEvent::QuorumBack)));
             self.phase = Phase::Quorate;
             execution.quorum_confirmed();
         } else {
@@ -128,7 +128,7 @@ impl QuorumLoss {
                 if cx.now.moment.since(*since) < grace_period(is_leaving, cx)
                     && !cx.is_fenced() => {}
             Phase::Waiting(_) => {
-                cx.log(Story::QuorumLost);
+                cx.log(LogEvent::QuorumLost);
                 let mut transition = LocalTransition::new(is_leaving, cx, execution);
                 transition.advance(is_leaving, cx, execution);
                 self.phase = Phase::Alone(Box::new(transition));
@@ -164,10 +164,10 @@ impl QuorumLoss {
     fn report_missing_members(&mut self, cx: &mut Context<impl LogStore>) {
         let others = cx.state.view.members.iter().filter(|(id, _)| **id != cx.config.me);
         let missing =
-            others.filter(|(id, incarnation)| cx.peers.life_of(**id) != Some(**incarnation));
+            others.filter(|(id, incarnation)| cx.peers.incarnation_of(**id) != Some(**incarnation));
         let missing: BTreeSet<NodeId> = missing.map(|(id, _)| *id).collect();
         if self.reported_missing.as_ref() != Some(&missing) {
-            cx.effects.push(Effect::Log(Logged::Missing(missing.clone())));
+            cx.effects.push(Effect::Log(ObserverEvent::Missing(missing.clone())));
         }
         self.reported_missing = self.is_alone().then_some(missing);
     }
@@ -179,7 +179,7 @@ fn is_about_to_rejoin(cx: &Context<impl LogStore>) -> bool {
     let (me, boot) = (cx.config.me, cx.config.life.boot);
     cx.replica.is_quorate()
         && cx.state.view.members.get(&me).is_some_and(|it| it.boot == boot)
-        && !cx.state.has_ended(me, boot)
+        && !cx.state.has_boot_ended(me, boot)
 }
 
 /// How long quorum may be absent before the policy applies.
@@ -189,9 +189,9 @@ fn grace_period(is_leaving: bool, cx: &Context<impl LogStore>) -> Duration {
     }
     // Such a majority would fence this node before it recovers its resources.
     let reaches_majority =
-        cx.replica.members().is_quorum(|node| node == cx.config.me || cx.peers.hears(node));
+        cx.replica.members().is_quorum(|node| node == cx.config.me || cx.peers.is_reachable(node));
     let base =
         if reaches_majority && cx.is_fencing_enabled() { SLOW_DISKS_GRACE } else { QUORUM_GRACE };
     // Neither the other nodes nor a two-node race react before the detection time has passed.
-    base + cx.state.more_patience()
+    base + cx.state.extra_detection_time()
 }

@@ -1,38 +1,38 @@
 //! A member's part in running remote and guest nodes.
 //!
-//! Every member is a [`gateway`] and [`checks`] the networks of all remote nodes. The DC's
+//! Every member is a [`gateway`] and [`network_checks`] the networks of all remote nodes. The DC's
 //! [`supervisor`] combines their observations and decides the response to a loss. Only changes enter
 //! the Raft log.
 
-mod checks;
-mod configured;
-mod directory;
 mod gateway;
-mod reports;
+mod gateway_ranking;
+mod network_checks;
+mod report_validation;
+mod settings;
 mod supervisor;
 
 use std::time::Duration;
 
-use rota_cib::remote::MANAGEMENT;
-use rota_executor::remote::{Downstream, PING_INTERVAL, SILENCE};
+use rota_cib::remote::MANAGEMENT_NETWORK;
+use rota_executor::remote::{DownstreamMessage, IDLE_TIMEOUT, PING_INTERVAL};
 use rota_ids::{BootId, Moment, NodeId, NodeName};
 use rota_replica::LogStore;
 
 use crate::cib;
-use crate::consensus::proposals::Purpose;
+use crate::consensus::proposals::ProposalPurpose;
 use crate::context::Context;
 use crate::event::Effect;
 use crate::protocol::entry::{Entry, ExecutorEvent};
 use crate::protocol::message::Message;
-use crate::protocol::remote::{Observation, RemoteEvent};
+use crate::protocol::remote::{RemoteEvent, RemoteReachability};
 use crate::protocol::stream::{StreamEvent, StreamId};
 use crate::state::{ClusterState, RemoteChange};
 use crate::table::Key;
-use checks::Checks;
-use configured::Configured;
-use directory::Preferences;
 use gateway::Gateway;
-use supervisor::{Situation, Supervisor};
+use gateway_ranking::GatewayPreferences;
+use network_checks::NetworkChecks;
+use settings::RemoteSettings;
+use supervisor::{Supervisor, SupervisorInput};
 
 /// An event for [`Remotes::step`].
 pub(crate) enum Input<'a> {
@@ -46,7 +46,7 @@ pub(crate) enum Input<'a> {
     /// Whether each target of the network checks has answered.
     NetworksChecked(&'a [bool]),
     /// A member's report to the DC.
-    Observed(NodeId, Observation),
+    Observed(NodeId, RemoteReachability),
     /// An entry was applied, and has changed these rows of the instance table.
     Applied(&'a Entry, &'a [Key]),
     /// The sessions that this gateway proposed are committed.
@@ -70,10 +70,10 @@ enum Phase {
 #[derive(Default)]
 pub(crate) struct Remotes {
     phase: Phase,
-    configuration: Configured,
-    preferences: Preferences,
+    configuration: RemoteSettings,
+    preferences: GatewayPreferences,
     gateway: Gateway,
-    checks: Checks,
+    checks: NetworkChecks,
     supervisor: Supervisor,
     next_round_at: Moment,
     /// The configuration was edited since the last round.
@@ -93,30 +93,34 @@ impl Remotes {
             Input::Deposed => self.phase = Phase::Gateway,
             // The state may be old, so a refusal could be wrong.
             Input::Stream(stream, StreamEvent::Opened { .. }) if !is_current => {
-                cx.effects.push(Effect::Remote { stream, message: Downstream::Close });
+                cx.effects.push(Effect::Remote { stream, message: DownstreamMessage::Close });
             }
             Input::Stream(stream, event) => {
                 self.read_configuration(cx);
-                self.with_gateway(cx, |gateway, context| gateway.event(stream, event, context));
+                self.with_gateway(cx, |gateway, context| {
+                    gateway.handle_event(stream, event, context)
+                });
             }
             Input::NetworksChecked(answered) => self.report_checks(answered, cx),
             Input::Observed(member, observation) => self.supervisor.observe(member, observation),
             Input::Applied(..) if cx.state.remotes().len() == 0 => {}
             Input::Applied(entry, rows) => {
                 let report = if let Entry::Report(report) = entry { Some(&**report) } else { None };
-                self.with_gateway(cx, |gateway, context| gateway.follow(rows, report, context));
+                self.with_gateway(cx, |gateway, context| {
+                    gateway.forward_rows(rows, report, context)
+                });
             }
             Input::SessionsCommitted => {
                 let term = cx.replica.term();
-                self.with_gateway(cx, |gateway, context| gateway.settle(term, context));
+                self.with_gateway(cx, |gateway, context| gateway.batch_committed(term, context));
             }
             Input::NodeChanged(node, change) => self.node_changed(node, change, cx),
             Input::NodeFenced(node) => {
-                self.with_gateway(cx, |gateway, context| gateway.review(node, context))
+                self.with_gateway(cx, |gateway, context| gateway.close_if_ended(node, context))
             }
             Input::Restored => {
                 self.with_gateway(cx, Gateway::close_all);
-                self.configuration = Configured::default();
+                self.configuration = RemoteSettings::default();
             }
         }
     }
@@ -139,25 +143,28 @@ impl Remotes {
         node: NodeId,
         state: &ClusterState,
     ) -> Option<(BootId, Duration)> {
-        let session =
-            state.incarnation_of(node).filter(|_| !self.checks.is_failing(node, MANAGEMENT))?;
-        Some((session.boot, 2 * SILENCE + PING_INTERVAL * self.configuration.timeout))
+        let session = state
+            .incarnation_of(node)
+            .filter(|_| !self.checks.is_failing(node, MANAGEMENT_NETWORK))?;
+        Some((session.boot, 2 * IDLE_TIMEOUT + PING_INTERVAL * self.configuration.timeout))
     }
 
     fn with_gateway(
         &mut self,
         cx: &mut Context<impl LogStore>,
-        act: impl FnOnce(&mut Gateway, &mut gateway::Context<'_>),
+        act: impl FnOnce(&mut Gateway, &mut gateway::GatewayContext<'_>),
     ) {
         let mut entries = Vec::new();
-        let mut context = gateway::Context {
+        let mut context = gateway::GatewayContext {
             me: cx.config.me,
             now: cx.now,
             state: &cx.state,
-            configured: &self.configuration,
+            settings: &self.configuration,
             preferences: &self.preferences,
             checks: &self.checks,
-            fences: &|| rota_policy::fences(&cx.state.cib, cx.now.wall, &cx.zone),
+            is_fencing_enabled: &|| {
+                rota_policy::is_fencing_enabled(&cx.state.cib, cx.now.wall, &cx.zone)
+            },
             effects: &mut cx.effects,
             entries: &mut entries,
         };
@@ -167,8 +174,8 @@ impl Remotes {
 
     /// Sends the DC what this member has observed.
     fn report_checks(&mut self, answered: &[bool], cx: &mut Context<impl LogStore>) {
-        self.checks.ended(answered);
-        let observation = Observation {
+        self.checks.record_results(answered);
+        let observation = RemoteReachability {
             configuration: self.checks.version(),
             disconnected: self.gateway.disconnected(cx.config.me, &cx.state),
             unanswered: self.checks.unanswered(&cx.state),
@@ -183,7 +190,7 @@ impl Remotes {
     fn read_configuration(&mut self, cx: &Context<impl LogStore>) {
         if self.configuration.refresh(&cx.state, cx.now.wall, &cx.zone) {
             (self.is_edited, self.needs_enrolment) = (true, true);
-            self.checks.outdate();
+            self.checks.mark_outdated();
         }
     }
 
@@ -191,12 +198,15 @@ impl Remotes {
         self.read_configuration(cx);
         if self.needs_enrolment
             && self.phase == Phase::Supervising
-            && !cx.proposals.waits_for(Purpose::Remotes)
+            && !cx.proposals.has_pending(ProposalPurpose::Remotes)
         {
-            let missing = supervisor::missing(&cx.state, &self.configuration);
+            let missing = supervisor::unenrolled_nodes(&cx.state, &self.configuration);
             self.needs_enrolment = !missing.is_empty();
             if self.needs_enrolment {
-                cx.propose_for(Purpose::Remotes, Entry::Remote(vec![RemoteEvent::Added(missing)]));
+                cx.propose_for(
+                    ProposalPurpose::Remotes,
+                    Entry::Remote(vec![RemoteEvent::Added(missing)]),
+                );
             }
         }
         if cx.state.remotes().len() == 0 {
@@ -206,10 +216,10 @@ impl Remotes {
             self.next_round_at = cx.now.moment + PING_INTERVAL;
             self.run_round(is_current, cx);
         }
-        if !cx.proposals.waits_for(Purpose::Sessions) {
+        if !cx.proposals.has_pending(ProposalPurpose::Sessions) {
             let events = self.gateway.take_batch(cx.config.me);
             if !events.is_empty() {
-                cx.propose_for(Purpose::Sessions, Entry::Remote(events));
+                cx.propose_for(ProposalPurpose::Sessions, Entry::Remote(events));
             }
         }
     }
@@ -221,39 +231,44 @@ impl Remotes {
             is_edited,
             (cx.now.wall, &cx.zone),
         );
-        cx.effects
-            .extend(self.checks.begin(&cx.state, &self.configuration).map(Effect::CheckNetworks));
-        self.with_gateway(cx, |gateway, context| gateway.round(is_current, is_reordered, context));
+        cx.effects.extend(
+            self.checks.begin_round(&cx.state, &self.configuration).map(Effect::CheckNetworks),
+        );
+        self.with_gateway(cx, |gateway, context| {
+            gateway.ping_round(is_current, is_reordered, context)
+        });
         if self.phase != Phase::Supervising || !is_current {
             self.supervisor.suspend();
-        } else if !cx.proposals.waits_for(Purpose::Remotes) {
+        } else if !cx.proposals.has_pending(ProposalPurpose::Remotes) {
             self.supervise(cx);
         }
     }
 
     fn supervise(&mut self, cx: &mut Context<impl LogStore>) {
         debug_assert!(cx.is_quorate(), "a node without quorum must not declare remote nodes lost");
-        let (state, now, fences) = (&cx.state, cx.now.wall, cx.is_fencing_enabled());
+        let (state, now, is_fencing_enabled) = (&cx.state, cx.now.wall, cx.is_fencing_enabled());
         let is_maintenance = cib::is_maintenance_mode(&state.cib, now, &cx.zone);
-        let events = self.supervisor.round(&Situation {
+        let events = self.supervisor.run_round(&SupervisorInput {
             state,
-            configured: &self.configuration,
+            settings: &self.configuration,
             now,
-            fences,
+            is_fencing_enabled,
             is_maintenance,
         });
         if !events.is_empty() {
-            cx.propose_for(Purpose::Remotes, Entry::Remote(events));
+            cx.propose_for(ProposalPurpose::Remotes, Entry::Remote(events));
         }
         // Without fencing, nothing else ends the intents of a lost node.
-        let Some(table) = cx.state.table().filter(|_| !fences) else { return };
-        for (remote, incarnation) in cx.state.lost_remotes().filter(|(it, _)| it.is_given_up()) {
+        let Some(table) = cx.state.instance_table().filter(|_| !is_fencing_enabled) else { return };
+        for (remote, incarnation) in
+            cx.state.lost_remotes().filter(|(it, _)| it.is_being_recovered())
+        {
             let (node, event) = (remote.node.id, ExecutorEvent::AssumedDown(incarnation));
             if table.rows_on(node).any(|(_, row)| !row.pending.is_empty()) {
                 cx.proposals.submit(
                     cx.now,
                     Entry::Executor { node, event },
-                    Purpose::AssumeDown(node),
+                    ProposalPurpose::AssumeDown(node),
                 );
             }
         }
@@ -265,13 +280,13 @@ impl Remotes {
         change: RemoteChange,
         cx: &mut Context<impl LogStore>,
     ) {
-        self.checks.outdate();
-        self.with_gateway(cx, |gateway, context| gateway.review(node, context));
+        self.checks.mark_outdated();
+        self.with_gateway(cx, |gateway, context| gateway.close_if_ended(node, context));
         match change {
             RemoteChange::Admitted => self.with_gateway(cx, |gateway, context| {
-                gateway.close(node, Downstream::Close, context)
+                gateway.close(node, DownstreamMessage::Close, context)
             }),
-            RemoteChange::Joined | RemoteChange::Returned => self.checks.restart(node),
+            RemoteChange::Joined | RemoteChange::Returned => self.checks.reset_failures(node),
             RemoteChange::Removed => self.needs_enrolment = true,
             _ => {}
         }

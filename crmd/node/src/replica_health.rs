@@ -13,7 +13,7 @@ use crate::consensus::stall::{CommitStall, StalledDisk};
 use crate::context::{Config, Context};
 use crate::event::Effect;
 use crate::protocol::entry::Entry;
-use crate::protocol::level::VALIDATED;
+use crate::protocol::level::LEADER_VALIDATION;
 use crate::protocol::message::Message;
 use crate::request_error::RequestError;
 use crate::retries::Retry;
@@ -37,7 +37,7 @@ impl ReplicaHealth {
     }
 
     pub const fn own_status(&self) -> &ReplicaStatus {
-        self.consistency.own()
+        self.consistency.own_status()
     }
 
     pub fn update_status(&mut self, change: impl FnOnce(&mut ReplicaStatus)) {
@@ -49,13 +49,13 @@ impl ReplicaHealth {
     }
 
     pub fn peer_status(&self, peer: NodeId, cx: &Context<impl LogStore>) -> Option<&ReplicaStatus> {
-        self.consistency.of(peer, cx.peers.life_of(peer)?)
+        self.consistency.peer_status(peer, cx.peers.incarnation_of(peer)?)
     }
 
     /// The statuses of this node and of its reachable peers.
     pub fn statuses(&self, cx: &Context<impl LogStore>) -> BTreeMap<NodeId, ReplicaStatus> {
-        let reachable = cx.peers.lives().collect();
-        self.consistency.all(&reachable).map(|(node, status)| (node, status.clone())).collect()
+        let reachable = cx.peers.reachable_incarnations().collect();
+        self.consistency.statuses(&reachable).map(|(node, status)| (node, status.clone())).collect()
     }
 
     pub const fn is_diverged(&self) -> bool {
@@ -77,38 +77,40 @@ impl ReplicaHealth {
         let members = cx.replica.members();
         let is_sound =
             |peer| self.peer_status(peer, cx).is_none_or(|it| !it.diverged && !it.disk_stalled);
-        cx.peers.heard().find(|peer| members.voters.contains(peer) && is_sound(*peer))
+        cx.peers.reachable_peers().find(|peer| members.voters.contains(peer) && is_sound(*peer))
     }
 
     pub fn begin_comparison(&mut self, leader: NodeId, index: u64, cx: &Context<impl LogStore>) {
-        if index >= cx.replica.applied().0 && self.own_status().level >= VALIDATED {
+        if index >= cx.replica.applied_index().0 && self.own_status().level >= LEADER_VALIDATION {
             self.consistency.begin(cx.now.moment, leader, index);
         }
     }
 
     /// Has the state digested if a comparison waits for this index. Call it before each entry is applied.
     pub fn log_applied(&mut self, index: LogIndex, cx: &mut Context<impl LogStore>) {
-        cx.effects.extend(self.consistency.capture(index.0, &cx.state));
+        cx.effects.extend(self.consistency.digest_job(index.0, &cx.state));
     }
 
     pub fn snapshot_restored(&mut self, index: LogIndex) {
-        self.consistency.restored(index.0);
+        self.consistency.snapshot_restored(index.0);
     }
 
     /// Advances the comparison of replicas. Returns whether [`Self::is_diverged`] has changed.
     pub fn compare_replicas(&mut self, cx: &mut Context<impl LogStore>) -> bool {
-        if self.own_status().level < VALIDATED {
+        if self.own_status().level < LEADER_VALIDATION {
             return false;
         }
-        let (reachable, now): (Reachable, _) = (cx.peers.lives().collect(), cx.now.moment);
+        let (reachable, now): (Reachable, _) =
+            (cx.peers.reachable_incarnations().collect(), cx.now.moment);
         if cx.replica.role() == Role::Leader && self.consistency.is_due(now, &reachable) {
             // No replica can have applied more than this when the request arrives.
             let index = cx.replica.last_index().0;
             self.begin_comparison(cx.config.me, index, cx);
             reachable.keys().for_each(|to| cx.send(*to, Message::CompareState { index }));
         }
-        self.log_applied(cx.replica.applied(), cx);
-        let verdict = self.consistency.judge(now, &reachable, &cx.replica.members(), &cx.state);
+        self.log_applied(cx.replica.applied_index(), cx);
+        let verdict =
+            self.consistency.check_divergence(now, &reachable, &cx.replica.members(), &cx.state);
         if let Some(diverged) = verdict {
             self.set_diverged(diverged, cx);
             cx.effects.push(Effect::Diverged(diverged));
@@ -118,10 +120,14 @@ impl ReplicaHealth {
 
     /// Sends this replica's status to its peers. A diverged leader hands over.
     pub fn publish_status(&mut self, cx: &mut Context<impl LogStore>) {
-        if self.own_status().level < VALIDATED {
+        if self.own_status().level < LEADER_VALIDATION {
             return;
         }
-        self.consistency.publish(cx.now.moment, &cx.peers.lives().collect(), &mut cx.effects);
+        self.consistency.publish(
+            cx.now.moment,
+            &cx.peers.reachable_incarnations().collect(),
+            &mut cx.effects,
+        );
         if cx.replica.role() == Role::Leader
             && self.is_diverged()
             && let Some(successor) = self.successor(cx)
@@ -167,7 +173,7 @@ impl ReplicaHealth {
             answer_attribute_writes(stall, cx);
         } else if cx.replica.withholds_entries() && !cx.replica.is_sole_voter() {
             // The others can commit without this node, but not under its leadership.
-            cx.replica.step_aside();
+            cx.replica.step_down();
         }
     }
 
@@ -178,10 +184,10 @@ impl ReplicaHealth {
         cx: &Context<impl LogStore>,
     ) -> Result<(), RequestError> {
         let may_wait = || {
-            entry.is_of_this_boot()
+            entry.writes_transient_attribute()
                 || is_shutdown_request(entry, cx.config.me)
                 || matches!(entry, Entry::Verdict(_))
-                || cx.state.changes_nothing(entry)
+                || cx.state.is_noop(entry)
         };
         match (&self.stall, entry) {
             (Some(stall), _) if !may_wait() => Err(RequestError::DisksStalled(stall.clone())),
@@ -200,7 +206,7 @@ impl ReplicaHealth {
             ))
         });
         let since = self.stall.as_ref().map_or(cx.now.moment, CommitStall::since);
-        let is_connected = |node| node == cx.config.me || cx.peers.is_mutual(node);
+        let is_connected = |node| node == cx.config.me || cx.peers.is_mutually_reachable(node);
         CommitStall::detect(since, &cx.replica.members(), is_connected, disks.collect())
     }
 }
@@ -209,17 +215,19 @@ impl ReplicaHealth {
 /// restarted after the stall.
 fn answer_attribute_writes(stall: &CommitStall, cx: &mut Context<impl LogStore>) {
     let (me, now) = (cx.config.me, cx.now.moment);
-    let is_attribute = |entry: &Entry| entry.is_of_this_boot() && !is_shutdown_request(entry, me);
+    let is_attribute =
+        |entry: &Entry| entry.writes_transient_attribute() && !is_shutdown_request(entry, me);
     // A node that follows a leader has applied what was committed before the stall.
     if cx.replica.is_quorate() {
         for request in
-            cx.proposals.give_up(|it, _| is_attribute(it) && cx.state.changes_nothing(it))
+            cx.proposals.withdraw_requests(|it, _| is_attribute(it) && cx.state.is_noop(it))
         {
             cx.reply_done(request);
         }
     }
-    for request in
-        cx.proposals.give_up(|it, since| is_attribute(it) && now.since(since) >= ATTRIBUTE_TIMEOUT)
+    for request in cx
+        .proposals
+        .withdraw_requests(|it, since| is_attribute(it) && now.since(since) >= ATTRIBUTE_TIMEOUT)
     {
         cx.refuse(request, RequestError::AttributeTimedOut(stall.clone()));
     }

@@ -1,27 +1,28 @@
 //! Builds the status report, which `rota_status` defines, from a node's state.
 
-mod ailing;
+mod build;
+mod degraded;
 mod disks;
-mod fences;
+mod fencing_warnings;
 mod keys;
-mod made;
 mod masakari;
 mod quorum;
 mod remotes;
 mod replicas;
-mod restraint;
+mod scheduler_context;
 mod stopped;
 pub mod votes;
 mod warning;
 mod watchdogs;
 
 pub use crate::compat::awaits_powered_peer;
+pub use crate::compat::report_aliases::*;
 pub use crate::fencing::progress as fencing;
-pub use ailing::alert_attribute;
-pub use made::{StatusDraft, status};
+pub use build::{StatusDraft, status};
+pub use degraded::alert_attribute;
 pub use rota_status::{
-    DatagramReport, FailureReport, FencingNow, FencingReport, Health, KeysReport, LinkReport,
-    NO_FENCER, NodeCondition, NodeReport, RemoteKind, RemoteReport, ResourceReport, Restraint,
-    Severity, StatusReport, said, trouble,
+    DatagramReport, FailureReport, FencingReport, Health, KeysReport, LinkReport,
+    NO_FENCE_DEVICE_WARNING, NodeCondition, NodeReport, PendingFencing, RemoteKind, RemoteReport,
+    ResourceReport, SchedulerContext, Severity, StatusReport, problems, removed_node_settings,
 };
 pub use stopped::are_stopped;

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use rota_cib::Cib;
-use rota_cib::change::{Refused, apply_live};
+use rota_cib::change::{ChangeError, apply_live};
 use rota_ids::{NodeId, NodeName};
 use rota_replica::LogStore;
 
@@ -29,17 +29,17 @@ pub(crate) fn check_entry(
 ) -> Result<(), RequestError> {
     // Offline nodes must support a cluster-wide setting too.
     if matches!(entry, Entry::LostAfter(_) | Entry::Agreed(_)) {
-        refuse_if(cx.state.why_not_yet(entry.level()))?;
+        refuse_if(cx.state.feature_level_refusal(entry.level()))?;
     }
     // An agent that waited for this in its stop would time out, and its host would be fenced.
-    if is_alone && entry.is_of_this_boot() {
+    if is_alone && entry.writes_transient_attribute() {
         return Err(RequestError::TransientWithoutQuorum);
     }
     health.check_entry(entry, cx)?;
     if cx.state.is_unversioned() {
         check_at_level_zero(entry, cx)?;
     }
-    let older = cx.state.older_than(entry.level());
+    let older = cx.state.members_below_level(entry.level());
     if !older.is_empty() {
         return Err(RequestError::OlderRelease(older.into_iter().cloned().collect()));
     }
@@ -47,7 +47,7 @@ pub(crate) fn check_entry(
         return Err(RequestError::TooLarge);
     }
     // Disconnected clients go unnoticed, so without quorum the queue would grow without bound.
-    if cx.proposals.of_clients() >= CLIENTS_MAX {
+    if cx.proposals.client_count() >= CLIENTS_MAX {
         return Err(RequestError::TooManyChanges);
     }
     Ok(())
@@ -60,8 +60,10 @@ fn check_at_level_zero(entry: &Entry, cx: &Context<impl LogStore>) -> Result<(),
     };
     let mut cib = Cib::clone(&cx.state.cib);
     match apply_live(&mut cib, change, cx.now.wall) {
-        Ok(_) => refuse_if(cx.state.why_not_these_remotes(&cib.config, cx.now.wall)),
-        Err(error @ (Refused::NotBuilt(_) | Refused::Unwritable(_))) => refuse_if(Some(error)),
+        Ok(_) => refuse_if(cx.state.remote_config_refusal(&cib.config, cx.now.wall)),
+        Err(error @ (ChangeError::NotBuilt(_) | ChangeError::Unwritable(_))) => {
+            refuse_if(Some(error))
+        }
         Err(_) => Ok(()),
     }
 }
@@ -72,9 +74,10 @@ pub(crate) fn check_detection_time(
     cx: &Context<impl LogStore>,
 ) -> Result<(), RequestError> {
     let state = &cx.state;
-    match cx.peers.silent(state).first().and_then(|node| state.name_of(*node)) {
+    match cx.peers.members_without_heartbeats(state).first().and_then(|node| state.name_of(*node)) {
         Some(name)
-            if time < state.lost_after && !cib::plans_fence(&state.cib, cx.now.wall, &cx.zone) =>
+            if time < state.lost_after
+                && !cib::schedules_fencing(&state.cib, cx.now.wall, &cx.zone) =>
         {
             Err(RequestError::UnsafeDetectionTime(name.clone()))
         }
@@ -87,7 +90,7 @@ pub(crate) fn check_join(
     cx: &Context<impl LogStore>,
 ) -> Result<(), RequestError> {
     let state = &cx.state;
-    if !state.knows_token(token_digest) {
+    if !state.has_join_token(token_digest) {
         // This request is unauthenticated, so it goes no further without a valid token.
         Err(RequestError::InvalidToken)
     } else if !cx.is_quorate() {
@@ -96,7 +99,7 @@ pub(crate) fn check_join(
         Err(RequestError::TooManyNodes)
     } else if state.keys.as_ref().is_some_and(|keys| keys.in_use.len() > 1) {
         // A new node gets only the new keys, and could not talk to nodes that still use the old ones.
-        Err(RequestError::KeyRotationPending(state.keys_wait_for()))
+        Err(RequestError::KeyRotationPending(state.nodes_pending_rotation()))
     } else {
         Ok(())
     }
@@ -110,13 +113,13 @@ pub(crate) fn check_removal(
     let id = match cx.state.node_named(&node).map(|member| member.id) {
         None => return Err(RequestError::UnknownNode(node)),
         Some(id) if cx.state.remote(id).is_some() => return Err(RequestError::RemoveRemote(node)),
-        Some(id) if cx.peers.hears(id) => return Err(RequestError::RemoveRunning(node)),
+        Some(id) if cx.peers.is_reachable(id) => return Err(RequestError::RemoveRunning(node)),
         Some(id) => id,
     };
     // A node that returned with an empty store is not a member yet.
     let is_online = |voter: &NodeId| {
         *voter == cx.config.me
-            || cx.peers.life_of(*voter).is_some_and(|it| cx.state.is_member(*voter, it))
+            || cx.peers.incarnation_of(*voter).is_some_and(|it| cx.state.is_member(*voter, it))
     };
     let members = cx.replica.members();
     let voters = members.voters.iter().copied().filter(|voter| *voter != id);

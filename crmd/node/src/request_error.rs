@@ -1,7 +1,7 @@
 //! Why this node refuses a client's request.
 
 use rota_ids::{NodeName, Text};
-use rota_protocol::refusal::{NOT_WRITTEN_ALONE, Refusal, RefusalKind};
+use rota_protocol::refusal::{NO_QUORUM_MESSAGE, Refusal, RefusalKind};
 use rota_replica::limits::PROPOSAL_BYTES_MAX;
 
 use crate::consensus::stall::CommitStall;
@@ -14,7 +14,7 @@ pub(crate) enum RequestError {
     Apply(#[from] ApplyError),
     #[error("cannot finalize the upgrade: {0}")]
     Finalize(#[from] FinalizeError),
-    #[error("{NOT_WRITTEN_ALONE}")]
+    #[error("{NO_QUORUM_MESSAGE}")]
     TransientWithoutQuorum,
     #[error("{NO_SUCH_TOKEN}")]
     InvalidToken,

@@ -57,7 +57,7 @@ pub(crate) fn start_log(
     }
     let mut members = BTreeMap::new();
     for &id in saved.roster.keys() {
-        let is_connected = id == cx.config.me || cx.peers.is_mutual(id);
+        let is_connected = id == cx.config.me || cx.peers.is_mutually_reachable(id);
         let status = statuses.get(&id).filter(|_| is_connected);
         members.insert(id, status.ok_or_else(|| RestoreError::Unreachable(name(id)))?.incarnation);
     }
@@ -70,7 +70,7 @@ pub(crate) fn start_log(
     }
     let end = beyond_lost_log(at);
     let state = saved
-        .resumed(members, end.index.0, cx.now.wall)
+        .resume_with_members(members, end.index.0, cx.now.wall)
         .map_err(|it| RestoreError::Invalid(it.to_string().into()))?;
     let invalid = |error: &dyn std::error::Error| RestoreError::Invalid(error.to_string().into());
     let snapshot = state.encode().map_err(|error| invalid(&error))?;

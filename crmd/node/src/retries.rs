@@ -8,55 +8,56 @@ use std::time::Duration;
 use rota_ids::Moment;
 
 use crate::limits::{
-    FEED_EVERY, RESEND_LEVEL, RESEND_ORDER, RESEND_SEAT, RESEND_STRANGERS, STRAYS_EVERY,
+    ORPHAN_SCAN_INTERVAL, RESEND_ACTION_REQUEST, RESEND_LEVEL, RESEND_MISWIRED_DEVICES,
+    RESEND_RAFT_JOIN, WATCHDOG_FEED_INTERVAL,
 };
 
 /// A periodic task.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Retry {
     /// Ask the DC to answer when the cluster is idle.
-    AskForIdle,
+    IdleQuery,
     /// Ask to be added to Raft.
-    AskForSeat,
+    JoinRaft,
     /// Request a watchdog lease, and check other nodes' watchdog timeouts.
     FeedWatchdog,
     /// Transfer the leadership before a shutdown.
     HandOver,
     /// Check for running resources that the cluster has no record of.
-    LookForStrays,
+    ProbeOrphans,
     /// Ask the peer of a restarted sole voter for the state of its log.
     QueryLog,
     /// Announce this node's feature level.
-    TellLevel,
+    AnnounceLevel,
     /// Record the devices that control the wrong host.
-    TellStrangers,
+    RecordWrongTargets,
 }
 
 impl Retry {
-    const fn pause(self) -> Duration {
+    const fn interval(self) -> Duration {
         match self {
-            Self::AskForIdle | Self::HandOver => RESEND_ORDER,
-            Self::AskForSeat | Self::QueryLog => RESEND_SEAT,
-            Self::FeedWatchdog => FEED_EVERY,
-            Self::LookForStrays => STRAYS_EVERY,
-            Self::TellLevel => RESEND_LEVEL,
-            Self::TellStrangers => RESEND_STRANGERS,
+            Self::IdleQuery | Self::HandOver => RESEND_ACTION_REQUEST,
+            Self::JoinRaft | Self::QueryLog => RESEND_RAFT_JOIN,
+            Self::FeedWatchdog => WATCHDOG_FEED_INTERVAL,
+            Self::ProbeOrphans => ORPHAN_SCAN_INTERVAL,
+            Self::AnnounceLevel => RESEND_LEVEL,
+            Self::RecordWrongTargets => RESEND_MISWIRED_DEVICES,
         }
     }
 }
 
 /// When each was done last.
 #[derive(Default)]
-pub struct Retries(BTreeMap<Retry, Moment>);
+pub struct RetryTimers(BTreeMap<Retry, Moment>);
 
-impl Retries {
+impl RetryTimers {
     /// Whether it was never done, or long enough ago.
     pub fn is_due(&self, retry: Retry, now: Moment) -> bool {
-        self.0.get(&retry).is_none_or(|at| now.since(*at) >= retry.pause())
+        self.0.get(&retry).is_none_or(|at| now.since(*at) >= retry.interval())
     }
 
     /// Whether it is due; then it counts as done now.
-    pub fn take_turn(&mut self, retry: Retry, now: Moment) -> bool {
+    pub fn restart_if_due(&mut self, retry: Retry, now: Moment) -> bool {
         let is_due = self.is_due(retry, now);
         if is_due {
             self.0.insert(retry, now);
@@ -65,7 +66,7 @@ impl Retries {
     }
 
     /// Makes it due at once.
-    pub fn hurry(&mut self, retry: Retry) {
+    pub fn make_due(&mut self, retry: Retry) {
         self.0.remove(&retry);
     }
 }

@@ -1,16 +1,16 @@
 //! Graceful shutdown: stop the resources, hand over the Raft leadership, exit.
 
-use rota_executor::order::{Order, Token};
+use rota_executor::action_request::{ActionRequest, FencingToken};
 use rota_ids::{Moment, NodeId};
 use rota_replica::LogStore;
 
 use crate::cib;
 use crate::context::Context;
 use crate::event::Effect;
-use crate::limits::HAND_OVER_PATIENCE;
+use crate::limits::LEADER_TRANSFER_TIMEOUT;
 use crate::protocol::entry::Entry;
 use crate::retries::Retry;
-use crate::state::News;
+use crate::state::StateChange;
 
 /// The progress of this node's shutdown.
 #[derive(Default)]
@@ -25,22 +25,24 @@ enum Phase {
     #[default]
     Running,
     /// This transition lets the node leave, but a fence device or an orphan is not done.
-    Deferred(Token),
+    Deferred(FencingToken),
     /// A later transition than the one that allowed the handover can still cancel it.
     HandingOver {
         since: Moment,
-        allowed_by: Option<Token>,
+        allowed_by: Option<FencingToken>,
     },
     Done,
 }
 
 pub(crate) fn is_shutdown_request(entry: &Entry, node: NodeId) -> bool {
-    matches!(entry, Entry::Change(change) if cib::is_wish_to_leave(change, node))
+    matches!(entry, Entry::Change(change) if cib::is_shutdown_request(change, node))
 }
 
 /// Answers the clients that asked for the shutdown, because this node will leave without a log entry.
 pub(crate) fn answer_shutdown_requests(cx: &mut Context<impl LogStore>) {
-    for request in cx.proposals.give_up(|entry, _| is_shutdown_request(entry, cx.config.me)) {
+    for request in
+        cx.proposals.withdraw_requests(|entry, _| is_shutdown_request(entry, cx.config.me))
+    {
         cx.reply_done(request);
     }
 }
@@ -49,7 +51,7 @@ impl Shutdown {
     /// Takes a client's request. Returns the entry that asks the DC to drain this node.
     pub fn request(&mut self, cx: &Context<impl LogStore>) -> Entry {
         self.is_requested = true;
-        Entry::Change(cib::wants_to_leave(cx.config.me, cx.now.wall))
+        Entry::Change(cib::request_shutdown(cx.config.me, cx.now.wall))
     }
 
     /// Proposes the request again, if there is one. A join clears it, and without quorum it is never committed.
@@ -72,24 +74,25 @@ impl Shutdown {
         self.phase == Phase::Done
     }
 
-    pub fn is_deferred(&self, transition: Token) -> bool {
+    pub fn is_deferred(&self, transition: FencingToken) -> bool {
         self.phase == Phase::Deferred(transition)
     }
 
     /// Whether a handover is in progress and has not timed out.
     pub fn has_handover_time(&self, now: Moment) -> bool {
-        matches!(self.phase, Phase::HandingOver { since, .. } if now.since(since) < HAND_OVER_PATIENCE)
+        matches!(self.phase, Phase::HandingOver { since, .. } if now.since(since) < LEADER_TRANSFER_TIMEOUT)
     }
 
-    pub fn state_changed(&mut self, change: &News, cx: &Context<impl LogStore>) {
+    pub fn state_changed(&mut self, change: &StateChange, cx: &Context<impl LogStore>) {
         let own = (cx.config.me, cx.config.life);
         match change {
             // The node then leaves even if others leave first and quorum is lost.
-            News::Status => {
-                self.is_requested |= cx.is_member() && cib::is_asked_to_leave(&cx.state.cib, own.0)
+            StateChange::Status => {
+                self.is_requested |=
+                    cx.is_member() && cib::has_shutdown_request(&cx.state.cib, own.0)
             }
             // This membership records the shutdown of the whole cluster.
-            News::View(change) if self.is_requested && change.left.contains(&own) => {
+            StateChange::View(change) if self.is_requested && change.left.contains(&own) => {
                 self.begin_handover(cx.now.moment, None)
             }
             _ => {}
@@ -97,7 +100,7 @@ impl Shutdown {
     }
 
     /// A transition lets this node leave.
-    pub fn allow(&mut self, transition: Token, must_wait: bool, now: Moment) {
+    pub fn allow(&mut self, transition: FencingToken, must_wait: bool, now: Moment) {
         if must_wait && !self.is_departing() {
             self.phase = Phase::Deferred(transition);
         } else {
@@ -105,18 +108,18 @@ impl Shutdown {
         }
     }
 
-    pub const fn begin_handover(&mut self, now: Moment, allowed_by: Option<Token>) {
+    pub const fn begin_handover(&mut self, now: Moment, allowed_by: Option<FencingToken>) {
         if !self.is_departing() {
             self.phase = Phase::HandingOver { since: now, allowed_by };
         }
     }
 
     /// Stays if a later transition has something to stop here, as when maintenance mode has just ended.
-    pub fn stay_for_action(&mut self, request: &Order, newest_token: Token) {
+    pub fn stay_for_action(&mut self, request: &ActionRequest, newest_token: FencingToken) {
         if let Phase::HandingOver { allowed_by: Some(transition), .. } = self.phase
             && request.token > transition
             && request.token >= newest_token
-            && !request.brings_up()
+            && !request.is_activation()
         {
             self.phase = Phase::Running;
         }
@@ -140,13 +143,13 @@ impl Shutdown {
     /// resources rely on it being off.
     pub fn exit_if_fenced(&self, awaits_watchdog_reset: bool, cx: &mut Context<impl LogStore>) {
         const REACTION: [&str; 2] = ["fencing-reaction", "fence-reaction"];
-        let (own, ended) = (cx.config.life, cx.state.last_ended(cx.config.me));
+        let (own, ended) = (cx.config.life, cx.state.last_ended_incarnation(cx.config.me));
         if self.is_requested
             || !ended.is_some_and(|it| it.boot == own.boot && it.start >= own.start)
         {
             return;
         }
-        let reaction = cib::rare_property(&cx.state.cib, &REACTION, cx.now.wall, &cx.zone);
+        let reaction = cib::property_by_aliases(&cx.state.cib, &REACTION, cx.now.wall, &cx.zone);
         if awaits_watchdog_reset || reaction.is_some_and(|it| it.eq_ignore_ascii_case("panic")) {
             cx.effects.push(Effect::ResetHost);
         }

@@ -42,28 +42,29 @@ pub(crate) mod rules;
 pub(crate) mod settings;
 mod watchdogs;
 
+pub use crate::compat::state_aliases::*;
 pub use crate::legacy::{Migration, SideTables};
-pub use attributes::{Dampened, PrivateAttributes};
+pub use attributes::{DampenedAttribute, PrivateAttributes};
 pub use credentials::NO_SUCH_TOKEN;
-use deduplication::{Deduplication, Seen};
+use deduplication::{AppliedProposals, Deduplication};
 pub use digest::DigestJob;
 pub use error::ResumeError;
 pub(crate) use error::{ApplyError, LinkError, RemoteError};
 use fencing_cost::FencingCosts;
 use instances::{HostEvent, InstanceReader, Instances};
-pub use recovery::Gone;
-pub use remotes::{FIRST_REMOTE, Remote, RemoteChange};
-pub use rota_fencing::lifecycle::FenceAsked;
+pub use recovery::RemovedNode;
+pub use remotes::{FIRST_REMOTE_ID, RemoteChange, RemoteNode};
+pub use rota_fencing::lifecycle::ManualFenceRequest;
 pub use watchdogs::Watchdogs;
 
 use crate::legacy;
 use crate::protocol::entry::{CodecError, Entry, Member, Proposal, ProposalId, Roster};
-use crate::protocol::keys::KeyChange;
+use crate::protocol::keys::KeyRotation;
 use crate::protocol::links::LinkTrial;
-use crate::table::Table;
-use rota_executor::Plugs;
-use rota_executor::notices::Notices;
-use rota_executor::order::OrderId;
+use crate::table::InstanceTable;
+use rota_executor::PlugsByNode;
+use rota_executor::action_request::ActionRequestId;
+use rota_executor::notifications::PostNotifications;
 
 /// Everything the cluster agrees on.
 ///
@@ -83,8 +84,8 @@ pub struct ClusterState {
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub witnesses: BTreeSet<NodeId>,
     /// The remote and guest nodes.
-    #[serde(default, skip_serializing_if = "remotes::Remotes::is_unused")]
-    remotes: Arc<remotes::Remotes>,
+    #[serde(default, skip_serializing_if = "remotes::RemoteNodes::is_unused")]
+    remotes: Arc<remotes::RemoteNodes>,
     /// The membership.
     pub view: View,
     /// Node and power state, from feature level 31 on. The next six fields are then its projection.
@@ -92,40 +93,42 @@ pub struct ClusterState {
     nodes: node_records::NodeRecords,
     /// See [`Self::lost_nodes`].
     pub unclean: BTreeMap<NodeId, Incarnation>,
-    /// See [`Self::last_ended`].
+    /// See [`Self::last_ended_incarnation`].
     pub ended: BTreeMap<NodeId, Incarnation>,
     /// See [`Self::fence_requests`].
-    pub fence_asked: BTreeMap<NodeName, FenceAsked>,
-    /// Nodes that are owed a power-on; see [`Self::power`].
+    pub fence_asked: BTreeMap<NodeName, ManualFenceRequest>,
+    /// Nodes that are owed a power-on; see [`Self::power_state`].
     #[serde(default)]
     pub owes_on: BTreeSet<NodeName>,
-    /// Nodes that were powered on and have not joined, with the time; see [`Self::power`].
+    /// Nodes that were powered on and have not joined, with the time; see [`Self::power_state`].
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub switched_on: BTreeMap<NodeName, WallTime>,
-    /// Nodes that must stay off; see [`Self::power`].
+    /// Nodes that must stay off; see [`Self::power_state`].
     #[serde(default)]
     pub left_off: BTreeSet<NodeName>,
     /// The fencing that failed stops have caused, by resource.
     #[serde(default, skip_serializing_if = "FencingCosts::is_empty")]
-    pub(crate) costs: FencingCosts,
+    #[serde(rename = "costs")]
+    pub(crate) fencing_costs: FencingCosts,
     /// The same in the format of older releases.
     #[serde(default, skip_serializing)]
-    costly: BTreeSet<Text>,
+    #[serde(rename = "costly")]
+    old_fencing_costs: BTreeSet<Text>,
     /// Empty once the instance table is active.
     #[serde(flatten)]
     pub(crate) legacy: legacy::SideTables,
     /// The instance table, from feature level 31 on. The CIB's operation history is its projection.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) instances: Option<Arc<Table>>,
+    pub(crate) instances: Option<Arc<InstanceTable>>,
     /// The post-notifications that are still to be delivered.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub unheard: Vec<Notices>,
+    pub unheard: Vec<PostNotifications>,
     /// The private attributes, which are not in the CIB.
     #[serde(default)]
     pub private: PrivateAttributes,
     /// The dampened attributes.
     #[serde(default)]
-    pub dampened: BTreeMap<Text, Dampened>,
+    pub dampened: BTreeMap<Text, DampenedAttribute>,
     /// The fencing history.
     pub fencing: History,
     /// The state of the watchdogs.
@@ -133,12 +136,12 @@ pub struct ClusterState {
     pub watchdogs: Watchdogs,
     /// The dynamic host lists of fence devices.
     #[serde(default)]
-    pub listed: BTreeMap<Text, Plugs>,
+    pub listed: BTreeMap<Text, PlugsByNode>,
     /// The digests of unused join tokens, and their expiry.
     pub tokens: VecDeque<([u8; 32], WallTime)>,
     /// The latest key rotation.
     #[serde(default)]
-    pub keys: Option<KeyChange>,
+    pub keys: Option<KeyRotation>,
     /// The first node removed since the last key rotation, and when. It still has valid keys.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub left_with_keys: Option<(NodeName, WallTime)>,
@@ -148,23 +151,29 @@ pub struct ClusterState {
     /// The cluster-wide failure detection time, if set (see [`crate::protocol::timing`]).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lost_after: Option<Duration>,
-    /// The link priorities (see [`crate::protocol::common`]).
+    /// The link priorities (see [`crate::protocol::cluster_settings`]).
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub link_priorities: BTreeMap<rota_ids::LinkId, u8>,
     /// How the links are used.
-    #[serde(default, skip_serializing_if = "crate::protocol::common::LinkMode::is_passive")]
-    pub link_mode: crate::protocol::common::LinkMode,
+    #[serde(
+        default,
+        skip_serializing_if = "crate::protocol::cluster_settings::LinkMode::is_passive"
+    )]
+    pub link_mode: crate::protocol::cluster_settings::LinkMode,
     /// The cluster's feature level (see [`crate::protocol::level`]); 0 until one is recorded.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub reached: u32,
     /// Set while the rules of release bbe5289 apply.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) unversioned: Option<legacy::Unversioned>,
+    #[serde(rename = "unversioned")]
+    pub(crate) first_release_rules: Option<legacy::Unversioned>,
     /// Proposals seen, so that none is applied twice.
-    pub(crate) seen: BTreeMap<NodeId, Seen>,
+    #[serde(rename = "seen")]
+    pub(crate) applied_proposals: BTreeMap<NodeId, AppliedProposals>,
     /// The same for earlier incarnations, newest last, whose proposals may still arrive.
     #[serde(default)]
-    pub(crate) seen_before: BTreeMap<NodeId, VecDeque<Seen>>,
+    #[serde(rename = "seen_before")]
+    pub(crate) earlier_applied_proposals: BTreeMap<NodeId, VecDeque<AppliedProposals>>,
 }
 
 // Serde requires this signature.
@@ -175,7 +184,7 @@ fn is_zero(number: &u32) -> bool {
 
 /// How an operation ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Ended {
+pub enum OperationOutcome {
     /// With the expected result.
     Well,
     /// With another result.
@@ -186,7 +195,7 @@ pub enum Ended {
 
 /// A change that an entry has caused.
 #[derive(Clone, Debug, PartialEq)]
-pub enum News {
+pub enum StateChange {
     /// The configuration changed.
     Configuration,
     /// Attributes, tickets or fail counts changed.
@@ -198,13 +207,13 @@ pub enum News {
     /// An operation ended.
     Operation {
         /// The request that it answers.
-        order: Option<OrderId>,
+        order: Option<ActionRequestId>,
         /// The node.
         node: NodeName,
         /// Key such as `vip_start_0`.
         key: Text,
         /// The outcome.
-        ended: Ended,
+        ended: OperationOutcome,
     },
     /// A new membership was installed.
     View(ViewChange),
@@ -229,7 +238,7 @@ pub enum News {
 
 /// The answer to a proposer.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Answer {
+pub enum ProposalOutcome {
     /// Done; the Cib is at this version.
     Done(Version),
     /// The new node.
@@ -240,62 +249,64 @@ pub enum Answer {
 
 /// The result of applying one entry.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Applied {
+pub struct AppliedEntry {
     /// The proposal.
     pub id: ProposalId,
     /// The answer for its proposer; none when it had been applied before.
-    pub answer: Option<Answer>,
+    pub answer: Option<ProposalOutcome>,
     /// The changes.
-    pub news: Vec<News>,
+    pub news: Vec<StateChange>,
 }
 
 impl ClusterState {
     /// The state that a new cluster begins with, given its [`Entry::Found`].
-    pub fn founded(entry: &Entry, at: WallTime) -> Self {
+    pub fn bootstrap(entry: &Entry, at: WallTime) -> Self {
         let mut state = Self::default();
         // A cluster is created at feature level 0. This fails only for an existing cluster.
         let _ = state.legacy_apply(entry, at, &mut Vec::new());
         state
     }
 
-    /// [`Self::founded`] at the founder's feature level, so that a new cluster needs no finalizing.
-    pub fn founded_at_level(entry: &Entry, at: WallTime, level: u32) -> Self {
-        let reached = if level >= crate::protocol::level::VALIDATED { level } else { 0 };
-        let mut state = Self { reached, ..Self::founded(entry, at) };
+    /// [`Self::bootstrap`] at the founder's feature level, so that a new cluster needs no finalizing.
+    pub fn bootstrap_at_level(entry: &Entry, at: WallTime, level: u32) -> Self {
+        let reached = if level >= crate::protocol::level::LEADER_VALIDATION { level } else { 0 };
+        let mut state = Self { reached, ..Self::bootstrap(entry, at) };
         state.activate_table();
         state
     }
 
     /// Applies one committed entry.
-    pub fn apply(&mut self, proposal: &Proposal) -> Applied {
+    pub fn apply(&mut self, proposal: &Proposal) -> AppliedEntry {
         self.apply_with_error(proposal).0
     }
 
-    /// [`Self::apply`], with the error behind an [`Answer::Refused`].
+    /// [`Self::apply`], with the error behind an [`ProposalOutcome::Refused`].
     pub(crate) fn apply_with_error(
         &mut self,
         proposal: &Proposal,
-    ) -> (Applied, Option<ApplyError>) {
+    ) -> (AppliedEntry, Option<ApplyError>) {
         let id = proposal.id;
         if !Deduplication::new(self).record_if_new(proposal) {
-            return (Applied { id, answer: None, news: Vec::new() }, None);
+            return (AppliedEntry { id, answer: None, news: Vec::new() }, None);
         }
-        let mut news = Vec::new();
+        let mut state_changes = Vec::new();
         let result = if self.instances.is_some() {
-            debug_assert!(self.reached >= crate::protocol::level::INSTANCES);
-            debug_assert!(self.legacy == SideTables::default() && self.unversioned.is_none());
-            rules::apply(self, &proposal.entry, proposal.at, &mut news)
+            debug_assert!(self.reached >= crate::protocol::level::INSTANCE_TABLE);
+            debug_assert!(
+                self.legacy == SideTables::default() && self.first_release_rules.is_none()
+            );
+            rules::apply(self, &proposal.entry, proposal.at, &mut state_changes)
         } else {
-            self.legacy_apply(&proposal.entry, proposal.at, &mut news)
+            self.legacy_apply(&proposal.entry, proposal.at, &mut state_changes)
         };
         let (answer, error) = match result {
-            Ok(Some(member)) => (Answer::Admitted(member), None),
-            Ok(None) => (Answer::Done(self.cib.header.version), None),
-            Err(error) => (Answer::Refused(error.to_string().into()), Some(error)),
+            Ok(Some(member)) => (ProposalOutcome::Admitted(member), None),
+            Ok(None) => (ProposalOutcome::Done(self.cib.header.version), None),
+            Err(error) => (ProposalOutcome::Refused(error.to_string().into()), Some(error)),
         };
-        rules::operations::project_changes(self, proposal.at, &mut news);
-        debug_assert!(!self.table().is_some_and(Table::has_changes));
-        (Applied { id, answer: Some(answer), news }, error)
+        rules::operations::project_changes(self, proposal.at, &mut state_changes);
+        debug_assert!(!self.instance_table().is_some_and(InstanceTable::has_changes));
+        (AppliedEntry { id, answer: Some(answer), news: state_changes }, error)
     }
 
     /// The state as bytes, for a snapshot.
@@ -312,7 +323,9 @@ impl ClusterState {
     /// When the bytes are damaged or of a version that this one cannot read.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         let mut state: Self = rmp_serde::from_slice(bytes)?;
-        state.costs.import_old_format(&std::mem::take(&mut state.costly), &state.cib);
+        state
+            .fencing_costs
+            .import_old_format(&std::mem::take(&mut state.old_fencing_costs), &state.cib);
         state.detect_unversioned(bytes)
     }
 }
@@ -320,15 +333,15 @@ impl ClusterState {
 /// Queries on instances, which the operation history answers until the instance table is active.
 impl ClusterState {
     /// The services that may still run on nodes that have left the cluster.
-    pub fn left_running(&self) -> BTreeMap<NodeName, Vec<ResourceHistory>> {
+    pub fn resources_left_running(&self) -> BTreeMap<NodeName, Vec<ResourceHistory>> {
         match InstanceReader::new(self) {
-            Some(instances) => instances.left_running(),
+            Some(instances) => instances.resources_left_running(),
             None => self.legacy.left_running(),
         }
     }
 
     /// The instances that may be active and are due a probe, whatever `resource-discovery` says.
-    pub fn doubted(&self) -> BTreeSet<(Text, NodeName)> {
+    pub fn instances_needing_probe(&self) -> BTreeSet<(Text, NodeName)> {
         match InstanceReader::new(self) {
             Some(instances) => instances.due_probes(),
             None => self.legacy_doubted(),
@@ -336,16 +349,16 @@ impl ClusterState {
     }
 
     /// The instances that a migration may deliver to a node at any moment.
-    pub fn migrating_to(&self, node: &NodeName) -> BTreeSet<Text> {
+    pub fn incoming_migrations(&self, node: &NodeName) -> BTreeSet<Text> {
         match InstanceReader::new(self) {
-            Some(instances) => instances.migrating_to(node),
+            Some(instances) => instances.incoming_migrations(node),
             None => self.legacy_migrating_to(node).cloned().collect(),
         }
     }
 
     /// The services that may be active on a node.
     pub(crate) fn services_on(&self, node: NodeId) -> Vec<&Text> {
-        match (self.table(), self.name_of(node)) {
+        match (self.instance_table(), self.name_of(node)) {
             (Some(table), _) => table.services_on(node).map(|(key, _)| &key.name).collect(),
             (None, Some(name)) => {
                 self.legacy_services_on(name).map(|history| &history.id).collect()
@@ -355,10 +368,10 @@ impl ClusterState {
     }
 
     /// Whether an instance is promoted, and a monitor has reported since.
-    pub(crate) fn is_promotion_confirmed(&self, node: &NodeName, name: &Text) -> bool {
+    pub(crate) fn is_promotion_confirmed(&self, node: &NodeName, instance: &Text) -> bool {
         match InstanceReader::new(self) {
-            Some(instances) => instances.is_promotion_confirmed(node, name),
-            None => legacy::has_settled(&self.cib, node, name),
+            Some(instances) => instances.is_promotion_confirmed(node, instance),
+            None => legacy::has_settled(&self.cib, node, instance),
         }
     }
 

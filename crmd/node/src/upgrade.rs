@@ -5,11 +5,11 @@ use std::time::Duration;
 use rota_cib::change::NewValue;
 use rota_replica::LogStore;
 
-use crate::consensus::proposals::Purpose;
+use crate::consensus::proposals::ProposalPurpose;
 use crate::context::Context;
 use crate::event::{Effect, RequestId};
 use crate::protocol::entry::Entry;
-use crate::protocol::level::{ATTRIBUTE, AUTOMATIC_MAX, VALIDATED};
+use crate::protocol::level::{ATTRIBUTE, AUTOMATIC_MAX, LEADER_VALIDATION};
 use crate::protocol::message::Message;
 use crate::replica_health::ReplicaHealth;
 use crate::request_error::{FinalizeError, RequestError};
@@ -24,13 +24,14 @@ pub(crate) fn unannounced_level(
     health: &ReplicaHealth,
 ) -> Option<u32> {
     let level = health.own_status().level.min(AUTOMATIC_MAX);
-    let is_needed = cx.state.reached < VALIDATED && !cx.state.is_unversioned() && cx.is_member();
-    (is_needed && cx.state.level_of(&cx.config.name) != level).then_some(level)
+    let is_needed =
+        cx.state.reached < LEADER_VALIDATION && !cx.state.is_unversioned() && cx.is_member();
+    (is_needed && cx.state.announced_level(&cx.config.name) != level).then_some(level)
 }
 
 pub(crate) fn announce_level(cx: &mut Context<impl LogStore>, health: &ReplicaHealth) {
     if let Some(level) = unannounced_level(cx, health)
-        && cx.claim_retry(Retry::TellLevel)
+        && cx.claim_retry(Retry::AnnounceLevel)
     {
         let value = NewValue::Set(level.to_string().into());
         cx.propose(Entry::Private { node: cx.config.name.clone(), name: ATTRIBUTE.into(), value });
@@ -79,7 +80,7 @@ pub(crate) fn finalize_upgrade(
     match check_finalize(level, cx, health) {
         Err(error) => cx.refuse(request, error),
         Ok(()) if cx.state.reached >= level => cx.reply_done(request),
-        Ok(()) => cx.propose_for(Purpose::Client(request), Entry::Finalize { level }),
+        Ok(()) => cx.propose_for(ProposalPurpose::Client(request), Entry::Finalize { level }),
     }
 }
 
@@ -91,7 +92,7 @@ pub(crate) fn fit_proposals_to_level(cx: &mut Context<impl LogStore>, health: &R
     let is_finalize = |entry: &Entry| matches!(entry, Entry::Finalize { .. });
     for request in cx
         .proposals
-        .give_up(|it, at| is_finalize(it) && cx.now.moment.since(at) >= FINALIZE_TIMEOUT)
+        .withdraw_requests(|it, at| is_finalize(it) && cx.now.moment.since(at) >= FINALIZE_TIMEOUT)
     {
         cx.refuse(request, RequestError::FinalizeTimedOut);
     }

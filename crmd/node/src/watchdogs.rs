@@ -4,19 +4,21 @@ mod expiry;
 
 use std::time::Duration;
 
-use rota_executor::order::Order;
+use rota_executor::action_request::ActionRequest;
 use rota_ids::{Moment, Text};
 use rota_replica::LogStore;
 
 use crate::cib;
-use crate::consensus::proposals::Purpose;
+use crate::consensus::proposals::ProposalPurpose;
 use crate::context::Context;
 use crate::event::Effect;
 use crate::execution::Execution;
-use crate::limits::BITES_WITHIN;
+use crate::limits::WATCHDOG_RESET_GRACE;
 use crate::protocol::entry::Entry;
 use crate::protocol::level::WATCHDOGS;
-use crate::protocol::watchdog::{self, Armed, Lease, VOTERS_MIN, Word, lease_holds};
+use crate::protocol::watchdog::{
+    self, ArmedWatchdogRecord, Lease, VOTERS_MIN, WatchdogReport, lease_duration,
+};
 use crate::retries::Retry;
 use crate::shutdown::Shutdown;
 
@@ -28,12 +30,12 @@ pub(crate) struct Watchdog {
     fed_timeout_s: Option<u32>,
     /// The time of the last feed, or the start of this incarnation.
     fed_at: Moment,
-    /// The device's last result: [`Word::Armed`] or [`Word::Unusable`].
-    device_state: Option<Word>,
+    /// The device's last result: [`WatchdogReport::Armed`] or [`WatchdogReport::Unusable`].
+    device_state: Option<WatchdogReport>,
     /// Nothing runs here, and nothing may start before the next lease.
     is_fed_without_lease: bool,
     /// The DC's requests to itself that wait for a lease. Requests from other nodes are resent.
-    held_requests: Vec<Order>,
+    held_requests: Vec<ActionRequest>,
     /// `stonith-watchdog-timeout`, as last read.
     fencing_timeout: Option<Duration>,
 }
@@ -58,7 +60,8 @@ impl Watchdog {
         execution: &Execution,
     ) -> bool {
         logged_watchdog(cx).is_some_and(|armed| {
-            now.since(self.fed_at) > Duration::from_secs(armed.timeout_s.into()) + BITES_WITHIN
+            now.since(self.fed_at)
+                > Duration::from_secs(armed.timeout_s.into()) + WATCHDOG_RESET_GRACE
                 && execution.may_run_a_service()
         })
     }
@@ -77,18 +80,19 @@ impl Watchdog {
             && execution.may_run_a_service()
     }
 
-    pub fn hold_request(&mut self, request: Order) {
+    pub fn hold_request(&mut self, request: ActionRequest) {
         self.held_requests.push(request);
     }
 
-    pub fn take_held_requests(&mut self) -> Vec<Order> {
+    pub fn take_held_requests(&mut self) -> Vec<ActionRequest> {
         std::mem::take(&mut self.held_requests)
     }
 
     /// Takes the result of feeding the device.
     pub fn device_replied(&mut self, result: Result<u32, Text>, cx: &mut Context<impl LogStore>) {
-        self.device_state = Some(result.map_or_else(Word::Unusable, Word::Armed));
-        cx.retries.hurry(Retry::FeedWatchdog);
+        self.device_state =
+            Some(result.map_or_else(WatchdogReport::Unusable, WatchdogReport::Armed));
+        cx.retries.make_due(Retry::FeedWatchdog);
     }
 
     pub fn set_fencing_timeout(
@@ -129,10 +133,11 @@ impl Watchdog {
         }
         // Never exceed the committed or proposed timeout.
         let committed = logged_watchdog(cx).map(|armed| armed.timeout_s);
-        let proposed = self.fed_timeout_s.filter(|_| cx.proposals.waits_for(Purpose::Watchdog));
+        let proposed =
+            self.fed_timeout_s.filter(|_| cx.proposals.has_pending(ProposalPurpose::Watchdog));
         let timeouts = [self.wanted_timeout_s(cx, shutdown), committed, proposed];
         let Some(timeout_s) = timeouts.into_iter().flatten().min() else { return false };
-        let until = Moment::since_origin(lease.asked.saturating_add(lease_holds(timeout_s)));
+        let until = Moment::since_origin(lease.asked.saturating_add(lease_duration(timeout_s)));
         let is_valid = cx.now.moment <= until;
         if is_valid {
             self.is_fed_without_lease = false;
@@ -167,7 +172,7 @@ impl Watchdog {
         if may_exit {
             // An earlier incarnation armed it, and it must be opened to be disarmed.
             if let Some(armed) = logged_watchdog(cx).filter(|_| self.fed_timeout_s.is_none()) {
-                self.feed(armed.timeout_s, cx.now.moment + lease_holds(armed.timeout_s), cx);
+                self.feed(armed.timeout_s, cx.now.moment + lease_duration(armed.timeout_s), cx);
             }
             self.disarm(cx);
         }
@@ -175,26 +180,30 @@ impl Watchdog {
     }
 
     const fn device_timeout_s(&self) -> Option<u32> {
-        if let Some(Word::Armed(timeout_s)) = self.device_state { Some(timeout_s) } else { None }
+        if let Some(WatchdogReport::Armed(timeout_s)) = self.device_state {
+            Some(timeout_s)
+        } else {
+            None
+        }
     }
 
     /// None if the watchdog should not be armed.
     fn wanted_timeout_s(&self, cx: &Context<impl LogStore>, shutdown: &Shutdown) -> Option<u32> {
         let timeout = self.fencing_timeout?;
         let is_useful = !shutdown.is_departing()
-            && cx.state.level() >= WATCHDOGS
+            && cx.state.feature_level() >= WATCHDOGS
             && cx.replica.members().voters.len() >= VOTERS_MIN
             && !cx.state.is_witness(cx.config.me)
             && !cib::is_in_maintenance(&cx.state.cib, &cx.config.name)
             && quorum_survives_shutdowns(cx);
-        is_useful.then(|| watchdog::timeout_for(timeout))
+        is_useful.then(|| watchdog::timeout_for_wait(timeout))
     }
 
     /// Whether no node relies, or has relied, on this node's watchdog.
     fn is_unneeded(&self, cx: &Context<impl LogStore>) -> bool {
         logged_watchdog(cx).is_none()
             && (self.fed_timeout_s.is_none()
-                || !cx.proposals.waits_for(Purpose::Watchdog) && !cx.is_fenced())
+                || !cx.proposals.has_pending(ProposalPurpose::Watchdog) && !cx.is_fenced())
     }
 
     fn feed(&mut self, timeout_s: u32, until: Moment, cx: &mut Context<impl LogStore>) {
@@ -209,13 +218,13 @@ impl Watchdog {
         let Some(timeout_s) = self.fed_timeout_s.or(logged.map(|it| it.timeout_s)) else { return };
         // The device's timeout may be shorter than requested, and reported late or to another incarnation.
         let actual = self.device_timeout_s().unwrap_or(timeout_s);
-        let shortest = watchdog::timeout_for(watchdog::WAIT_MIN).min(timeout_s).min(actual);
-        let is_lease_late = cx.now.moment.since(self.fed_at) > 2 * lease_holds(shortest);
+        let shortest = watchdog::timeout_for_wait(watchdog::WAIT_MIN).min(timeout_s).min(actual);
+        let is_lease_late = cx.now.moment.since(self.fed_at) > 2 * lease_duration(shortest);
         self.is_fed_without_lease =
             self.is_fed_without_lease || is_lease_late && is_node_empty(cx, execution);
         let must_expire = logged.is_some_and(|it| it.is_doomed) || cx.is_fenced();
         if self.is_fed_without_lease && !must_expire && !execution.may_run_a_service() {
-            self.feed(timeout_s, cx.now.moment + lease_holds(timeout_s), cx);
+            self.feed(timeout_s, cx.now.moment + lease_duration(timeout_s), cx);
         }
     }
 
@@ -225,18 +234,22 @@ impl Watchdog {
         let (node, boot) = (cx.config.me, cx.config.life.boot);
         let Some(device) = &self.device_state else { return };
         let report = match (self.wanted_timeout_s(cx, shutdown), device) {
-            (None, _) => Word::Off,
+            (None, _) => WatchdogReport::Off,
             // Devices round the timeout, and a longer one must be committed before the device uses it.
-            (Some(wanted), Word::Armed(actual)) => Word::Armed(wanted.max(*actual)),
+            (Some(wanted), WatchdogReport::Armed(actual)) => {
+                WatchdogReport::Armed(wanted.max(*actual))
+            }
             (Some(_), unusable) => unusable.clone(),
         };
-        let unusable = cx.state.watchdogs.unusable.get(&node).cloned().map(Word::Unusable);
-        let logged = logged_watchdog(cx).map(|armed| Word::Armed(armed.timeout_s)).or(unusable);
-        if report != logged.unwrap_or(Word::Off)
-            && cx.state.may_feed(node, boot)
-            && !cx.proposals.waits_for(Purpose::Watchdog)
+        let unusable =
+            cx.state.watchdogs.unusable.get(&node).cloned().map(WatchdogReport::Unusable);
+        let logged =
+            logged_watchdog(cx).map(|armed| WatchdogReport::Armed(armed.timeout_s)).or(unusable);
+        if report != logged.unwrap_or(WatchdogReport::Off)
+            && cx.state.may_feed_watchdog(node, boot)
+            && !cx.proposals.has_pending(ProposalPurpose::Watchdog)
         {
-            cx.propose_for(Purpose::Watchdog, Entry::Watchdog { node, boot, word: report });
+            cx.propose_for(ProposalPurpose::Watchdog, Entry::Watchdog { node, boot, word: report });
         }
     }
 
@@ -247,8 +260,8 @@ impl Watchdog {
 }
 
 /// This boot's watchdog, if the log records it as armed.
-fn logged_watchdog(cx: &Context<impl LogStore>) -> Option<Armed> {
-    cx.state.watchdogs.of(cx.config.me, cx.config.life.boot)
+fn logged_watchdog(cx: &Context<impl LogStore>) -> Option<ArmedWatchdogRecord> {
+    cx.state.watchdogs.armed_in_boot(cx.config.me, cx.config.life.boot)
 }
 
 /// If quorum does not, watchdogs are disarmed now, while that can still be committed.
@@ -261,6 +274,6 @@ fn is_node_empty(cx: &Context<impl LogStore>, execution: &Execution) -> bool {
     !execution.may_run_a_service()
         && !execution.needs_reprobe(cx)
         && (cx.state.is_witness(cx.config.me)
-            || !watchdog::may_run_unseen(&cx.state.cib, &cx.config.name))
-        && cx.state.unprobed_on(cx.config.me).next().is_none()
+            || !watchdog::may_run_untracked_resources(&cx.state.cib, &cx.config.name))
+        && cx.state.unprobed_instances(cx.config.me).next().is_none()
 }

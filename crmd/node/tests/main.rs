@@ -3,15 +3,15 @@
 // Tells clippy that helper functions are test code too.
 #![cfg(test)]
 
-mod alone;
-mod dampened;
-mod doors;
-mod local;
-mod planner;
-mod refused;
-mod relations;
+mod attribute_dampening;
+mod cross_transition_ordering;
+mod local_executor;
+mod no_op_changes;
+mod node_admission;
+mod node_status;
+mod rejections;
 mod remote_model;
-mod shown;
+mod scheduler_input;
+mod single_node;
 mod state;
-mod unchanged;
-mod unreachable;
+mod unenrolled_remotes;

@@ -6,19 +6,19 @@ mod big;
 
 use std::hint::black_box;
 
-use big::{Known, NOW, cluster};
+use big::{NOW, Scenario, cluster};
 use criterion::{BenchmarkId, Criterion, criterion_group, criterion_main};
 use rota_policy::{Options, plan};
 
 const SIZES: [(usize, usize); 3] = [(3, 30), (16, 500), (64, 2000)];
 
-fn planning(criterion: &mut Criterion) {
+fn bench_scheduling(criterion: &mut Criterion) {
     let options = Options::default();
-    for known in [Known::Start, Known::Failed] {
-        let mut group = criterion.benchmark_group(format!("plan {known:?}"));
+    for scenario in [Scenario::ColdStart, Scenario::NodeLost] {
+        let mut group = criterion.benchmark_group(format!("plan {scenario:?}"));
         group.sample_size(10);
         for (nodes, instances) in SIZES {
-            let cib = cluster(nodes, instances, known);
+            let cib = cluster(nodes, instances, scenario);
             let id = BenchmarkId::from_parameter(format!("{nodes}x{instances}"));
             group.bench_function(id, |b| b.iter(|| plan(black_box(&cib), NOW, &options)));
         }
@@ -26,16 +26,16 @@ fn planning(criterion: &mut Criterion) {
     }
 }
 
-fn reading(criterion: &mut Criterion) {
+fn bench_parsing(criterion: &mut Criterion) {
     let mut group = criterion.benchmark_group("read Failed");
     group.sample_size(10);
     for (nodes, instances) in SIZES {
-        let xml = rota_cib::xml::write(&cluster(nodes, instances, Known::Failed));
+        let xml = rota_cib::xml::write(&cluster(nodes, instances, Scenario::NodeLost));
         let id = BenchmarkId::from_parameter(format!("{nodes}x{instances}"));
         group.bench_function(id, |b| b.iter(|| rota_cib::xml::read(black_box(xml.as_bytes()))));
     }
     group.finish();
 }
 
-criterion_group!(benches, planning, reading);
+criterion_group!(benches, bench_scheduling, bench_parsing);
 criterion_main!(benches);

@@ -8,7 +8,7 @@ use std::error::Error;
 use std::hint::black_box;
 use std::time::Instant;
 
-use big::{Known, NOW, cluster};
+use big::{NOW, Scenario, cluster};
 use rota_policy::{Options, plan};
 
 fn main() -> Result<(), Box<dyn Error>> {
@@ -16,20 +16,24 @@ fn main() -> Result<(), Box<dyn Error>> {
     match args.as_slice() {
         [verb, file] if verb == "plan" => {
             let bytes = std::fs::read(file)?;
-            let began = Instant::now();
+            let started = Instant::now();
             let cib = rota_cib::xml::read(&bytes)?;
-            let read = began.elapsed().as_secs_f64();
+            let read = started.elapsed().as_secs_f64();
             let once = |_| {
-                let began = Instant::now();
+                let started = Instant::now();
                 black_box(plan(&cib, NOW, &Options::default()));
-                began.elapsed().as_secs_f64()
+                started.elapsed().as_secs_f64()
             };
-            let least = (0..5).map(once).fold(f64::MAX, f64::min);
-            println!("read {read:.4} planned {least:.4}");
+            let fastest = (0..5).map(once).fold(f64::MAX, f64::min);
+            println!("read {read:.4} planned {fastest:.4}");
         }
-        [nodes, instances, known] => {
-            let known = if known == "failed" { Known::Failed } else { Known::Start };
-            print!("{}", rota_cib::xml::write(&cluster(nodes.parse()?, instances.parse()?, known)));
+        [nodes, instances, scenario] => {
+            let scenario =
+                if scenario == "failed" { Scenario::NodeLost } else { Scenario::ColdStart };
+            print!(
+                "{}",
+                rota_cib::xml::write(&cluster(nodes.parse()?, instances.parse()?, scenario))
+            );
         }
         _ => return Err("usage: big_cib NODES INSTANCES start|failed, or big_cib plan FILE".into()),
     }

@@ -17,7 +17,7 @@ impl Cancellation {
         self.0.store(true, Ordering::Relaxed);
     }
 
-    pub(crate) fn checkpoint(&self) {
+    pub(crate) fn unwind_if_cancelled(&self) {
         if self.0.load(Ordering::Relaxed) {
             std::panic::resume_unwind(Box::new(Cancelled));
         }

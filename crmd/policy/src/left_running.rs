@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 use rota_cib::Cib;
 use rota_cib::constraint::Constraint;
 use rota_cib::nvset::{NvPair, NvSet};
-use rota_cib::query::{is_in_maintenance, is_unique};
+use rota_cib::query::{is_in_maintenance, is_single_instance};
 use rota_cib::resource::Resource;
 use rota_cib::score::Score;
 use rota_cib::status::{ResourceHistory, may_be_promoted};
 use rota_cib::zone::Zone;
-use rota_ids::{NodeName, Text, WallTime, leaf};
+use rota_ids::{NodeName, Text, WallTime, strip_instance_suffix};
 use rota_transition::{Graph, ResourceOp, Task};
 
 /// Enables probes. The cluster deletes an uncertain history to have the resource probed, so
@@ -22,7 +22,7 @@ pub fn force_probes(cib: &mut Cib) {
     }
     for constraint in &mut cib.config.constraints {
         let Constraint::Location(location) = constraint else { continue };
-        if location.forbids_looks_in_vain() {
+        if location.disables_probes_without_ban() {
             location.discovery = None;
         }
     }
@@ -33,86 +33,98 @@ pub fn force_probes(cib: &mut Cib) {
 /// else the unmanaged resources with the reasons.
 pub fn protect_left_running(
     cib: &mut Cib,
-    left_behind: &BTreeMap<NodeName, Vec<ResourceHistory>>,
+    left_running_by_node: &BTreeMap<NodeName, Vec<ResourceHistory>>,
     graph: &Graph,
     (now, zone): (WallTime, &Zone),
 ) -> Option<BTreeMap<Text, Text>> {
-    if left_behind.is_empty() {
+    if left_running_by_node.is_empty() {
         return None;
     }
     // A second instance may have been started by hand, in which case the graph has no start.
-    let mut up = crate::running(cib, now, zone);
-    up.retain(|one| one.managed && !one.nodes.is_empty());
-    let comes_up = |left: &ResourceHistory| {
-        let is_up = up.iter().any(|one| one.id == left.id) && is_unique(cib, &left.id);
+    let mut up = crate::instance_statuses(cib, now, zone);
+    up.retain(|item| item.managed && !item.nodes.is_empty());
+    let becomes_active = |left_running: &ResourceHistory| {
+        let is_up = up.iter().any(|item| item.id == left_running.id)
+            && is_single_instance(cib, &left_running.id);
         is_up
             || graph.actions.iter().any(|action| match &action.task {
-                Task::Resource(op) => is_one_too_many(cib, op, left),
+                Task::Resource(op) => would_duplicate(cib, op, left_running),
                 _ => false,
             })
     };
-    let endangered: Vec<_> =
-        left_behind.iter().filter(|(_, left)| left.iter().any(comes_up)).collect();
-    let mut left_alone = BTreeMap::new();
-    for (node, left) in &endangered {
+    let endangered: Vec<_> = left_running_by_node
+        .iter()
+        .filter(|(_, left_running)| left_running.iter().any(becomes_active))
+        .collect();
+    let mut unmanaged = BTreeMap::new();
+    for (node, left_running) in &endangered {
         if is_in_maintenance(cib, node) {
-            let why = Text::from(format!(
+            let reason = Text::from(format!(
                 "{node} left the cluster while it was running there in maintenance mode"
             ));
-            left_alone.extend(leave_alone(cib, left).into_iter().map(|name| (name, why.clone())));
+            unmanaged.extend(
+                unmanage_left_running(cib, left_running)
+                    .into_iter()
+                    .map(|name| (name, reason.clone())),
+            );
         } else {
-            write_left_behind(cib, node, left);
+            mark_node_unclean(cib, node, left_running);
         }
     }
-    (!endangered.is_empty()).then_some(left_alone)
+    (!endangered.is_empty()).then_some(unmanaged)
 }
 
 /// Whether this operation would duplicate a unique or promoted instance that was left running.
-fn is_one_too_many(cib: &Cib, op: &ResourceOp, left: &ResourceHistory) -> bool {
-    op.leaf() == leaf(&left.id)
+fn would_duplicate(cib: &Cib, op: &ResourceOp, left_running: &ResourceHistory) -> bool {
+    op.primitive_id() == strip_instance_suffix(&left_running.id)
         && match op.operation.as_str() {
-            "start" => !may_run_everywhere(&cib.config, op.leaf()),
-            "promote" => may_be_promoted(&cib.config, left),
+            "start" => !may_run_everywhere(&cib.config, op.primitive_id()),
+            "promote" => may_be_promoted(&cib.config, left_running),
             _ => false,
         }
 }
 
 /// Marks a node as lost with the resources that it left running, so that it is fenced before they start.
-fn write_left_behind(cib: &mut Cib, node: &NodeName, left: &[ResourceHistory]) {
+fn mark_node_unclean(cib: &mut Cib, node: &NodeName, left_running: &[ResourceHistory]) {
     let state = cib.status.nodes.iter_mut().find(|state| state.uname == node.0);
     let Some(state) = state else { return };
     [state.in_ccm, state.crmd, state.join, state.expected] =
         ["false", "offline", "down", "member"].map(|value| Some(value.into()));
-    state.history.extend(left.iter().cloned());
+    state.history.extend(left_running.iter().cloned());
 }
 
 /// Unmanages the resources left on an offline node in maintenance, and returns their names. Clones that may run on
 /// every node stay managed.
-fn leave_alone(cib: &mut Cib, left: &[ResourceHistory]) -> Vec<Text> {
-    let is_once = |one: &&ResourceHistory| {
-        !may_run_everywhere(&cib.config, leaf(&one.id)) || may_be_promoted(&cib.config, one)
+fn unmanage_left_running(cib: &mut Cib, left_running: &[ResourceHistory]) -> Vec<Text> {
+    let is_exclusive = |item: &&ResourceHistory| {
+        !may_run_everywhere(&cib.config, strip_instance_suffix(&item.id))
+            || may_be_promoted(&cib.config, item)
     };
-    let names: Vec<Text> = left.iter().filter(is_once).map(|one| leaf(&one.id).into()).collect();
+    let names: Vec<Text> = left_running
+        .iter()
+        .filter(is_exclusive)
+        .map(|item| strip_instance_suffix(&item.id).into())
+        .collect();
     unmanage(cib, |id| names.contains(id));
     names
 }
 
 /// Marks the selected primitives as unmanaged.
-pub fn unmanage(cib: &mut Cib, is_meant: impl Fn(&Text) -> bool) {
-    for one in cib.config.resources.iter_mut().flat_map(Resource::primitives_mut) {
-        if is_meant(&one.id) {
+pub fn unmanage(cib: &mut Cib, is_selected: impl Fn(&Text) -> bool) {
+    for item in cib.config.resources.iter_mut().flat_map(Resource::primitives_mut) {
+        if is_selected(&item.id) {
             let (name, value) = (Some("is-managed".into()), Some("false".into()));
             let pair = NvPair { name, value, ..NvPair::default() };
-            let id = Some(Text::from(format!("{}-left-alone", one.id)));
+            let id = Some(Text::from(format!("{}-left-alone", item.id)));
             let score = Some(Score::INFINITY);
-            one.meta.insert(0, NvSet { id, score, pairs: vec![pair], ..NvSet::default() });
+            item.meta.insert(0, NvSet { id, score, pairs: vec![pair], ..NvSet::default() });
         }
     }
 }
 
 /// Whether a service is cloned without a limit, so that each node may have its instance.
 fn may_run_everywhere(config: &rota_cib::Config, resource: &str) -> bool {
-    let Some(Resource::Clone(clone)) = config.resource_holding(resource) else { return false };
-    let is_limited = config.clone_sets(clone).any(|set| set.get("clone-max").is_some());
-    !is_limited && !config.clone_says(clone, "globally-unique")
+    let Some(Resource::Clone(clone)) = config.top_level_resource(resource) else { return false };
+    let is_limited = config.clone_meta_sets(clone).any(|set| set.get("clone-max").is_some());
+    !is_limited && !config.is_clone_flag_set(clone, "globally-unique")
 }

@@ -1,40 +1,44 @@
 //! The scheduler: a pure function from cluster state and time to a plan.
 //!
-//! Data flows through `read` (CIB to dense tables), `history` (current state and failures), `assign` (scores, nodes and
-//! roles), `act` (actions and orderings) and `graph` (transition graph and summary). `plan` runs these stages. Each
-//! produces its own type and leaves the earlier ones unchanged: `Facts`, `Assignment`, `Actions`, the graph.
-//! `rota-check` verifies plans and shares no code with the stages.
+//! Data flows through `unpack` (CIB to dense tables), `history` (current state and failures), `assign` (scores, nodes and
+//! roles), `schedule` (actions and orderings) and `graph` (transition graph and summary). `plan` runs these stages. Each
+//! produces its own type and leaves the earlier ones unchanged: `SchedulerInput`, `Assignment`, `Actions`, the graph.
+//! `rota-verifier` verifies plans and shares no code with the stages.
 
-mod act;
-mod asked;
 mod assign;
+mod blocked_moves;
 mod cancel;
 mod compat;
+mod current_state;
 mod date;
 pub mod explain;
-mod facts;
 mod graph;
-mod held;
 mod history;
+mod input;
 pub mod left_running;
 mod model;
+mod nvset_resolver;
 pub mod observed;
-pub mod picture;
+mod options;
 mod plan;
-mod read;
-mod reads;
-mod running;
+mod relevant_attributes;
+mod schedule;
 mod score;
 pub mod simulate;
-mod values;
+pub mod status_tree;
+mod unpack;
 
-pub use act::fence::{PriorityFencing, priority_fencing};
-pub use asked::{Options, Semantics};
+pub use crate::compat::root_aliases::*;
 pub use cancel::{Cancellation, Cancelled};
 pub use compat::{check, is_found};
-pub use graph::agents;
-pub use plan::{Placed, Plan, plan, plan_since};
-pub use read::options::{fences, recheck_interval};
-pub use reads::reads_attribute;
+pub use current_state::{
+    InstanceStatus, in_standby_by_failure, instance_statuses, instance_statuses_with, lacks_fencer,
+    unclean_nodes,
+};
+pub use graph::agent_params;
+pub use options::{Options, Semantics};
+pub use plan::{InstancePlacement, Plan, plan, plan_since};
+pub use relevant_attributes::depends_on_attribute;
 pub use rota_transition::digest::parameters_digest;
-pub use running::{Running, in_standby_by_failure, lacks_fencer, running, running_under, unclean};
+pub use schedule::fence::{PriorityFencing, priority_fencing};
+pub use unpack::options::{is_fencing_enabled, recheck_interval};

@@ -5,13 +5,15 @@ use std::collections::BTreeMap;
 use rota_cib::Text;
 use serde::{Deserialize, Serialize};
 
+pub use crate::compat::observed_aliases::*;
+
 /// By node name, then by the id of the instance's history.
-pub type Observations = BTreeMap<Text, BTreeMap<Text, Observed>>;
+pub type Observations = BTreeMap<Text, BTreeMap<Text, ObservedInstance>>;
 
 /// Facts about one instance on one node. They take the place of what the history reader would infer;
 /// the records then only supply digests and the details of failures.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Observed {
+pub struct ObservedInstance {
     /// Its role.
     pub role: ObservedRole,
     /// When it has to be probed.
@@ -19,7 +21,7 @@ pub struct Observed {
     /// The call ids of the failures that no later operation has recovered from.
     pub open_failures: Vec<i64>,
     /// Work left incomplete by an earlier transition.
-    pub unfinished: Option<Unfinished>,
+    pub unfinished: Option<UnfinishedWork>,
 }
 
 /// The role to plan with.
@@ -50,7 +52,7 @@ pub enum ProbeNeed {
 
 /// Work that an earlier transition left incomplete.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Unfinished {
+pub enum UnfinishedWork {
     /// It was sent to this node, where `migrate_from` has yet to run.
     MigrationTo(Text),
     /// It has migrated away, and only the stop on this node is missing.

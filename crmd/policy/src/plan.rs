@@ -7,16 +7,16 @@ use rota_cib::{Cib, Text};
 use rota_ids::{NodeName, WallTime};
 use rota_transition::Graph;
 
-use crate::asked::Options;
 use crate::assign::Assignment;
-use crate::facts::{Facts, state};
 use crate::graph::{emit, recovery, summary};
-use crate::model::World;
-use crate::{act, assign, held};
+use crate::input::{SchedulerInput, unpack_state};
+use crate::model::WorkingSet;
+use crate::options::Options;
+use crate::{assign, blocked_moves, schedule};
 
 /// Where an instance will be and in which role.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Placed {
+pub struct InstancePlacement {
     /// The primitive or instance.
     pub resource: Text,
     /// Nodes where it is now.
@@ -35,15 +35,15 @@ pub struct Plan {
     /// The actions.
     pub graph: Graph,
     /// Every primitive with its place.
-    pub placements: Vec<Placed>,
+    pub placements: Vec<InstancePlacement>,
     /// The table of scores, line by line, if it was asked for.
     pub scores: Vec<String>,
     /// What will change, as `crm_simulate` says it: one line a resource or node.
     pub summary: Vec<String>,
     /// Why each action is there, if it was asked for; `Action::note` is an index into this.
-    pub explained: Vec<crate::explain::Explained>,
+    pub explained: Vec<crate::explain::ActionExplanation>,
     /// The stopped, blocked and unmanaged resources with reasons, if explanations were requested.
-    pub stuck: Vec<crate::explain::Stuck>,
+    pub stuck: Vec<crate::explain::StuckResource>,
     /// Configuration warnings.
     pub warnings: Vec<String>,
     /// Failed promoted instances being recovered in place, for [`Options::recovering`] of the next run.
@@ -55,36 +55,41 @@ pub fn plan(cib: &Cib, now: WallTime, options: &Options) -> Plan {
     plan_since(None, cib, now, options)
 }
 
-/// Like [`plan`], with explanations that describe the changes since `before`.
+/// Like [`plan`], with explanations that describe the changes since `previous_config`.
 pub fn plan_since(
-    before: Option<&rota_cib::Config>,
+    previous_config: Option<&rota_cib::Config>,
     cib: &Cib,
     now: WallTime,
     options: &Options,
 ) -> Plan {
-    let first = of(state(cib, now, options), before, options);
-    held::better(&first, before, cib, now, options).map_or(first, |(staying, _)| staying)
+    let first = plan_from_state(unpack_state(cib, now, options), previous_config, options);
+    blocked_moves::replan_with_pinned(&first, previous_config, cib, now, options)
+        .map_or(first, |(pinned, _)| pinned)
 }
 
 /// Runs the scheduler on an unpacked state.
-pub(crate) fn of(state: World<'_>, before: Option<&rota_cib::Config>, options: &Options) -> Plan {
-    let facts = Facts::gather(state, options);
-    let (world, scores) = assign::run(&facts);
-    let (world, acts) = act::run(world);
+pub(crate) fn plan_from_state(
+    state: WorkingSet<'_>,
+    previous_config: Option<&rota_cib::Config>,
+    options: &Options,
+) -> Plan {
+    let facts = SchedulerInput::with_constraints(state, options);
+    let (world, scores) = assign::assign_all(&facts);
+    let (world, acts) = schedule::schedule_actions(world);
     let mut plan = Plan {
         summary: summary::lines(&world, &acts),
-        graph: emit::graph(&world, &acts),
+        graph: emit::build_graph(&world, &acts),
         placements: placements(&world),
         scores,
         explained: Vec::new(),
         stuck: Vec::new(),
-        recovers: recovery::planned(&world, &acts),
+        recovers: recovery::in_place_recoveries(&world, &acts),
         warnings: facts.warnings.clone(),
     };
     if options.explain {
-        let causes = crate::explain::Causes { world: &world, acts: &acts, before };
-        plan.explained = causes.graph(&plan.graph);
-        plan.stuck = causes.stuck();
+        let causes = crate::explain::CauseTracer { world: &world, acts: &acts, previous_config };
+        plan.explained = causes.explain_graph(&plan.graph);
+        plan.stuck = causes.stuck_resources();
         for (note, explained) in plan.explained.iter().enumerate() {
             if let Some(action) = plan.graph.actions.get_mut(explained.action as usize) {
                 action.note = u32::try_from(note).ok();
@@ -94,17 +99,17 @@ pub(crate) fn of(state: World<'_>, before: Option<&rota_cib::Config>, options: &
     plan
 }
 
-fn placements(world: &Assignment<'_>) -> Vec<Placed> {
+fn placements(world: &Assignment<'_>) -> Vec<InstancePlacement> {
     world
         .rscs
-        .each()
+        .enumerate()
         .filter(|(_, r)| r.is_primitive())
-        .map(|(rid, r)| Placed {
+        .map(|(rid, r)| InstancePlacement {
             resource: r.id.clone(),
             from: r.running_on.iter().map(|&n| NodeName(world.nodes[n].name.clone())).collect(),
             role: r.role,
-            node: world.choice[rid].assigned.map(|n| NodeName(world.nodes[n].name.clone())),
-            next_role: world.choice[rid].next_role.unwrap_or(Role::Stopped),
+            node: world.placement[rid].assigned.map(|n| NodeName(world.nodes[n].name.clone())),
+            next_role: world.placement[rid].next_role.unwrap_or(Role::Stopped),
         })
         .collect()
 }

@@ -20,7 +20,7 @@ pub(crate) fn parse(text: &str) -> Option<i32> {
 }
 
 /// Formats a score, spelling out INFINITY.
-pub(crate) fn text(score: i32) -> String {
+pub(crate) fn format_score(score: i32) -> String {
     match score {
         s if s >= INF => String::from("INFINITY"),
         s if s <= -INF => String::from("-INFINITY"),

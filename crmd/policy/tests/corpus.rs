@@ -9,33 +9,33 @@ use rota_ids::WallTime;
 use rota_policy::{Cancellation, Cancelled, Options, Semantics, plan, simulate};
 use rota_test_programs::skip;
 
-fn root() -> PathBuf {
+fn repository_root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")
 }
 
 /// Plans and executes a case; returns summary, actions and revised status.
-fn run(path: &Path, semantics: Semantics) -> (Vec<String>, Vec<String>, String) {
+fn run_case(path: &Path, semantics: Semantics) -> (Vec<String>, Vec<String>, String) {
     let bytes = std::fs::read(path).unwrap();
     let mut cib = rota_cib::xml::read(&bytes).unwrap_or_else(|e| panic!("{}: {e}", path.display()));
     let now = WallTime(cib.header.execution_date.unwrap_or(1_700_000_000));
     let options = Options { semantics, ..Options::default() };
-    let made = plan(&cib, now, &options);
+    let planned = plan(&cib, now, &options);
     let again = plan(&cib, now, &options);
-    assert_eq!(made.graph, again.graph, "{}: not deterministic", path.display());
-    let lines = simulate::execute(&mut cib, &made.graph, &Vec::new(), now);
+    assert_eq!(planned.graph, again.graph, "{}: not deterministic", path.display());
+    let lines = simulate::execute(&mut cib, &planned.graph, &Vec::new(), now);
     let status = simulate::status_after(&cib, now, &options);
-    (made.summary, lines, status)
+    (planned.summary, lines, status)
 }
 
 #[test]
 fn corpus_cases_match_expected_output() {
-    let dir = root().join("tests/corpus/policy");
+    let dir = repository_root().join("tests/corpus/policy");
     let mut count = 0;
     let mut entries: Vec<_> =
         std::fs::read_dir(&dir).unwrap().flatten().map(|e| e.path()).collect();
     entries.sort();
     for path in entries.iter().filter(|p| p.extension().is_some_and(|e| e == "xml")) {
-        let (summary, lines, status) = run(path, Semantics::Pacemaker);
+        let (summary, lines, status) = run_case(path, Semantics::Pacemaker);
         let mut text = String::from("Summary\n");
         for line in summary {
             text.push_str(&format!("  {line}\n"));
@@ -56,23 +56,23 @@ fn corpus_cases_match_expected_output() {
     assert!(count > 0, "no cases in {}", dir.display());
 }
 
-fn shared() -> Option<PathBuf> {
-    skip::shared("sched-suite")
+fn recorded_suite_dir() -> Option<PathBuf> {
+    skip::reference_data("sched-suite")
 }
 
 /// The items of a section, white space collapsed.
-fn section(report: &str, title: &str) -> Vec<String> {
+fn section_items(report: &str, title: &str) -> Vec<String> {
     report
         .lines()
         .skip_while(|l| *l != title)
         .skip(1)
         .take_while(|l| l.starts_with(' '))
         .filter(|l| l.starts_with("  * "))
-        .map(|l| squeezed(&l[4..]))
+        .map(|l| collapse_whitespace(&l[4..]))
         .collect()
 }
 
-fn squeezed(line: &str) -> String {
+fn collapse_whitespace(line: &str) -> String {
     line.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
@@ -81,9 +81,12 @@ fn sorted(mut lines: Vec<String>) -> Vec<String> {
     lines
 }
 
-fn real(lines: &[String]) -> Vec<String> {
-    let mut kept: Vec<String> =
-        lines.iter().filter(|l| !l.starts_with("Pseudo action:")).map(|l| squeezed(l)).collect();
+fn without_pseudo_actions(lines: &[String]) -> Vec<String> {
+    let mut kept: Vec<String> = lines
+        .iter()
+        .filter(|l| !l.starts_with("Pseudo action:"))
+        .map(|l| collapse_whitespace(l))
+        .collect();
     kept.sort();
     kept
 }
@@ -112,7 +115,7 @@ fn a_cancelled_run_makes_no_transition() {
 
 /// Raise the floors when more cases pass; they never fall.
 fn assert_parity(semantics: Semantics, floors: [(&str, usize); 3]) {
-    let Some(dir) = shared() else { return };
+    let Some(dir) = recorded_suite_dir() else { return };
     let mut passes: BTreeMap<&str, usize> = BTreeMap::new();
     let mut names: Vec<_> =
         std::fs::read_dir(dir.join("xml")).unwrap().flatten().map(|e| e.path()).collect();
@@ -121,14 +124,14 @@ fn assert_parity(semantics: Semantics, floors: [(&str, usize); 3]) {
         let name = path.file_stem().unwrap().to_string_lossy().into_owned();
         let wanted =
             std::fs::read_to_string(dir.join("summary").join(format!("{name}.summary"))).unwrap();
-        let (summary, lines, _status) = run(&path, semantics);
-        let summary = sorted(summary.iter().map(|l| squeezed(l)).collect());
-        let executed = section(&wanted, "Executing Cluster Transition:");
-        let in_turn: Vec<String> = lines.iter().map(|l| squeezed(l)).collect();
+        let (summary, lines, _status) = run_case(&path, semantics);
+        let summary = sorted(summary.iter().map(|l| collapse_whitespace(l)).collect());
+        let executed = section_items(&wanted, "Executing Cluster Transition:");
+        let in_order: Vec<String> = lines.iter().map(|l| collapse_whitespace(l)).collect();
         for (level, same) in [
-            ("summary", sorted(section(&wanted, "Transition Summary:")) == summary),
-            ("real", real(&executed) == real(&lines)),
-            ("sequence", executed == in_turn),
+            ("summary", sorted(section_items(&wanted, "Transition Summary:")) == summary),
+            ("real", without_pseudo_actions(&executed) == without_pseudo_actions(&lines)),
+            ("sequence", executed == in_order),
         ] {
             *passes.entry(level).or_default() += usize::from(same);
         }
@@ -141,7 +144,7 @@ fn assert_parity(semantics: Semantics, floors: [(&str, usize); 3]) {
 
 #[test]
 fn no_plan_for_a_recorded_case_is_refused_by_the_checker() {
-    let Some(dir) = shared() else { return };
+    let Some(dir) = recorded_suite_dir() else { return };
     let mut refused = Vec::new();
     let random = dir.with_file_name("sched-fuzz");
     let dirs = [dir, random].map(|d| d.join("xml"));
@@ -149,9 +152,9 @@ fn no_plan_for_a_recorded_case_is_refused_by_the_checker() {
         let bytes = std::fs::read(entry.path()).unwrap();
         let cib = rota_cib::xml::read(&bytes).unwrap();
         let now = WallTime(cib.header.execution_date.unwrap_or(1_700_000_000));
-        let fences = rota_policy::fences(&cib, now, &Zone::default());
+        let fences = rota_policy::is_fencing_enabled(&cib, now, &Zone::default());
         let graph = plan(&cib, now, &Options::default()).graph;
-        let findings = rota_check::check(&cib, &graph, fences);
+        let findings = rota_verifier::check(&cib, &graph, fences);
         if !findings.is_empty() {
             refused.push((entry.file_name(), findings));
         }

@@ -4,7 +4,10 @@ use std::path::{Path, PathBuf};
 
 use rota_cib::Cib;
 use rota_ids::WallTime;
-use rota_policy::explain::{Explained, Fact, OnNode, Subject, Verdict, why_all};
+use rota_policy::explain::{
+    ActionExplanation, NodeExplanation, PlacementFactor, PlacementVerdict, ResourceExplanation,
+    explain_all,
+};
 use rota_policy::{Options, plan, plan_since};
 use rota_test_programs::skip;
 use rota_transition::Task;
@@ -14,7 +17,8 @@ const INF: i32 = 1_000_000;
 fn cases() -> Vec<(String, Cib, WallTime)> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
     let own = [root.join("tests/corpus/policy"), root.join("tests/corpus/why")];
-    let recorded = ["sched-suite/xml", "sched-fuzz/xml"].into_iter().filter_map(skip::shared);
+    let recorded =
+        ["sched-suite/xml", "sched-fuzz/xml"].into_iter().filter_map(skip::reference_data);
     let mut paths = Vec::new();
     for dir in own.into_iter().chain(recorded) {
         let entries = std::fs::read_dir(dir).unwrap();
@@ -31,34 +35,34 @@ fn cases() -> Vec<(String, Cib, WallTime)> {
 }
 
 /// The explanations of all resources.
-fn answers(cib: &Cib, now: WallTime) -> Vec<Subject> {
-    why_all(cib, now).into_iter().flat_map(|why| why.subjects).collect()
+fn explanations(cib: &Cib, now: WallTime) -> Vec<ResourceExplanation> {
+    explain_all(cib, now).into_iter().flat_map(|why| why.subjects).collect()
 }
 
 #[test]
 fn every_action_has_a_cause_and_explaining_changes_no_plan() {
     for (name, cib, now) in cases() {
-        let silent = plan(&cib, now, &Options::default());
-        let told = plan(&cib, now, &Options { explain: true, ..Options::default() });
-        let mut graph = told.graph.clone();
+        let plain = plan(&cib, now, &Options::default());
+        let with_explanations = plan(&cib, now, &Options { explain: true, ..Options::default() });
+        let mut graph = with_explanations.graph.clone();
         for action in &mut graph.actions {
             let pseudo = matches!(action.task, Task::Pseudo { .. });
             assert_eq!(action.note.is_none(), pseudo, "{name}: {action:?}");
             action.note = None;
         }
-        assert_eq!(graph, silent.graph, "{name}: explaining changed the plan");
-        for explained in &told.explained {
+        assert_eq!(graph, plain.graph, "{name}: explaining changed the plan");
+        for explained in &with_explanations.explained {
             assert!(!explained.text.is_empty(), "{name}: {explained:?}");
         }
     }
 }
 
-fn scores(facts: &[Fact]) -> impl Iterator<Item = i32> {
+fn scores(facts: &[PlacementFactor]) -> impl Iterator<Item = i32> {
     facts.iter().filter_map(|fact| fact.score)
 }
 
 /// Describes how a node's explanation contradicts its score, if it does.
-fn fault(subject: &Subject, node: &OnNode) -> Option<String> {
+fn score_mismatch(subject: &ResourceExplanation, node: &NodeExplanation) -> Option<String> {
     let sum: i64 = scores(&node.facts).map(i64::from).sum();
     let barred = scores(&node.facts).any(|s| s <= -INF);
     let decided = node.facts.iter().any(|fact| fact.decisive);
@@ -69,7 +73,7 @@ fn fault(subject: &Subject, node: &OnNode) -> Option<String> {
         Some(score) if score <= -INF && !decided && subject.facts.is_empty() => {
             Some("minus infinity without a reason".to_owned())
         }
-        _ if node.verdict == Verdict::Barred && subject.facts.is_empty() && !decided => {
+        _ if node.verdict == PlacementVerdict::Barred && subject.facts.is_empty() && !decided => {
             Some("barred, and nothing is decisive".to_owned())
         }
         _ => None,
@@ -79,13 +83,13 @@ fn fault(subject: &Subject, node: &OnNode) -> Option<String> {
 #[test]
 fn explained_contributions_add_up_to_the_node_score() {
     /// The tolerated mismatches per thousand, caused by reverted trial assignments.
-    const PER_MILLE: usize = 1;
+    const MISMATCHES_PER_MILLE_MAX: usize = 1;
     let (mut count, mut faults) = (0, Vec::new());
     for (name, cib, now) in cases() {
-        for subject in answers(&cib, now) {
+        for subject in explanations(&cib, now) {
             for node in &subject.nodes {
                 count += 1;
-                if let Some(fault) = fault(&subject, node) {
+                if let Some(fault) = score_mismatch(&subject, node) {
                     faults.push(format!("{name}: {} on {}: {fault}", subject.resource, node.node));
                 }
             }
@@ -96,14 +100,14 @@ fn explained_contributions_add_up_to_the_node_score() {
         println!("  {fault}");
     }
     assert!(
-        faults.len() * 1000 <= count * PER_MILLE,
+        faults.len() * 1000 <= count * MISMATCHES_PER_MILLE_MAX,
         "{} of {count} accounts do not add up",
         faults.len()
     );
 }
 
 /// A running virtual IP with a changed address, and the previous configuration.
-fn changed_address(was: &str) -> (Cib, rota_cib::Config) {
+fn cib_with_changed_ip(old_ip: &str) -> (Cib, rota_cib::Config) {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
     let text = std::fs::read_to_string(root.join("tests/corpus/why/changed.xml")).unwrap();
     // The digest of ip=10.0.0.1.
@@ -112,7 +116,7 @@ fn changed_address(was: &str) -> (Cib, rota_cib::Config) {
         let text = text.replace("DIGEST", OLD_DIGEST).replace("10.0.0.2", ip);
         rota_cib::xml::read(text.as_bytes()).unwrap()
     };
-    (cib("10.0.0.2"), cib(was).config)
+    (cib("10.0.0.2"), cib(old_ip).config)
 }
 
 const EMPTY_DIGEST: &str = "f2317cad3d54cec5d7d7aa7d0bf35cf8";
@@ -128,7 +132,7 @@ fn cause_of_restart(before: &rota_cib::Config, cib: &Cib) -> String {
 
 #[test]
 fn changed_parameter_is_explained_with_old_and_new_value() {
-    let (cib, before) = changed_address("10.0.0.1");
+    let (cib, before) = cib_with_changed_ip("10.0.0.1");
     let text = cause_of_restart(&before, &cib);
     assert!(
         text.ends_with("definition change of vip: parameter ip, 10.0.0.1 -> 10.0.0.2"),
@@ -138,14 +142,14 @@ fn changed_parameter_is_explained_with_old_and_new_value() {
 
 #[test]
 fn old_value_is_omitted_if_it_does_not_match_the_recorded_digest() {
-    let (cib, before) = changed_address("10.9.9.9");
+    let (cib, before) = cib_with_changed_ip("10.9.9.9");
     let text = cause_of_restart(&before, &cib);
     assert!(text.ends_with("definition change of vip"), "{text}");
 }
 
 #[test]
 fn added_secret_is_explained_without_its_value() {
-    let (cib, _) = changed_address("10.0.0.1");
+    let (cib, _) = cib_with_changed_ip("10.0.0.1");
     let with = |ip: &str, more: &str| {
         let text = rota_cib::xml::write(&cib);
         let (start, rest) = text.split_once("value=\"10.0.0.2\"/>").unwrap();
@@ -167,7 +171,8 @@ fn cause_of_stop(case: &str, resource: &str) -> String {
     let cib = rota_cib::xml::read(&std::fs::read(path).unwrap()).unwrap();
     let options = Options { explain: true, ..Options::default() };
     let plan = plan(&cib, WallTime(1_700_000_000), &options);
-    let is_stop = |e: &&Explained| e.task == "stop" && e.resource.as_deref() == Some(resource);
+    let is_stop =
+        |e: &&ActionExplanation| e.task == "stop" && e.resource.as_deref() == Some(resource);
     plan.explained.iter().find(is_stop).unwrap().text.clone()
 }
 

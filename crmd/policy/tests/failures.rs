@@ -30,20 +30,26 @@ fn cluster(resource: &str, operations: &str) -> Cib {
 
 const PRIMITIVE: &str = r#"<primitive id="a" class="ocf" provider="pacemaker" type="Dummy"/>"#;
 
-fn op(slot: &str, operation: &str, call: u8, [rc, status, wanted]: [i32; 3], why: &str) -> String {
+fn op_record_xml(
+    slot: &str,
+    operation: &str,
+    call: u8,
+    [rc, status, wanted]: [i32; 3],
+    exit_reason: &str,
+) -> String {
     let at = NOW.0 - 10;
     format!(
         r#"<lrm_rsc_op id="a_{slot}" operation="{operation}" interval="0" call-id="{call}"
-            rc-code="{rc}" op-status="{status}" transition-key="1:1:{wanted}:x" exit-reason="{why}"
+            rc-code="{rc}" op-status="{status}" transition-key="1:1:{wanted}:x" exit-reason="{exit_reason}"
             last-rc-change="{at}" last-run="{at}" op-digest="f2317cad3d54cec5d7d7aa7d0bf35cf8"/>"#
     )
 }
 
-fn started_then(last: String) -> String {
-    op("last_0", "start", 1, [0, 0, 0], "") + &last
+fn history_after_start(last: String) -> String {
+    op_record_xml("last_0", "start", 1, [0, 0, 0], "") + &last
 }
 
-fn fenced(plan: &Plan) -> Vec<String> {
+fn fenced_nodes(plan: &Plan) -> Vec<String> {
     let target = |task: &Task| match task {
         Task::Fence { target, .. } => Some(target.0.to_string()),
         _ => None,
@@ -51,13 +57,16 @@ fn fenced(plan: &Plan) -> Vec<String> {
     plan.graph.actions.iter().filter_map(|action| target(&action.task)).collect()
 }
 
-fn stuck(plan: &Plan) -> String {
-    let lines =
-        plan.stuck.iter().filter(|s| s.resource == "a").map(rota_policy::explain::Stuck::line);
+fn stuck_reasons(plan: &Plan) -> String {
+    let lines = plan
+        .stuck
+        .iter()
+        .filter(|s| s.resource == "a")
+        .map(rota_policy::explain::StuckResource::to_line);
     lines.collect::<Vec<_>>().join("\n")
 }
 
-fn explained(cib: &Cib, options: Options) -> Plan {
+fn plan_with_explanations(cib: &Cib, options: Options) -> Plan {
     plan(cib, NOW, &Options { explain: true, ..options })
 }
 
@@ -65,9 +74,9 @@ fn explained(cib: &Cib, options: Options) -> Plan {
 fn failed_stop_fences_the_node() {
     let cib = cluster(
         PRIMITIVE,
-        &started_then(op("last_failure_0", "stop", 2, [1, 0, 0], "disk on fire")),
+        &history_after_start(op_record_xml("last_failure_0", "stop", 2, [1, 0, 0], "disk on fire")),
     );
-    assert_eq!(fenced(&explained(&cib, Options::default())), ["n1"]);
+    assert_eq!(fenced_nodes(&plan_with_explanations(&cib, Options::default())), ["n1"]);
 }
 
 #[test]
@@ -78,14 +87,17 @@ fn unexecutable_stop_blocks_the_resource_without_fencing() {
         "Too many open files (os error 24)",
         "Cannot allocate memory (os error 12)",
     ];
-    for why in refused {
-        let failed = op("last_failure_0", "stop", 2, [1, 4, 0], why);
-        let plan = explained(&cluster(PRIMITIVE, &started_then(failed)), Options::default());
-        assert_eq!(fenced(&plan), [""; 0], "{why}");
-        let line = stuck(&plan);
+    for exit_reason in refused {
+        let failed = op_record_xml("last_failure_0", "stop", 2, [1, 4, 0], exit_reason);
+        let plan = plan_with_explanations(
+            &cluster(PRIMITIVE, &history_after_start(failed)),
+            Options::default(),
+        );
+        assert_eq!(fenced_nodes(&plan), [""; 0], "{exit_reason}");
+        let line = stuck_reasons(&plan);
         assert!(line.contains("its stop could not be executed at all"), "{line}");
         assert!(
-            line.contains(why) && line.contains("-> rota resource cleanup a node=n1"),
+            line.contains(exit_reason) && line.contains("-> rota resource cleanup a node=n1"),
             "{line}"
         );
         assert_eq!(plan.placements.iter().find(|p| p.resource == "a").unwrap().from.len(), 1);
@@ -95,11 +107,16 @@ fn unexecutable_stop_blocks_the_resource_without_fencing() {
 /// The operation status decides, regardless of the exit reason.
 #[test]
 fn stop_with_missing_agent_causes_no_fencing() {
-    for why in ["/x/agent is not executable", "could not be executed: Exec format error", ""] {
-        let failed = op("last_failure_0", "stop", 2, [1, 7, 0], why);
-        let plan = explained(&cluster(PRIMITIVE, &started_then(failed)), Options::default());
-        assert_eq!(fenced(&plan), [""; 0], "{why}");
-        let line = stuck(&plan);
+    for exit_reason in
+        ["/x/agent is not executable", "could not be executed: Exec format error", ""]
+    {
+        let failed = op_record_xml("last_failure_0", "stop", 2, [1, 7, 0], exit_reason);
+        let plan = plan_with_explanations(
+            &cluster(PRIMITIVE, &history_after_start(failed)),
+            Options::default(),
+        );
+        assert_eq!(fenced_nodes(&plan), [""; 0], "{exit_reason}");
+        let line = stuck_reasons(&plan);
         assert!(line.contains("its stop could not be executed at all"), "{line}");
     }
 }
@@ -114,40 +131,57 @@ fn failed_stop_of_an_executed_agent_fences_regardless_of_exit_reason() {
         ([1, 4, 0], "Input/output error (os error 5)"),
         ([1, 2, 0], "timed out"),
     ];
-    for (numbers, why) in ends {
-        let failed = op("last_failure_0", "stop", 2, numbers, why);
-        let plan = explained(&cluster(PRIMITIVE, &started_then(failed)), Options::default());
-        assert_eq!(fenced(&plan), ["n1"], "{why}");
+    for (numbers, exit_reason) in ends {
+        let failed = op_record_xml("last_failure_0", "stop", 2, numbers, exit_reason);
+        let plan = plan_with_explanations(
+            &cluster(PRIMITIVE, &history_after_start(failed)),
+            Options::default(),
+        );
+        assert_eq!(fenced_nodes(&plan), ["n1"], "{exit_reason}");
     }
 }
 
 #[test]
 fn resource_that_already_caused_fencing_does_not_fence_another_node() {
-    let failed = started_then(op("last_failure_0", "stop", 2, [1, 0, 0], "disk on fire"));
+    let failed =
+        history_after_start(op_record_xml("last_failure_0", "stop", 2, [1, 0, 0], "disk on fire"));
     let spared = |id: &str| {
         let spared = BTreeSet::from([(id.into(), "n1".into()), ("a".into(), "n2".into())]);
         Options { spared, ..Options::default() }
     };
     let plain = cluster(PRIMITIVE, &failed);
-    let plan = explained(&plain, spared("a"));
-    assert_eq!(fenced(&plan), [""; 0]);
-    let line = stuck(&plan);
+    let plan = plan_with_explanations(&plain, spared("a"));
+    assert_eq!(fenced_nodes(&plan), [""; 0]);
+    let line = stuck_reasons(&plan);
     assert!(line.contains("it has already caused a fencing"), "{line}");
     assert!(line.contains("-> rota resource cleanup a"), "{line}");
-    assert_eq!(fenced(&explained(&plain, spared("b"))), ["n1"], "another one's debt");
+    assert_eq!(
+        fenced_nodes(&plan_with_explanations(&plain, spared("b"))),
+        ["n1"],
+        "another one's debt"
+    );
     // This also holds with an explicit `on-fail=fence`, and for clone instances named by their primitive.
     let stop = r#"<operations><op id="s" name="stop" on-fail="fence"/></operations></primitive>"#;
-    let asked = PRIMITIVE.replace("/>", ">") + stop;
-    assert_eq!(fenced(&explained(&cluster(&asked, &failed), spared("a"))), [""; 0]);
+    let explicit = PRIMITIVE.replace("/>", ">") + stop;
+    assert_eq!(
+        fenced_nodes(&plan_with_explanations(&cluster(&explicit, &failed), spared("a"))),
+        [""; 0]
+    );
     let cloned = format!(r#"<clone id="c">{PRIMITIVE}</clone>"#);
-    assert_eq!(fenced(&explained(&cluster(&cloned, &failed), Options::default())), ["n1"]);
-    assert_eq!(fenced(&explained(&cluster(&cloned, &failed), spared("a"))), [""; 0]);
+    assert_eq!(
+        fenced_nodes(&plan_with_explanations(&cluster(&cloned, &failed), Options::default())),
+        ["n1"]
+    );
+    assert_eq!(
+        fenced_nodes(&plan_with_explanations(&cluster(&cloned, &failed), spared("a"))),
+        [""; 0]
+    );
 }
 
 #[test]
 fn probe_findings_and_degraded_results_are_not_failures() {
     let failed = |operation: &str, numbers: [i32; 3]| {
-        let cib = cluster(PRIMITIVE, &op("x", operation, 1, numbers, ""));
+        let cib = cluster(PRIMITIVE, &op_record_xml("x", operation, 1, numbers, ""));
         let history = &cib.status.nodes[0].history[0];
         history.operations[0].has_failed()
     };
@@ -218,8 +252,8 @@ fn instance_recovers_although_its_interleaved_dependent_is_blocked() {
 fn dependency_stops_after_its_group_even_if_a_later_resource_is_blocked() {
     let case = include_bytes!("group-before-blocked.xml");
     let mut cib = rota_cib::xml::read(case).unwrap();
-    let made = plan(&cib, NOW, &Options::default());
-    let lines = rota_policy::simulate::execute(&mut cib, &made.graph, &Vec::new(), NOW);
+    let planned = plan(&cib, NOW, &Options::default());
+    let lines = rota_policy::simulate::execute(&mut cib, &planned.graph, &Vec::new(), NOW);
     let stop = |id: &str| {
         let is_it = |line: &String| {
             line.split_whitespace().collect::<Vec<_>>().windows(2).any(|two| two == [id, "stop"])
@@ -231,25 +265,26 @@ fn dependency_stops_after_its_group_even_if_a_later_resource_is_blocked() {
 
 #[test]
 fn stopped_role_monitor_is_rescheduled_after_parameter_change() {
-    let is_begun_anew = |parameters: &str| {
+    let is_rescheduled = |parameters: &str| {
         let resource = format!(
             r#"<primitive id="a" class="ocf" provider="pacemaker" type="Dummy">
             <meta_attributes id="m"><nvpair id="m1" name="target-role" value="Stopped"/></meta_attributes>
             <instance_attributes id="i">{parameters}</instance_attributes><operations>
             <op id="w" name="monitor" interval="20s" role="Stopped"/></operations></primitive>"#
         );
-        let watch = op("monitor_20000", "monitor", 2, [7, 0, 7], "")
+        let monitor = op_record_xml("monitor_20000", "monitor", 2, [7, 0, 7], "")
             .replace(r#"interval="0""#, r#"interval="20000""#)
             .replace("f2317cad3d54cec5d7d7aa7d0bf35cf8", "4811cef7f7f94e3a35a70be7916cb2fd");
-        let cib = cluster(&resource, &(op("last_0", "monitor", 1, [7, 0, 7], "") + &watch));
+        let cib =
+            cluster(&resource, &(op_record_xml("last_0", "monitor", 1, [7, 0, 7], "") + &monitor));
         let actions = plan(&cib, NOW, &Options::default()).graph.actions;
         actions.iter().any(|action| {
             action.node.as_ref().is_some_and(|node| node.0 == "n1")
                 && matches!(&action.task, Task::Resource(op) if op.interval == 20_000)
         })
     };
-    assert!(!is_begun_anew(""));
-    assert!(is_begun_anew(r#"<nvpair id="i1" name="fake" value="new"/>"#));
+    assert!(!is_rescheduled(""));
+    assert!(is_rescheduled(r#"<nvpair id="i1" name="fake" value="new"/>"#));
 }
 
 /// Regression: a dependent service was not recovered after the loss of its node.
@@ -262,7 +297,7 @@ fn blocked_move_does_not_keep_dependents_stopped() {
     let steps = |text: &str, options: &Options| {
         let graph = plan(&rota_cib::xml::read(text.as_bytes()).unwrap(), NOW, options).graph;
         let steps = graph.actions.into_iter().filter_map(|action| match action.task {
-            Task::Resource(op) if !op.is_look() => Some(op.key.to_string()),
+            Task::Resource(op) if !op.is_monitor() => Some(op.key.to_string()),
             _ => None,
         });
         steps.collect::<Vec<_>>()
@@ -273,7 +308,8 @@ fn blocked_move_does_not_keep_dependents_stopped() {
     assert_eq!(steps(&stopped, &live), ["ga_start_0"]);
 
     let cib = rota_cib::xml::read(text.as_bytes()).unwrap();
-    let why = |id| rota_policy::explain::why(&cib, NOW, live.clone(), id, None).unwrap();
-    assert!(format!("{:?}", why("vip")).contains("cannot move"));
-    assert!(!format!("{:?}", why("ga")).contains("stops on"));
+    let exit_reason =
+        |id| rota_policy::explain::explain_placement(&cib, NOW, live.clone(), id, None).unwrap();
+    assert!(format!("{:?}", exit_reason("vip")).contains("cannot move"));
+    assert!(!format!("{:?}", exit_reason("ga")).contains("stops on"));
 }

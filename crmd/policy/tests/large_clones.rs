@@ -15,7 +15,7 @@ fn pick(seed: u32, subject: (&str, u32), choices: &[&'static str]) -> &'static s
     choices[hash as usize % choices.len()]
 }
 
-fn node_state(seed: u32, n: u32) -> String {
+fn node_state_xml(seed: u32, n: u32) -> String {
     let history = |id: &str| {
         let rc = pick(seed, (id, n), &["0", "0", "0", "0", "7", "7", "1"]);
         let (operation, expected) = if rc == "7" { ("monitor", 7) } else { ("start", 0) };
@@ -35,7 +35,7 @@ fn node_state(seed: u32, n: u32) -> String {
     )
 }
 
-fn clone(seed: u32, id: &str) -> String {
+fn clone_xml(seed: u32, id: &str) -> String {
     let max = pick(seed, (id, 101), &["17", "18", "24", "30"]);
     let stickiness = pick(seed, (id, 102), &["0", "1", "100", "-5", "INFINITY"]);
     let on_fail = pick(seed, (id, 103), &["restart", "block"]);
@@ -59,9 +59,9 @@ fn cluster(seed: u32) -> Cib {
          <cluster_property_set id='o'><nvpair id='o1' name='stonith-enabled' value='false'/></cluster_property_set>\
          </crm_config><nodes>{nodes}</nodes><resources>{}{}</resources><constraints>{locations}</constraints>\
          </configuration><status>{}</status></cib>",
-        clone(seed, "a"),
-        clone(seed, "b"),
-        each(&|n| node_state(seed, n))
+        clone_xml(seed, "a"),
+        clone_xml(seed, "b"),
+        each(&|n| node_state_xml(seed, n))
     );
     rota_cib::xml::read(xml.as_bytes()).unwrap()
 }

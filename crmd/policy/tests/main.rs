@@ -4,16 +4,16 @@
 #![cfg(test)]
 
 mod corpus;
-mod crowds;
+mod dense_colocations;
 mod explain;
 mod failures;
-mod fields;
+mod graph_and_checker;
 mod large_clones;
 mod migration;
+mod no_fence_device;
 mod notify;
 mod openstack;
-mod promoted;
-mod reads;
-mod time;
-mod unproven;
-mod values;
+mod option_values;
+mod promotion;
+mod recheck_time;
+mod relevant_attributes;

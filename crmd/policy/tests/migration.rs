@@ -1,13 +1,13 @@
 //! Live migration of a resource whose definition has changed since it started.
 
 use rota_ids::WallTime;
-use rota_policy::agents::AgentParams;
+use rota_policy::agent_params::AgentParams;
 use rota_policy::{Options, plan};
 use rota_transition::{Graph, ResourceOp, Task};
 
 /// Why the service does not stay on n1.
 #[derive(Clone, Copy, Debug, PartialEq)]
-enum Leaves {
+enum MoveReason {
     Banned,
     Standby,
     Shutdown,
@@ -16,13 +16,13 @@ enum Leaves {
 /// The agent, a parameter that needs a restart, and a reloadable parameter.
 type Definition = [&'static str; 3];
 
-const BEGUN: Definition = ["Dummy", "/run/a", "red"];
+const ORIGINAL_DEFINITION: Definition = ["Dummy", "/run/a", "red"];
 
 /// The transition for a resource with this definition and this history on n1.
-fn planned([agent, state, color]: Definition, leaves: Leaves, history: &str) -> Graph {
-    let is = |reason| leaves == reason;
-    let (standby, shutdown) = (is(Leaves::Standby), i32::from(is(Leaves::Shutdown)));
-    let score = if is(Leaves::Banned) { "-INFINITY" } else { "0" };
+fn plan_move([agent, state, color]: Definition, move_reason: MoveReason, history: &str) -> Graph {
+    let is = |reason| move_reason == reason;
+    let (standby, shutdown) = (is(MoveReason::Standby), i32::from(is(MoveReason::Shutdown)));
+    let score = if is(MoveReason::Banned) { "-INFINITY" } else { "0" };
     let member = r#"in_ccm="true" crmd="online" join="member" expected="member""#;
     let text = format!(
         r#"<cib validate-with="pacemaker-3.7" crm_feature_set="3.16.1" epoch="1" num_updates="0"
@@ -43,11 +43,11 @@ fn planned([agent, state, color]: Definition, leaves: Leaves, history: &str) -> 
         <node_state id="2" uname="n2" {member}/></status></cib>"#
     );
     let cib = rota_cib::xml::read(text.as_bytes()).unwrap();
-    let living = Options { awaits_recovery: true, ..Options::default() };
-    plan(&cib, WallTime(1_700_000_000), &living).graph
+    let live = Options { awaits_recovery: true, ..Options::default() };
+    plan(&cib, WallTime(1_700_000_000), &live).graph
 }
 
-fn find<'g>(graph: &'g Graph, operation: &str) -> Option<&'g ResourceOp> {
+fn find_operation<'g>(graph: &'g Graph, operation: &str) -> Option<&'g ResourceOp> {
     graph.actions.iter().find_map(|action| match &action.task {
         Task::Resource(op) if op.operation == operation => Some(&**op),
         _ => None,
@@ -55,7 +55,7 @@ fn find<'g>(graph: &'g Graph, operation: &str) -> Option<&'g ResourceOp> {
 }
 
 /// The history that this start leaves.
-fn history(start: &ResourceOp) -> String {
+fn history_after_start(start: &ResourceOp) -> String {
     let agent = AgentParams { fixed: Some(vec!["state".into()]), secret: Vec::new() };
     let restart = agent.digests(&start.params, 0, false).restart.unwrap();
     format!(
@@ -69,29 +69,36 @@ fn history(start: &ResourceOp) -> String {
 /// After a migration, the history would no longer show that the resource has its old definition.
 #[test]
 fn changed_resource_migrates_only_if_the_change_is_reloadable() {
-    let first = planned(BEGUN, Leaves::Banned, "");
-    let begun = find(&first, "start").unwrap();
+    let first = plan_move(ORIGINAL_DEFINITION, MoveReason::Banned, "");
+    let original_start = find_operation(&first, "start").unwrap();
     let changes = [
-        (BEGUN, "pushed"),
+        (ORIGINAL_DEFINITION, "pushed"),
         (["Dummy", "/run/a", "blue"], "pushed, to be reloaded"),
         (["Dummy", "/run/b", "red"], "restarted"),
         (["Stateful", "/run/a", "red"], "restarted"),
     ];
     let mut wrong = Vec::new();
-    for leaves in [Leaves::Banned, Leaves::Standby, Leaves::Shutdown] {
+    for move_reason in [MoveReason::Banned, MoveReason::Standby, MoveReason::Shutdown] {
         for (now, expected) in changes {
-            let graph = planned(now, leaves, &history(begun));
-            let done = match (find(&graph, "migrate_from"), find(&graph, "start")) {
-                (Some(arrives), None) if arrives.digests.all != begun.digests.all => {
-                    "passed off as new"
-                }
-                (Some(arrives), None) if arrives.digests.all == arrives.digests.start => "pushed",
-                (Some(_), None) => "pushed, to be reloaded",
-                (None, Some(_)) => "restarted",
-                _ => "neither, or both",
-            };
+            let graph = plan_move(now, move_reason, &history_after_start(original_start));
+            let done =
+                match (find_operation(&graph, "migrate_from"), find_operation(&graph, "start")) {
+                    (Some(migrate_from), None)
+                        if migrate_from.digests.all != original_start.digests.all =>
+                    {
+                        "passed off as new"
+                    }
+                    (Some(migrate_from), None)
+                        if migrate_from.digests.all == migrate_from.digests.start =>
+                    {
+                        "pushed"
+                    }
+                    (Some(_), None) => "pushed, to be reloaded",
+                    (None, Some(_)) => "restarted",
+                    _ => "neither, or both",
+                };
             if done != expected {
-                wrong.push(format!("{leaves:?}, {now:?}: {done}, not {expected}"));
+                wrong.push(format!("{move_reason:?}, {now:?}: {done}, not {expected}"));
             }
         }
     }

@@ -9,14 +9,14 @@ use rota_test_programs::skip;
 use rota_transition::Task;
 
 /// Meta attributes by operation key and node.
-type Told = BTreeMap<(String, String), BTreeMap<String, String>>;
+type NotifyVariablesByOp = BTreeMap<(String, String), BTreeMap<String, String>>;
 
-fn suite() -> Option<PathBuf> {
-    skip::shared("sched-suite")
+fn recorded_suite_dir() -> Option<PathBuf> {
+    skip::reference_data("sched-suite")
 }
 
 /// Attributes of an element as written on one line: `name="value" …`.
-fn attributes(line: &str) -> BTreeMap<String, String> {
+fn parse_attributes(line: &str) -> BTreeMap<String, String> {
     let mut found = BTreeMap::new();
     let mut rest = line;
     while let Some((before, after)) = rest.split_once("=\"") {
@@ -28,74 +28,76 @@ fn attributes(line: &str) -> BTreeMap<String, String> {
     found
 }
 
-fn notify_only(all: BTreeMap<String, String>) -> BTreeMap<String, String> {
+fn filter_notify_variables(all: BTreeMap<String, String>) -> BTreeMap<String, String> {
     all.into_iter().filter(|(name, _)| name.starts_with("CRM_meta_notify_")).collect()
 }
 
-fn recorded(text: &str) -> Told {
-    let mut told = Told::new();
+fn pacemaker_variables(text: &str) -> NotifyVariablesByOp {
+    let mut variables = NotifyVariablesByOp::new();
     let mut op = None;
     for line in text.lines().map(str::trim_start) {
         if line.starts_with("<rsc_op ") {
-            let at = attributes(line);
+            let at = parse_attributes(line);
             op = Some((at["operation_key"].clone(), at["on_node"].clone()));
         } else if line.starts_with("</rsc_op") || line.starts_with("<pseudo_event") {
             op = None;
         } else if line.starts_with("<attributes ")
             && let Some(key) = op.take()
         {
-            let lists = notify_only(attributes(line));
+            let lists = filter_notify_variables(parse_attributes(line));
             if lists.contains_key("CRM_meta_notify_all_uname") {
-                told.insert(key, lists);
+                variables.insert(key, lists);
             }
         }
     }
-    told
+    variables
 }
 
-fn ours(path: &Path) -> Told {
+fn rota_variables(path: &Path) -> NotifyVariablesByOp {
     let cib = rota_cib::xml::read(&std::fs::read(path).unwrap()).unwrap();
     let now = WallTime(cib.header.execution_date.unwrap_or(1_700_000_000));
     let plan = plan(&cib, now, &Options::default());
-    let mut told = Told::new();
+    let mut variables = NotifyVariablesByOp::new();
     for action in &plan.graph.actions {
         let (Task::Resource(op), Some(node)) = (&action.task, &action.node) else { continue };
         let meta = op.meta.iter().map(|(n, v)| (n.to_string(), v.to_string())).collect();
-        let lists = notify_only(meta);
+        let lists = filter_notify_variables(meta);
         // Recorded keys name the instance where it has no history yet.
         for name in std::iter::once(&op.key.resource).chain(&op.instance) {
             let key = format!("{name}_{}_{}", op.key.operation, op.interval);
-            told.insert((key, node.0.to_string()), lists.clone());
+            variables.insert((key, node.0.to_string()), lists.clone());
         }
     }
-    told
+    variables
 }
 
 #[test]
 fn notification_lists_match_pacemaker() {
     /// The number of operations whose lists all match. Raise it, never lower it.
-    const FLOOR: usize = 384;
-    let Some(dir) = suite() else { return };
+    const MATCHES_MIN: usize = 384;
+    let Some(dir) = recorded_suite_dir() else { return };
     let (mut equal, mut different, mut missing) = (0, Vec::new(), 0);
     let mut names: Vec<_> =
         std::fs::read_dir(dir.join("xml")).unwrap().flatten().map(|e| e.path()).collect();
     names.sort();
     for path in names {
         let name = path.file_stem().unwrap().to_string_lossy().into_owned();
-        let wanted =
-            recorded(&std::fs::read_to_string(dir.join(format!("exp/{name}.exp"))).unwrap());
+        let wanted = pacemaker_variables(
+            &std::fs::read_to_string(dir.join(format!("exp/{name}.exp"))).unwrap(),
+        );
         if wanted.is_empty() {
             continue;
         }
-        let found = ours(&path);
+        let found = rota_variables(&path);
         for (key, lists) in wanted {
             match found.get(&key) {
                 // The graphs differ: that is counted elsewhere.
                 None => missing += 1,
-                Some(told) if *told == lists => equal += 1,
-                Some(told) => {
-                    let at = lists.iter().find(|(n, v)| told.get(*n) != Some(v));
-                    let name_of = at.map(|(n, v)| (n.clone(), v.clone(), told.get(n).cloned()));
+                Some(variables) if *variables == lists => equal += 1,
+                Some(variables) => {
+                    let at = lists.iter().find(|(n, v)| variables.get(*n) != Some(v));
+                    let name_of =
+                        at.map(|(n, v)| (n.clone(), v.clone(), variables.get(n).cloned()));
                     different.push(format!("{name}: {} on {}: {name_of:?}", key.0, key.1));
                 }
             }
@@ -105,5 +107,5 @@ fn notification_lists_match_pacemaker() {
     for line in &different {
         println!("  {line}");
     }
-    assert!(equal >= FLOOR, "{equal} are as recorded, {FLOOR} were");
+    assert!(equal >= MATCHES_MIN, "{equal} are as recorded, {MATCHES_MIN} were");
 }

@@ -37,13 +37,13 @@ const SCENARIOS: [(&str, Event); 12] = [
 
 /// Pacemaker 2.1.5, which produced the expected results, treats the missing digest of an injected failure as a
 /// definition change and clears the failure. Rota keeps that of a connection.
-const FORGOTTEN_AT_ONCE: &str = "Cluster action: clear_failcount for ";
+const IGNORED_ACTION_PREFIX: &str = "Cluster action: clear_failcount for ";
 
-fn shared() -> Option<PathBuf> {
-    skip::shared("reference/openstack")
+fn scenario_dir() -> Option<PathBuf> {
+    skip::reference_data("reference/openstack")
 }
 
-fn apply(cib: &mut Cib, event: &Event, now: WallTime) {
+fn inject_event(cib: &mut Cib, event: &Event, now: WallTime) {
     match event {
         NodeFails(node) => simulate::set_node(cib, node, ["false", "offline", "down", "member"]),
         NodeLeaves(node) => {
@@ -58,18 +58,18 @@ fn apply(cib: &mut Cib, event: &Event, now: WallTime) {
 }
 
 /// The relevant lines of a report section, sorted and with whitespace collapsed.
-fn lines<'t>(text: impl Iterator<Item = &'t str>) -> Vec<String> {
+fn normalized_lines<'t>(text: impl Iterator<Item = &'t str>) -> Vec<String> {
     let mut list: Vec<String> = text
         .map(|l| l.trim().trim_start_matches("* ").split_whitespace().collect::<Vec<_>>().join(" "))
         .filter(|l| !l.is_empty() && !l.starts_with("Pseudo action:"))
-        .filter(|l| !l.starts_with(FORGOTTEN_AT_ONCE))
+        .filter(|l| !l.starts_with(IGNORED_ACTION_PREFIX))
         .collect();
     list.sort();
     list
 }
 
-fn section(report: &str, title: &str) -> Vec<String> {
-    lines(
+fn section_lines(report: &str, title: &str) -> Vec<String> {
+    normalized_lines(
         report
             .lines()
             .skip_while(|l| *l != title)
@@ -80,30 +80,30 @@ fn section(report: &str, title: &str) -> Vec<String> {
 
 #[test]
 fn openstack_failure_responses_match_pacemaker() {
-    let Some(dir) = shared() else { return };
+    let Some(dir) = scenario_dir() else { return };
     for (name, event) in &SCENARIOS {
         let topology = name.split('.').next().unwrap();
         let bytes = std::fs::read(dir.join(format!("{topology}.started.xml"))).unwrap();
         let mut cib = rota_cib::xml::read(&bytes).unwrap();
         let now = WallTime(cib.header.execution_date.unwrap_or(1_800_000_000));
-        apply(&mut cib, event, now);
-        let wanted = std::fs::read_to_string(dir.join(format!("expect/{name}.txt"))).unwrap();
-        let made = plan(&cib, now, &Options::default());
-        let done = simulate::execute(&mut cib, &made.graph, &Vec::new(), now);
+        inject_event(&mut cib, event, now);
+        let expected = std::fs::read_to_string(dir.join(format!("expect/{name}.txt"))).unwrap();
+        let planned = plan(&cib, now, &Options::default());
+        let executed = simulate::execute(&mut cib, &planned.graph, &Vec::new(), now);
         let (_, status) = simulate::status(&cib, now, &Options::default());
         assert_eq!(
-            lines(made.summary.iter().map(String::as_str)),
-            section(&wanted, "Transition Summary:"),
+            normalized_lines(planned.summary.iter().map(String::as_str)),
+            section_lines(&expected, "Transition Summary:"),
             "{name}: summary"
         );
         assert_eq!(
-            lines(done.iter().map(String::as_str)),
-            section(&wanted, "Executing Cluster Transition:"),
+            normalized_lines(executed.iter().map(String::as_str)),
+            section_lines(&expected, "Executing Cluster Transition:"),
             "{name}: actions"
         );
         assert_eq!(
-            lines(status.lines()),
-            section(&wanted, "Revised Cluster Status:"),
+            normalized_lines(status.lines()),
+            section_lines(&expected, "Revised Cluster Status:"),
             "{name}: end"
         );
     }

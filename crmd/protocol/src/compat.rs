@@ -34,10 +34,138 @@ impl Refusal {
     }
 }
 
+pub(crate) mod cluster_settings_aliases {
+    pub use crate::cluster_settings::ClusterSetting as Common;
+}
+
+pub(crate) mod entry_aliases {
+    pub use crate::entry::{DampenedWrite as Dampening, DispatchRequest as Request};
+}
+
+pub(crate) mod keys_aliases {
+    pub use crate::keys::{
+        KeyRing as Ring, KeyRotation as KeyChange, NumberedKeys as Numbered, RotationStep as Step,
+    };
+}
+
+pub(crate) mod level_aliases {
+    pub use crate::level::{
+        ACTIVE_UNTIL_PROBED as UNSEEN, CANCELLED_MONITOR_MARKS as ENDS,
+        CLEANUP_DURING_SHUTDOWN as PARTING, CLUSTER_SETTINGS as COMMON,
+        CONFIRM_REPLACED_HOST as DISPLACED, FAILURE_DETECTION_TIME as TIMING,
+        FENCE_REQUEST_PER_BOOT as WISHES, FENCING_PER_INCARNATION as VERDICTS,
+        HOST_LIST_RESET as LISTS_END, IGNORED_FAILURES as IGNORED, INSTANCE_TABLE as INSTANCES,
+        KEY_ROTATION as KEYS, LATEST as LEVEL, LEADER_VALIDATION as VALIDATED, LINK_MODES as MODES,
+        MIGRATION_PARAMETERS as SENT_AS, MIGRATION_TARGET_PROBES as ARRIVALS,
+        MONITOR_HISTORY_CLEANUP as WATCHED, NOTIFY_AFTER_FAILURE as TRIED,
+        OFFLINE_SCORE_RESET as SUCCESSORS, PERSISTENT_LEVEL as STAYS,
+        POSSIBLY_ACTIVE_TRACKING as SIGHTINGS, PROMOTED_ROLE_RETENTION as CARRIED,
+        PROMPT_MIGRATION_PROBES as OWED, RECOVERED_FAILURES as RECOVERIES,
+        ROLE_AFTER_FAILED_STOP as ROLES, ROLE_AFTER_RELOAD as RELOADS, SHUTDOWN_LOCKS as LOCKS,
+        UNKNOWN_ROLE_MARKS as DOUBTS,
+    };
+}
+
+pub(crate) mod links_aliases {
+    pub use crate::links::{LinkChangeRequest as LinkWish, address_on_link as on};
+}
+
+pub(crate) mod message_aliases {
+    pub use crate::message::{FenceDeviceRequest as DeviceOrder, TransitionSummary as PlanTold};
+}
+
+pub(crate) mod pending_actions_aliases {
+    pub use crate::pending_actions::{
+        PendingActionRequest as Going, PendingActions as Doings, PendingOperation as Begun,
+    };
+}
+
+pub(crate) mod remote_aliases {
+    pub use crate::remote::{
+        LossResponse as Response, RemoteLoss as Loss, RemoteReachability as Observation,
+        UnansweredChecks as Unanswered,
+    };
+}
+
+pub(crate) mod watchdog_aliases {
+    pub use crate::watchdog::{
+        ArmedWatchdogRecord as Armed, TIMEOUT_PROPERTIES as OPTION, WatchdogReport as Word,
+        fencing_wait as wait, parse_fencing_wait as wait_of, reset_delay as needs,
+        timeout_for_wait as timeout_for,
+    };
+}
+
+/// The released names of renamed methods. Clippy rejects their use in this workspace.
+mod renamed_methods {
+    use rota_cib::Cib;
+    use rota_ids::{Text, WallTime};
+
+    use crate::cluster_settings::LinkMode;
+    use crate::entry::Proposal;
+    use crate::keys::{KeyRing, KeyRotation, KeySet};
+    use crate::pending_actions::PendingActions;
+
+    #[doc(hidden)]
+    #[cfg_attr(clippy, deprecated)]
+    impl KeyRotation {
+        pub fn is_open(&self) -> bool {
+            self.is_in_progress()
+        }
+    }
+
+    #[doc(hidden)]
+    #[cfg_attr(clippy, deprecated)]
+    impl LinkMode {
+        pub fn named(name: &str) -> Option<Self> {
+            Self::from_name(name)
+        }
+    }
+
+    #[doc(hidden)]
+    #[cfg_attr(clippy, deprecated)]
+    impl PendingActions {
+        pub fn in_words(&self) -> Vec<Text> {
+            self.descriptions()
+        }
+
+        pub fn write_into(&self, cib: &mut Cib) {
+            self.add_pending_records(cib)
+        }
+    }
+
+    #[doc(hidden)]
+    #[cfg_attr(clippy, deprecated)]
+    impl Proposal {
+        pub fn put_on_clock(&mut self, now: WallTime) -> bool {
+            self.adjust_to_leader_clock(now)
+        }
+    }
+
+    #[doc(hidden)]
+    #[cfg_attr(clippy, deprecated)]
+    impl<K: Clone> KeyRing<K> {
+        pub fn of(number: u64, keys: K) -> Self {
+            Self::new(number, keys)
+        }
+
+        pub fn after<E>(
+            &self,
+            rotation: &KeyRotation,
+            convert_keys: impl FnOnce(&KeySet) -> Result<K, E>,
+        ) -> Result<Option<Self>, E> {
+            self.after_step(rotation, convert_keys)
+        }
+
+        pub fn understands(&self, number: u64) -> bool {
+            self.accepts_keys(number)
+        }
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::refusal::NOT_WRITTEN_ALONE;
+    use crate::refusal::NO_QUORUM_MESSAGE;
 
     #[test]
     fn released_clients_find_their_sentence_whatever_the_wording() {
@@ -57,8 +185,8 @@ mod tests {
     #[test]
     fn the_wording_of_every_release_has_its_kind() {
         let current = [
-            (RefusalKind::Stale, rota_cib::change::STALE),
-            (RefusalKind::NoQuorum, NOT_WRITTEN_ALONE),
+            (RefusalKind::Stale, rota_cib::change::STALE_MESSAGE_PREFIX),
+            (RefusalKind::NoQuorum, NO_QUORUM_MESSAGE),
         ];
         for (kind, sentence) in MATCHED_SENTENCES.into_iter().chain(current) {
             assert_eq!(Refusal::from_text(format!("{sentence}: details")).kind, kind);

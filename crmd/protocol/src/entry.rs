@@ -14,12 +14,13 @@ use rota_membership::View;
 use rota_replica::limits::PROPOSAL_BYTES_MAX;
 use serde::{Deserialize, Serialize};
 
-pub use super::intent::{ExecutorEvent, Request};
-use crate::keys::{KeySet, Step};
-use crate::limits::{PROPOSAL_HEAD_BYTES, SAME_CLOCK_S};
-use crate::links::LinkWish;
-use crate::watchdog::Word;
-use rota_executor::order::OrderId;
+pub use super::intent::{DispatchRequest, ExecutorEvent};
+pub use crate::compat::entry_aliases::*;
+use crate::keys::{KeySet, RotationStep};
+use crate::limits::{CLOCK_TOLERANCE_S, PROPOSAL_HEAD_BYTES};
+use crate::links::LinkChangeRequest;
+use crate::watchdog::WatchdogReport;
+use rota_executor::action_request::ActionRequestId;
 pub use rota_executor::{OperationResult, Report};
 
 /// A proposal's unique ID, by which duplicates are recognized.
@@ -70,7 +71,7 @@ pub enum Entry {
         value: NewValue,
     },
     /// A write of a dampened attribute, or a change of its delay.
-    Dampened(Dampening),
+    Dampened(DampenedWrite),
     /// The pending values of a dampened attribute take effect.
     Released {
         /// The attribute.
@@ -83,7 +84,7 @@ pub enum Entry {
         /// The node.
         node: NodeName,
         /// The request that it answers.
-        order: OrderId,
+        order: ActionRequestId,
         /// The resource.
         resource: Text,
         /// The operation.
@@ -115,7 +116,7 @@ pub enum Entry {
         /// The node.
         target: NodeName,
         /// off, reboot or on.
-        wish: rota_fencing::Wish,
+        wish: rota_fencing::FenceGoal,
         /// The requester.
         by: Text,
         /// The target's incarnation as the proposer knew it; none if the target is off.
@@ -135,7 +136,7 @@ pub enum Entry {
         /// Its boot.
         boot: BootId,
         /// The new state.
-        word: Word,
+        word: WatchdogReport,
     },
     /// A join token was created.
     TokenMade {
@@ -173,10 +174,10 @@ pub enum Entry {
         /// Which change.
         number: u64,
         /// Which step.
-        step: Step,
+        step: RotationStep,
     },
     /// A link change is requested.
-    LinksWanted(LinkWish),
+    LinksWanted(LinkChangeRequest),
     /// A member has tested a link change.
     LinksTried {
         /// The member.
@@ -189,7 +190,7 @@ pub enum Entry {
     /// Sets the failure detection time of all nodes; none selects each host's setting.
     LostAfter(Option<Duration>),
     /// Changes a cluster-wide setting.
-    Agreed(crate::common::Common),
+    Agreed(crate::cluster_settings::ClusterSetting),
     /// The operator raised the cluster's feature level (`rota upgrade finalize`).
     Finalize {
         /// The new level.
@@ -202,7 +203,7 @@ pub enum Entry {
         why: Text,
     },
     /// The DC requests an operation. It runs only if the admission check accepts it.
-    Dispatch(Box<Request>),
+    Dispatch(Box<DispatchRequest>),
     /// An executor reports an outcome.
     Report(Box<Report>),
     /// Something else changes a node's rows of the instance table.
@@ -218,7 +219,7 @@ pub enum Entry {
 
 /// A write with a delay (`attrd_updater --delay`).
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Dampening {
+pub struct DampenedWrite {
     /// The attribute.
     pub name: Text,
     /// How long changes are collected before they are written.
@@ -265,7 +266,7 @@ impl Entry {
     }
 
     /// The request whose result it reports.
-    pub fn order(&self) -> Option<OrderId> {
+    pub fn request_id(&self) -> Option<ActionRequestId> {
         match self {
             Self::Result(result) => result.order,
             Self::Report(report) => Some(report.order),
@@ -275,9 +276,9 @@ impl Entry {
     }
 
     /// Whether it writes a transient attribute.
-    pub fn is_of_this_boot(&self) -> bool {
+    pub fn writes_transient_attribute(&self) -> bool {
         match self {
-            Self::Change(Change::SetAttribute(asked)) => asked.lifetime == Lifetime::UntilReboot,
+            Self::Change(Change::SetAttribute(change)) => change.lifetime == Lifetime::UntilReboot,
             Self::Private { .. } | Self::Dampened(_) => true,
             _ => false,
         }
@@ -292,7 +293,7 @@ impl Entry {
 
 impl Proposal {
     /// The node and resource, if it reports a result or a cancellation.
-    pub fn result_of(&self) -> Option<(&NodeName, &Text)> {
+    pub fn reported_instance(&self) -> Option<(&NodeName, &Text)> {
         match &self.entry {
             Entry::Result(result) if result.recorded => Some((&result.node, &result.resource)),
             Entry::Cancelled { node, resource, .. } => Some((node, resource)),
@@ -312,13 +313,13 @@ impl Proposal {
     /// Shifts the times of a received proposal to the leader's clock, which the scheduler uses. With a slow clock, a
     /// failure would already be expired, and the resource would be probed forever instead of recovered. Returns whether
     /// anything changed.
-    pub fn put_on_clock(&mut self, now: WallTime) -> bool {
-        let behind = now.0.saturating_sub(self.at.0);
-        if behind.unsigned_abs() <= SAME_CLOCK_S {
+    pub fn adjust_to_leader_clock(&mut self, now: WallTime) -> bool {
+        let clock_lag_s = now.0.saturating_sub(self.at.0);
+        if clock_lag_s.unsigned_abs() <= CLOCK_TOLERANCE_S {
             return false;
         }
         self.at = now;
-        let shift = |time: &mut i64| *time = time.saturating_add(behind);
+        let shift = |time: &mut i64| *time = time.saturating_add(clock_lag_s);
         let redate = |OperationResult { record, .. }: &mut OperationResult| {
             record.last_run.iter_mut().chain(&mut record.last_rc_change).for_each(shift);
         };

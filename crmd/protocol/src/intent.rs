@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use rota_executor::order::Order;
+use rota_executor::action_request::ActionRequest;
 use rota_executor::{Definition, Intent};
 use rota_ids::{Incarnation, NodeId, NodeName, OpKind, Text};
 use rota_instance::{Key, Limits, OcfCode, Op, ProbeCause, Role};
@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 
 /// An operation that the DC wants to run.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Request {
+pub struct DispatchRequest {
     /// The instance.
     pub key: Key,
     /// The operation.
@@ -21,31 +21,32 @@ pub struct Request {
     pub limits: Limits,
 }
 
-impl Request {
+impl DispatchRequest {
     /// Parses an action of a transition. None if it calls no agent, or names an unknown node.
     pub fn parse(
         node: NodeId,
-        order: Order,
-        id_of: impl Fn(&NodeName) -> Option<NodeId>,
+        request: ActionRequest,
+        resolve_node: impl Fn(&NodeName) -> Option<NodeId>,
     ) -> Option<Self> {
-        let call = order.operation()?;
-        let op = parse_op(call, id_of)?;
-        let defines = op.observes() || matches!(op, Op::Start | Op::Reload);
-        let definition = (defines && !call.digests.start.is_empty()).then(|| Definition::of(call));
+        let call = request.operation()?;
+        let op = parse_op(call, resolve_node)?;
+        let defines = op.is_probe_or_monitor() || matches!(op, Op::Start | Op::Reload);
+        let definition =
+            (defines && !call.digests.start.is_empty()).then(|| Definition::from_op(call));
         let key = Key { node, name: call.resource.clone() };
         let intent = Intent {
-            id: order.id.into(),
+            id: request.id.into(),
             op,
             definition: definition.map(Arc::new),
-            ignores_failure: matches!(order.on_fail(), Some("ignore" | "nothing")),
+            ignores_failure: matches!(request.on_fail(), Some("ignore" | "nothing")),
             is_stale: false,
-            payload: Arc::new(order),
+            payload: Arc::new(request),
         };
         Some(Self { key, intent, limits: Limits::default() })
     }
 }
 
-fn parse_op(call: &ResourceOp, id_of: impl Fn(&NodeName) -> Option<NodeId>) -> Option<Op> {
+fn parse_op(call: &ResourceOp, resolve_node: impl Fn(&NodeName) -> Option<NodeId>) -> Option<Op> {
     Some(match call.kind() {
         _ if call.interval > 0 => Op::Monitor { expects: OcfCode::parse(call.expected_rc).role()? },
         OpKind::Monitor if call.is_promotable() => Op::Probe { at_most: Role::Promoted },
@@ -56,8 +57,8 @@ fn parse_op(call: &ResourceOp, id_of: impl Fn(&NodeName) -> Option<NodeId>) -> O
         OpKind::Demote => Op::Demote,
         OpKind::ReloadAgent => Op::Reload,
         OpKind::Notify => Op::Notify,
-        OpKind::MigrateTo => Op::MigrateTo(id_of(call.migrate_target.as_ref()?)?),
-        OpKind::MigrateFrom => Op::MigrateFrom(id_of(call.migrate_source.as_ref()?)?),
+        OpKind::MigrateTo => Op::MigrateTo(resolve_node(call.migrate_target.as_ref()?)?),
+        OpKind::MigrateFrom => Op::MigrateFrom(resolve_node(call.migrate_source.as_ref()?)?),
         _ => return None,
     })
 }

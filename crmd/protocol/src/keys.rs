@@ -1,13 +1,15 @@
 //! The cluster keys, and their rotation without interruption.
 //!
 //! There are three steps, each of which begins when every node has completed the previous one: accept the new keys, use
-//! them, and forget the old ones. The log records the progress ([`KeyChange`]), and each node keeps a [`Ring`] on disk.
+//! them, and forget the old ones. The log records the progress ([`KeyRotation`]), and each node keeps a [`KeyRing`] on disk.
 //! Offline nodes are waited for, and the old keys stay valid until then.
 
 use std::collections::BTreeSet;
 
 use rota_ids::{NodeId, Text};
 use serde::{Deserialize, Serialize};
+
+pub use crate::compat::keys_aliases::*;
 
 /// The keys of a cluster.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -28,7 +30,7 @@ impl std::fmt::Debug for KeySet {
 
 /// A step of a key rotation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub enum Step {
+pub enum RotationStep {
     /// Accept the new keys, and keep using the old ones.
     Accept,
     /// Use the new keys, and keep accepting older ones.
@@ -39,11 +41,11 @@ pub enum Step {
 
 /// The latest key rotation and its progress.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct KeyChange {
+pub struct KeyRotation {
     /// Numbers the rotations from 1; the initial keys have number 0.
     pub number: u64,
     /// The current step.
-    pub step: Step,
+    pub step: RotationStep,
     /// The new keys.
     pub keys: KeySet,
     /// The numbers of all keys that a node may still use.
@@ -52,74 +54,76 @@ pub struct KeyChange {
     pub done: BTreeSet<NodeId>,
 }
 
-impl KeyChange {
+impl KeyRotation {
     /// Whether nodes are still waited for.
-    pub fn is_open(&self) -> bool {
-        self.step != Step::Forget
+    pub fn is_in_progress(&self) -> bool {
+        self.step != RotationStep::Forget
     }
 }
 
 /// The keys of one node. `K` is the host's representation of a [`KeySet`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Ring<K> {
+pub struct KeyRing<K> {
     /// The newest step that this node has done.
-    pub followed: Option<(u64, Step)>,
+    pub followed: Option<(u64, RotationStep)>,
     /// The keys in use.
-    pub current: Numbered<K>,
+    pub current: NumberedKeys<K>,
     /// Other keys that are accepted.
-    pub others: Vec<Numbered<K>>,
+    pub others: Vec<NumberedKeys<K>>,
 }
 
 /// Keys and their number.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Numbered<K> {
-    /// As [`KeyChange::number`] counts.
+pub struct NumberedKeys<K> {
+    /// As [`KeyRotation::number`] counts.
     pub number: u64,
     /// The keys.
     pub keys: K,
 }
 
-impl<K: Clone> Ring<K> {
+impl<K: Clone> KeyRing<K> {
     /// A node that knows these keys only.
-    pub fn of(number: u64, keys: K) -> Self {
-        Self { followed: None, current: Numbered { number, keys }, others: Vec::new() }
+    pub fn new(number: u64, keys: K) -> Self {
+        Self { followed: None, current: NumberedKeys { number, keys }, others: Vec::new() }
     }
 
     /// The ring after this step; none if the step is already done. A log replay contains old steps, and reverting to
     /// them would disconnect the node.
     ///
     /// # Errors
-    /// Those of `make`, which converts new keys for the host.
-    pub fn after<E>(
+    /// Those of `convert_keys`, which converts new keys for the host.
+    pub fn after_step<E>(
         &self,
-        change: &KeyChange,
-        make: impl FnOnce(&KeySet) -> Result<K, E>,
+        rotation: &KeyRotation,
+        convert_keys: impl FnOnce(&KeySet) -> Result<K, E>,
     ) -> Result<Option<Self>, E> {
-        let step = (change.number, change.step);
-        if self.followed.is_some_and(|followed| followed >= step) {
+        let step = (rotation.number, rotation.step);
+        if self.followed.is_some_and(|completed| completed >= step) {
             return Ok(None);
         }
         let mut known = self.others.clone();
         known.push(self.current.clone());
-        let new = match known.iter().find(|one| one.number == change.number) {
+        let new = match known.iter().find(|entry| entry.number == rotation.number) {
             Some(new) => new.clone(),
-            None => Numbered { number: change.number, keys: make(&change.keys)? },
+            None => NumberedKeys { number: rotation.number, keys: convert_keys(&rotation.keys)? },
         };
-        let is_good = |one: &Numbered<K>| change.in_use.contains(&one.number);
-        let (current, mut others) = match change.step {
-            Step::Accept => (self.current.clone(), vec![new]),
-            Step::Use | Step::Forget => (new, Vec::new()),
+        let is_in_use = |entry: &NumberedKeys<K>| rotation.in_use.contains(&entry.number);
+        let (current, mut others) = match rotation.step {
+            RotationStep::Accept => (self.current.clone(), vec![new]),
+            RotationStep::Use | RotationStep::Forget => (new, Vec::new()),
         };
-        if change.step != Step::Forget {
-            others.extend(known.into_iter().filter(|one| {
-                is_good(one) && one.number != current.number && one.number != change.number
+        if rotation.step != RotationStep::Forget {
+            others.extend(known.into_iter().filter(|entry| {
+                is_in_use(entry)
+                    && entry.number != current.number
+                    && entry.number != rotation.number
             }));
         }
         Ok(Some(Self { followed: Some(step), current, others }))
     }
 
     /// Whether the keys with this number are accepted.
-    pub fn understands(&self, number: u64) -> bool {
-        self.current.number == number || self.others.iter().any(|one| one.number == number)
+    pub fn accepts_keys(&self, number: u64) -> bool {
+        self.current.number == number || self.others.iter().any(|entry| entry.number == number)
     }
 }

@@ -6,44 +6,46 @@
 use rota_cib::change::{Change, OperationFilter};
 use rota_fencing::Proof;
 
-use crate::common::Common;
+use crate::cluster_settings::ClusterSetting;
 use crate::entry::Entry;
+
+pub use crate::compat::level_aliases::*;
 
 /// The highest level of this release. It rises with each new kind of entry (see [`Entry::level`]), and whenever an
 /// existing kind is applied differently.
-pub const LEVEL: u32 = REMOTES;
+pub const LATEST: u32 = REMOTES;
 
 /// The cluster's keys can be rotated.
-pub const KEYS: u32 = 1;
+pub const KEY_ROTATION: u32 = 1;
 
 /// A fence device's host list is discarded when the device is changed.
-pub const LISTS_END: u32 = 2;
+pub const HOST_LIST_RESET: u32 = 2;
 
 /// `shutdown-lock` keeps a resource locked to its node during a shutdown.
-pub const LOCKS: u32 = 3;
+pub const SHUTDOWN_LOCKS: u32 = 3;
 
 /// A fencing verdict on one incarnation does not affect a later one that was lost since.
-pub const VERDICTS: u32 = 4;
+pub const FENCING_PER_INCARNATION: u32 = 4;
 
 /// Fencing can be confirmed manually for an unreachable member whose copy runs on another machine, and a key rotation
 /// can replace one that is waiting for a node.
-pub const DISPLACED: u32 = 5;
+pub const CONFIRM_REPLACED_HOST: u32 = 5;
 
 /// A node can join as a witness.
 pub const WITNESSES: u32 = 6;
 
 /// An instance keeps its role after a failed stop.
-pub const ROLES: u32 = 7;
+pub const ROLE_AFTER_FAILED_STOP: u32 = 7;
 
 /// An instance stays promoted across a reload, and a probe without an installed agent counts as "not running".
-pub const RELOADS: u32 = 8;
+pub const ROLE_AFTER_RELOAD: u32 = 8;
 
 /// The level that all nodes have reached is kept across membership changes. An instance keeps its role after a failed
 /// stop only if no other instance has that role.
-pub const STAYS: u32 = 9;
+pub const PERSISTENT_LEVEL: u32 = 9;
 
 /// A promotion deletes the permanent promotion scores of offline nodes.
-pub const SUCCESSORS: u32 = 10;
+pub const OFFLINE_SCORE_RESET: u32 = 10;
 
 /// A fencing verdict on one incarnation does not release resources that another left running. A host whose new boot has
 /// satisfied a reboot request is powered on if it does not join.
@@ -53,73 +55,73 @@ pub const LEFT_RUNNING: u32 = 11;
 pub const WATCHDOGS: u32 = 12;
 
 /// The end of one boot does not satisfy a request to fence another.
-pub const WISHES: u32 = 13;
+pub const FENCE_REQUEST_PER_BOOT: u32 = 13;
 
 /// The failure detection time can be set for all nodes.
-pub const TIMING: u32 = 14;
+pub const FAILURE_DETECTION_TIME: u32 = 14;
 
 /// The cluster can be renamed, and links have priorities.
-pub const COMMON: u32 = 15;
+pub const CLUSTER_SETTINGS: u32 = 15;
 
 /// A resource that a migration target stops by itself is probed there again, a cleanup does not end a migration in
 /// progress, and a node that leaves during a migration has left its resource running.
-pub const ARRIVALS: u32 = 16;
+pub const MIGRATION_TARGET_PROBES: u32 = 16;
 
 /// A resource may be active where a monitor for the stopped role has failed, or where it is still migrating to. One
 /// migration's arrival is not mistaken for the next one's.
-pub const SIGHTINGS: u32 = 17;
+pub const POSSIBLY_ACTIVE_TRACKING: u32 = 17;
 
 /// Messages can use all links, in parallel or in turn.
-pub const MODES: u32 = 18;
+pub const LINK_MODES: u32 = 18;
 
 /// A demotion does not revive a recovered failure. Without fencing, a migration target is probed when the source is
 /// lost.
-pub const RECOVERIES: u32 = 19;
+pub const RECOVERED_FAILURES: u32 = 19;
 
 /// An ignored failure does not count as a resource left running when its node leaves.
-pub const IGNORED: u32 = 20;
+pub const IGNORED_FAILURES: u32 = 20;
 
 /// A migration target knows the parameters of the arriving resource.
-pub const SENT_AS: u32 = 21;
+pub const MIGRATION_PARAMETERS: u32 = 21;
 
 /// The resources that a node leaves running include those whose history was cleaned up during its shutdown.
-pub const PARTING: u32 = 22;
+pub const CLEANUP_DURING_SHUTDOWN: u32 = 22;
 
 /// A resource that was active when its history was deleted counts as possibly active until it is probed.
-pub const UNSEEN: u32 = 23;
+pub const ACTIVE_UNTIL_PROBED: u32 = 23;
 
 /// A history is deleted entirely if clearing its failures would leave only monitors. A migration target is probed when
 /// the source's history is deleted, and a probe that may predate its request is repeated.
-pub const WATCHED: u32 = 24;
+pub const MONITOR_HISTORY_CLEANUP: u32 = 24;
 
 /// A monitor's failure record says when the monitor was cancelled, and whether it had recovered before.
-pub const ENDS: u32 = 25;
+pub const CANCELLED_MONITOR_MARKS: u32 = 25;
 
 /// Clone instances get the post-notification of a failed start, promotion or demotion.
-pub const TRIED: u32 = 26;
+pub const NOTIFY_AFTER_FAILURE: u32 = 26;
 
 /// A failed stop records whether the role was unknown, and a promotion whether its monitor was cancelled.
-pub const DOUBTS: u32 = 27;
+pub const UNKNOWN_ROLE_MARKS: u32 = 27;
 
 /// Neither a reload nor a failed stop turns a possibly promoted instance into a replica, even if its history was
 /// deleted.
-pub const CARRIED: u32 = 28;
+pub const PROMOTED_ROLE_RETENTION: u32 = 28;
 
 /// A migration target is probed as soon as no stop is pending on the source, for whatever reason.
-pub const OWED: u32 = 29;
+pub const PROMPT_MIGRATION_PROBES: u32 = 29;
 
 /// The leader alone validates configuration changes, and every probe that a refresh overtook is
 /// repeated.
-pub const VALIDATED: u32 = 30;
+pub const LEADER_VALIDATION: u32 = 30;
 
 /// Actions are logged before they run, and the instance table replaces the operation history.
-pub const INSTANCES: u32 = 31;
+pub const INSTANCE_TABLE: u32 = 31;
 
 /// Remote nodes, guests and bundles with a resource inside can be configured.
 pub const REMOTES: u32 = 32;
 
 /// The highest level that a cluster reaches without `rota upgrade finalize`.
-pub const AUTOMATIC_MAX: u32 = OWED;
+pub const AUTOMATIC_MAX: u32 = PROMPT_MIGRATION_PROBES;
 
 /// The private attribute in which a member announces its level, up to [`AUTOMATIC_MAX`]. Release
 /// deba5c04 adopts any level that all members announce, which would rule out a rollback.
@@ -145,16 +147,18 @@ impl Entry {
             | Self::KeysFollowed { .. }
             | Self::LinksWanted(_)
             | Self::LinksTried { .. }
-            | Self::Removed { keys: Some(_), .. } => KEYS,
+            | Self::Removed { keys: Some(_), .. } => KEY_ROTATION,
             Self::Admitted { witness: true, .. } => WITNESSES,
             Self::Watchdog { .. } | Self::FenceTakenBack { .. } => WATCHDOGS,
-            Self::Finalize { .. } | Self::Rejected { .. } => VALIDATED,
-            Self::Dispatch(_) | Self::Report(_) | Self::Executor { .. } => INSTANCES,
+            Self::Finalize { .. } | Self::Rejected { .. } => LEADER_VALIDATION,
+            Self::Dispatch(_) | Self::Report(_) | Self::Executor { .. } => INSTANCE_TABLE,
             Self::Remote(_) => REMOTES,
-            Self::LostAfter(_) => TIMING,
-            Self::Migrating { arrival: Some(_), .. } => SENT_AS,
-            Self::Agreed(Common::LinkMode(_)) => MODES,
-            Self::Agreed(Common::Name(_) | Common::LinkPriority { .. }) => COMMON,
+            Self::LostAfter(_) => FAILURE_DETECTION_TIME,
+            Self::Migrating { arrival: Some(_), .. } => MIGRATION_PARAMETERS,
+            Self::Agreed(ClusterSetting::LinkMode(_)) => LINK_MODES,
+            Self::Agreed(ClusterSetting::Name(_) | ClusterSetting::LinkPriority { .. }) => {
+                CLUSTER_SETTINGS
+            }
             Self::Found { .. }
             | Self::Change(_)
             | Self::Private { .. }

@@ -2,10 +2,9 @@
 //!
 //! The codecs are not generic, so they are compiled once, in this crate.
 
-pub mod common;
+pub mod cluster_settings;
 mod compat;
 pub mod disk;
-pub mod doings;
 pub mod entry;
 mod intent;
 pub mod keys;
@@ -13,6 +12,7 @@ pub mod level;
 pub mod limits;
 pub mod links;
 pub mod message;
+pub mod pending_actions;
 pub mod refusal;
 pub mod remote;
 pub mod stream;

@@ -6,17 +6,19 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use rota_ids::{NodeId, NodeName, Text};
 use serde::{Deserialize, Serialize};
 
+pub use crate::compat::links_aliases::*;
+
 /// The placeholder for a removed link, so that the others keep their numbers.
 pub const NO_LINK: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::UNSPECIFIED), 0);
 
 /// The address on a link, if there is such a link.
-pub fn on(links: &[SocketAddr], link: usize) -> Option<SocketAddr> {
+pub fn address_on_link(links: &[SocketAddr], link: usize) -> Option<SocketAddr> {
     links.get(link).copied().filter(|address| *address != NO_LINK)
 }
 
 /// A requested link change.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum LinkWish {
+pub enum LinkChangeRequest {
     /// Add a link, with an address for every node.
     Add(BTreeMap<NodeName, SocketAddr>),
     /// Remove a link.

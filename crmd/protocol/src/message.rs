@@ -6,10 +6,12 @@ use rota_ids::{Incarnation, NodeName, Term, Text};
 use serde::{Deserialize, Serialize};
 
 use crate::disk::DiskReport;
-use crate::doings::Doings;
 use crate::entry::{CodecError, ProposalId};
+use crate::pending_actions::PendingActions;
 use crate::watchdog::Lease;
-use rota_executor::order::{Order, OrderId, Token};
+use rota_executor::action_request::{ActionRequest, ActionRequestId, FencingToken};
+
+pub use crate::compat::message_aliases::*;
 
 /// A message from node to node. The sender is known from its certificate.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -26,30 +28,30 @@ pub enum Message {
         applied: u64,
     },
     /// From the DC: an action request.
-    Order(Box<Order>),
+    Order(Box<ActionRequest>),
     /// To the DC: acknowledges a request, or a duplicate of it.
-    OrderTaken(OrderId),
+    OrderTaken(ActionRequestId),
     /// To the DC: the request is refused, because a newer token has been seen.
     OrderRefused {
         /// The request.
-        order: OrderId,
+        order: ActionRequestId,
         /// The newest token seen.
-        newest: Token,
+        newest: FencingToken,
     },
     /// From a new DC: report the actions in flight, and refuse older requests from now on.
     Sync {
         /// The oldest acceptable token.
-        token: Token,
+        token: FencingToken,
     },
     /// To the new DC.
     Synced {
         /// The term that was asked.
         term: Term,
         /// Accepted requests without a committed result.
-        in_flight: Vec<Order>,
+        in_flight: Vec<ActionRequest>,
     },
     /// From the DC: run a fence device.
-    RunDevice(Box<DeviceOrder>),
+    RunDevice(Box<FenceDeviceRequest>),
     /// From the DC: cancel a fence device operation.
     CancelDevice {
         /// Which run.
@@ -73,9 +75,9 @@ pub enum Message {
         question: u64,
     },
     /// From the DC: an activity report.
-    Doings(Box<Doings>),
+    Doings(Box<PendingActions>),
     /// From the DC: a transition, for the history.
-    Planned(Box<PlanTold>),
+    Planned(Box<TransitionSummary>),
     /// To the leader: the sender started with an empty store, and must catch up before it votes.
     StoreIsNew {
         /// The ID of the empty store.
@@ -107,16 +109,16 @@ pub enum Message {
     /// The answer.
     LogState(LogState),
     /// To the DC, each second: the remote nodes that the sender cannot reach.
-    Remotes(Box<crate::remote::Observation>),
+    Remotes(Box<crate::remote::RemoteReachability>),
 }
 
 /// A run of a fence device.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct DeviceOrder {
+pub struct FenceDeviceRequest {
     /// For the answer.
     pub attempt: AttemptId,
     /// The requester's fencing token.
-    pub token: Token,
+    pub token: FencingToken,
     /// The device's id.
     pub device: Text,
     /// The fence agent.
@@ -161,7 +163,7 @@ impl Message {
 
 /// A non-empty transition, as the DC reports it to the members.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct PlanTold {
+pub struct TransitionSummary {
     /// The DC's term.
     pub term: Term,
     /// Its number within the term.
@@ -209,7 +211,7 @@ impl ReplicaStatus {
         Self {
             incarnation,
             serial: 0,
-            level: crate::level::LEVEL,
+            level: crate::level::LATEST,
             version: Text::default(),
             digest: None,
             diverged: false,

@@ -3,7 +3,7 @@
 use rota_ids::Text;
 
 /// The message of [`RefusalKind::NoQuorum`]. Released clients match it, so it must not change.
-pub const NOT_WRITTEN_ALONE: &str = "cannot write transient attributes: this node has no quorum";
+pub const NO_QUORUM_MESSAGE: &str = "cannot write transient attributes: this node has no quorum";
 
 /// The refusals that clients tell apart.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -8,6 +8,8 @@ use rota_executor::remote::Hello;
 use rota_ids::{Incarnation, NodeId, NodeName, Text, WallTime};
 use serde::{Deserialize, Serialize};
 
+pub use crate::compat::remote_aliases::*;
+
 /// The SHA-256 digest of a join secret or a public key.
 pub type Digest = [u8; 32];
 
@@ -54,7 +56,7 @@ pub enum RemoteEvent {
         /// The session.
         epoch: u64,
         /// What is done about it.
-        response: Response,
+        response: LossResponse,
     },
     /// A daemon has shut down gracefully.
     Left {
@@ -77,7 +79,7 @@ pub enum RemoteEvent {
 /// The DC's response to the loss of a remote node. The scheduler leaves the node and its resources
 /// alone until it is [`Self::Recover`], so nothing else can cause a fencing for a loss.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub enum Response {
+pub enum LossResponse {
     /// Its networks do not call for fencing, or no second member has confirmed that.
     Wait,
     /// It, or the cluster, is in maintenance.
@@ -92,34 +94,34 @@ pub enum Response {
 
 /// The loss of a remote node, until it connects again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Loss {
+pub struct RemoteLoss {
     /// When the response was decided.
     pub since: WallTime,
     /// What is done about it.
-    pub response: Response,
+    pub response: LossResponse,
 }
 
 /// What a member has observed in its latest round. Healthy nodes are not mentioned.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Observation {
+pub struct RemoteReachability {
     /// The configuration that its checks follow: administrative epoch and last edit.
     pub configuration: (u64, u64),
     /// The nodes that have this member as their gateway, and have no stream to it.
     pub disconnected: Vec<NodeId>,
     /// The networks on which a node did not answer.
-    pub unanswered: BTreeMap<NodeId, BTreeMap<Text, Unanswered>>,
+    pub unanswered: BTreeMap<NodeId, BTreeMap<Text, UnansweredChecks>>,
 }
 
 /// Network checks without an answer.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Unanswered {
+pub struct UnansweredChecks {
     /// How many in a row.
     pub rounds: u32,
     /// Whether this member ever had an answer. It may have no route to that network.
     pub was_answered: bool,
 }
 
-impl Response {
+impl LossResponse {
     /// Why the node is or is not fenced.
     pub const fn reason(self) -> &'static str {
         match self {

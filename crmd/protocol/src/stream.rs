@@ -2,7 +2,7 @@
 
 use std::net::{IpAddr, SocketAddr};
 
-use rota_executor::remote::Upstream;
+use rota_executor::remote::UpstreamMessage;
 use rota_ids::{NodeId, Text};
 
 /// One stream of a remote node to this member.
@@ -20,7 +20,7 @@ pub enum StreamEvent {
         address: Option<IpAddr>,
     },
     /// A message has arrived.
-    Received(Upstream),
+    Received(UpstreamMessage),
     /// It has ended.
     Closed,
 }

@@ -9,30 +9,32 @@ use std::time::Duration;
 use anyhow::{Context, Result, anyhow};
 use nix::sys::resource::{Resource, setrlimit};
 use nix::sys::signal::SigSet;
-use rota_executor::remote::{Action, Directory, Gateway, Notice, RemoteNode, Saved};
+use rota_executor::remote::{
+    Gateway, GatewayDirectory, RemoteEffect, RemoteLogEvent, RemoteNode, RemoteSavedState,
+};
 use rota_executor::{AgentOutcome, RunId};
-use rota_host::agents::{Agents, Options};
+use rota_host::agents::{AgentOptions, Agents};
 use rota_host::clock::now;
-use rota_host::{incarnation, replica, runtime, socket, systemd};
+use rota_host::{bundle_replica, incarnation, runtime, socket, systemd};
 use rota_ids::{Moment, NodeId, NodeName, Text};
-use rota_settings::private;
+use rota_settings::permissions;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::{mpsc, watch};
 
 use crate::identity::Identity;
-use crate::link::Link;
+use crate::link::GatewayTransport;
 use crate::session::{self, Session};
 use crate::settings::Settings;
 use crate::{network_check, relay};
 
 /// The exit code after SIGHUP. Resources keep running, and the next daemon adopts them.
-const RESTART: u8 = 75;
+const RESTART_EXIT_CODE: u8 = 75;
 
 /// A node that is shutting down stops its resources itself after this time without a gateway.
 const LEAVE_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// Failures are logged once per session, up to this many different ones.
-const LOGGED_MAX: usize = 64;
+const LOGGED_WARNINGS_MAX: usize = 64;
 
 enum Input {
     CallEnded(RunId, AgentOutcome),
@@ -42,14 +44,14 @@ enum Input {
 struct Daemon {
     node: RemoteNode,
     agents: Agents,
-    link: Link,
+    link: GatewayTransport,
     session: Option<Session>,
     /// For the relay.
     gateway: watch::Sender<Option<Gateway>>,
     run_dir: PathBuf,
     /// Set once the node is shutting down: when it last had a gateway.
-    leaving: Option<Moment>,
-    logged: BTreeSet<String>,
+    shutdown_last_contact: Option<Moment>,
+    logged_warnings: BTreeSet<String>,
 }
 
 pub fn run(settings: &Settings, replica: Option<String>) -> Result<ExitCode> {
@@ -71,12 +73,12 @@ async fn serve(settings: &Settings, replica: Option<String>) -> Result<ExitCode>
     );
     // The supervisor has blocked them, and agents would inherit that.
     SigSet::all().thread_unblock()?;
-    private::run_dir(&settings.run_dir)?;
-    private::state_dir(&settings.state_dir)?;
-    let _lock = lock(&settings.run_dir)?;
+    permissions::prepare_run_dir(&settings.run_dir)?;
+    permissions::prepare_state_dir(&settings.state_dir)?;
+    let _lock = lock_run_dir(&settings.run_dir)?;
     let (sender, mut inputs) = mpsc::unbounded_channel();
     let mut daemon = Daemon::start(settings, replica, sender)?;
-    let mut watchdog = systemd::Watchdog::begin(now().moment, Duration::ZERO);
+    let mut watchdog = systemd::Watchdog::start(now().moment, Duration::ZERO);
     while daemon.advance() {
         let moment = now().moment;
         watchdog.ping(moment);
@@ -84,12 +86,12 @@ async fn serve(settings: &Settings, replica: Option<String>) -> Result<ExitCode>
         tokio::select! {
             // After a stall, the messages that have arrived count before the timeout.
             biased;
-            _ = restart.recv() => return Ok(ExitCode::from(RESTART)),
+            _ = restart.recv() => return Ok(ExitCode::from(RESTART_EXIT_CODE)),
             _ = terminate.recv() => daemon.shut_down(),
             _ = interrupt.recv() => daemon.shut_down(),
-            event = next(daemon.session.as_mut()) => daemon.on_session(event),
+            event = next_session_event(daemon.session.as_mut()) => daemon.on_session(event),
             Some(input) = inputs.recv() => match input {
-                Input::CallEnded(run, outcome) => daemon.node.call_ended(now(), run, outcome),
+                Input::CallEnded(run, outcome) => daemon.node.on_call_finished(now(), run, outcome),
                 Input::UnitEnded(resource) => daemon.node.monitor_now(now(), &resource),
             },
             () = tokio::time::sleep(sleep) => {}
@@ -99,14 +101,14 @@ async fn serve(settings: &Settings, replica: Option<String>) -> Result<ExitCode>
     Ok(ExitCode::SUCCESS)
 }
 
-async fn next(session: Option<&mut Session>) -> session::Event {
+async fn next_session_event(session: Option<&mut Session>) -> session::SessionEvent {
     match session {
         Some(session) => session.next().await,
         None => std::future::pending().await,
     }
 }
 
-fn lock(run_dir: &Path) -> Result<File> {
+fn lock_run_dir(run_dir: &Path) -> Result<File> {
     let path = run_dir.join("remoted.lock");
     let file =
         File::create(&path).with_context(|| format!("could not create {}", path.display()))?;
@@ -115,7 +117,7 @@ fn lock(run_dir: &Path) -> Result<File> {
 }
 
 /// Writes each change of the identity, without blocking the event loop.
-async fn persist(mut identity: watch::Receiver<Identity>, config_dir: PathBuf) {
+async fn persist_identity(mut identity: watch::Receiver<Identity>, config_dir: PathBuf) {
     while identity.changed().await.is_ok() {
         let (own, dir) = (identity.borrow_and_update().clone(), config_dir.clone());
         // 'rota-remoted join --force' may have replaced the file.
@@ -138,24 +140,26 @@ impl Daemon {
         let Settings { config_dir, state_dir, run_dir, .. } = settings;
         let mut agent_env = settings.agent_env.clone();
         let (name, link, gateways) = if let Some(name) = replica {
-            let host = std::env::var(replica::HOST_VARIABLE).ok();
+            let host = std::env::var(bundle_replica::HOST_VARIABLE).ok();
             agent_env
                 .extend(host.map(|host| ("OCF_RESKEY_CRM_meta_physical_host".to_owned(), host)));
-            let link = Link::Socket(Path::new(replica::SOCKET_DIR).join(replica::SOCKET));
+            let link = GatewayTransport::Socket(
+                Path::new(bundle_replica::SOCKET_DIR).join(bundle_replica::SOCKET),
+            );
             (name, link, vec![Gateway { node: NodeId(0), addresses: Vec::new() }])
         } else {
             let own = Identity::read(config_dir)?;
             let (name, gateways, identity) =
                 (own.node.clone(), own.gateways.clone(), watch::Sender::new(own));
-            tokio::spawn(persist(identity.subscribe(), config_dir.clone()));
+            tokio::spawn(persist_identity(identity.subscribe(), config_dir.clone()));
             tokio::spawn(network_check::serve(identity.subscribe(), settings.bind));
-            (name, Link::Network(identity, settings.bind), gateways)
+            (name, GatewayTransport::Network(identity, settings.bind), gateways)
         };
         let name = NodeName::from(name.as_str());
-        let mut start = incarnation::begin(run_dir, state_dir, config_dir)?;
+        let mut start = incarnation::register_start(run_dir, state_dir, config_dir)?;
         start.persist_or_log();
         tracing::info!(node = %name, incarnation = %start.incarnation, "starting");
-        let options = Options {
+        let options = AgentOptions {
             uuid: name.0.clone(),
             name: name.clone(),
             run_dir: run_dir.clone(),
@@ -168,7 +172,8 @@ impl Daemon {
             drop(results.send(Input::CallEnded(run, outcome)))
         })?;
         // State that cannot be read causes probes.
-        let saved = runtime::load_executor(run_dir)?.and_then(|bytes| Saved::decode(&bytes).ok());
+        let saved = runtime::load_executor(run_dir)?
+            .and_then(|bytes| RemoteSavedState::decode(&bytes).ok());
         let mut node = RemoteNode::new(
             (name, start.incarnation),
             saved,
@@ -191,35 +196,35 @@ impl Daemon {
             session: None,
             gateway,
             run_dir: run_dir.clone(),
-            leaving: None,
-            logged: BTreeSet::new(),
+            shutdown_last_contact: None,
+            logged_warnings: BTreeSet::new(),
         })
     }
 
     fn shut_down(&mut self) {
         tracing::info!("shutting down");
-        systemd::stopping();
+        systemd::notify_stopping();
         match self.link {
-            Link::Socket(_) => self.node.stop(now()),
-            Link::Network(..) => {
-                self.leaving.get_or_insert(now().moment);
-                self.node.leave();
+            GatewayTransport::Socket(_) => self.node.stop(now()),
+            GatewayTransport::Network(..) => {
+                self.shutdown_last_contact.get_or_insert(now().moment);
+                self.node.begin_shutdown();
             }
         }
     }
 
-    fn on_session(&mut self, event: session::Event) {
+    fn on_session(&mut self, event: session::SessionEvent) {
         match event {
-            session::Event::Connected => self.node.connected(now()),
-            session::Event::Received(message) => self.node.received(now(), message),
-            session::Event::Ended(error) => {
+            session::SessionEvent::Connected => self.node.on_connected(now()),
+            session::SessionEvent::Received(message) => self.node.on_message(now(), message),
+            session::SessionEvent::Ended(error) => {
                 if let Some((session, error)) = self.session.take().zip(error) {
                     self.warn_once(format!(
                         "the connection to member {} failed: {error}",
                         session.gateway.node
                     ));
                 }
-                self.node.disconnected(now());
+                self.node.on_disconnected(now());
             }
         }
     }
@@ -227,7 +232,7 @@ impl Daemon {
     /// Returns whether the daemon keeps running.
     fn advance(&mut self) -> bool {
         let now = now();
-        match &mut self.leaving {
+        match &mut self.shutdown_last_contact {
             Some(attached_at) if self.node.is_attached() => *attached_at = now.moment,
             Some(attached_at) if now.moment.since(*attached_at) >= LEAVE_TIMEOUT => {
                 self.node.stop(now)
@@ -236,22 +241,22 @@ impl Daemon {
         }
         for action in self.node.advance(now) {
             match action {
-                Action::Save(saved) => {
+                RemoteEffect::Save(saved) => {
                     runtime::save_executor(&self.run_dir, &saved.encode().unwrap_or_default())
                 }
-                Action::Call(run, op) => self.agents.run(run, *op),
-                Action::Cancel(run) => self.agents.cancel(run),
-                Action::Forget(run) => self.agents.forget(run),
-                Action::Connect(gateway) => {
+                RemoteEffect::Call(run, op) => self.agents.run(run, *op),
+                RemoteEffect::Cancel(run) => self.agents.cancel(run),
+                RemoteEffect::Forget(run) => self.agents.forget(run),
+                RemoteEffect::Connect(gateway) => {
                     self.session = Some(Session::open(self.link.clone(), gateway))
                 }
-                Action::Disconnect => self.session = None,
-                Action::Send(message) => {
+                RemoteEffect::Disconnect => self.session = None,
+                RemoteEffect::Send(message) => {
                     self.session.iter().for_each(|session| session.send(&message))
                 }
-                Action::Configure(directory) => self.configure(directory),
-                Action::Log(notice) => self.log(notice),
-                Action::Exit => return false,
+                RemoteEffect::Configure(directory) => self.configure(directory),
+                RemoteEffect::Log(event) => self.log(event),
+                RemoteEffect::Exit => return false,
             }
         }
         let current = self
@@ -265,8 +270,8 @@ impl Daemon {
         true
     }
 
-    fn configure(&self, Directory { gateways, check_port, .. }: Directory) {
-        let Link::Network(identity, _) = &self.link else { return };
+    fn configure(&self, GatewayDirectory { gateways, check_port, .. }: GatewayDirectory) {
+        let GatewayTransport::Network(identity, _) = &self.link else { return };
         identity.send_if_modified(|own| {
             let is_new = own.gateways != gateways || own.check_port != Some(check_port);
             (own.gateways, own.check_port) = (gateways, Some(check_port));
@@ -274,21 +279,23 @@ impl Daemon {
         });
     }
 
-    fn log(&mut self, notice: Notice) {
-        match notice {
-            Notice::Attached(gateway) => {
-                self.logged.clear();
+    fn log(&mut self, event: RemoteLogEvent) {
+        match event {
+            RemoteLogEvent::Attached(gateway) => {
+                self.logged_warnings.clear();
                 tracing::info!(%gateway, "connected to the cluster");
             }
-            Notice::GatewayLost(gateway) => tracing::warn!(%gateway, "lost the connection to the cluster; resources keep running"),
-            Notice::Refused(why) => self.warn_once(format!("the cluster refuses this node: {why}")),
-            Notice::Left => tracing::info!("this remote node has left the cluster gracefully"),
-            Notice::Fenced => self.warn_once("the cluster considers this node fenced: stopping its resources. Reboot the host to rejoin".to_owned()),
+            RemoteLogEvent::GatewayLost(gateway) => tracing::warn!(%gateway, "lost the connection to the cluster; resources keep running"),
+            RemoteLogEvent::Refused(reason) => self.warn_once(format!("the cluster refuses this node: {reason}")),
+            RemoteLogEvent::Left => tracing::info!("this remote node has left the cluster gracefully"),
+            RemoteLogEvent::Fenced => self.warn_once("the cluster considers this node fenced: stopping its resources. Reboot the host to rejoin".to_owned()),
         }
     }
 
     fn warn_once(&mut self, text: String) {
-        if self.logged.len() < LOGGED_MAX && self.logged.insert(text.clone()) {
+        if self.logged_warnings.len() < LOGGED_WARNINGS_MAX
+            && self.logged_warnings.insert(text.clone())
+        {
             tracing::warn!("{text}");
         }
     }

@@ -16,7 +16,8 @@ pub struct Identity {
     /// PEM, as are the next two.
     pub key: String,
     pub certificate: String,
-    pub authorities: String,
+    #[serde(rename = "authorities")]
+    pub ca_certificates: String,
     /// None until a gateway has named it.
     pub check_port: Option<u16>,
     pub gateways: Vec<Gateway>,

@@ -8,26 +8,26 @@ use std::time::Duration;
 use anyhow::{Context, Result, bail, ensure};
 use rota_executor::remote::Gateway;
 use rota_ids::NodeId;
-use rota_settings::{ANY_MEMBER, Directory, JoinLine};
+use rota_settings::{ANY_MEMBER, ConfigDir, JoinToken};
 use rota_wire::remote::{CertifyReply, CertifyRequest};
 use tonic::{Code, Status};
 
 use crate::identity::Identity;
-use crate::link::certify;
+use crate::link::request_certificate;
 use crate::settings::Settings;
 
 /// Longer than a member waits for its commit.
 const MEMBER_TIMEOUT: Duration = Duration::from_secs(12);
 
-pub struct Options {
+pub struct JoinOptions {
     pub force: bool,
     pub no_start: bool,
 }
 
-pub fn run(settings: &Settings, token: &str, options: Options) -> Result<ExitCode> {
+pub fn run(settings: &Settings, token: &str, options: JoinOptions) -> Result<ExitCode> {
     let (dir, mut token) = (&settings.config_dir, token.to_owned());
     ensure!(
-        !Directory::at(dir).is_provisioned(),
+        !ConfigDir::new(dir).is_provisioned(),
         "this host is a cluster member, so it cannot be a remote node"
     );
     ensure!(
@@ -40,22 +40,22 @@ pub fn run(settings: &Settings, token: &str, options: Options) -> Result<ExitCod
             .read_to_string(&mut token)
             .context("could not read the join token from standard input")?;
     }
-    let line: JoinLine = token.parse()?;
+    let join_token: JoinToken = token.parse()?;
     // The token is used up even if the result cannot be stored.
-    let trial = dir.join("remote-identity-trial");
+    let test_file = dir.join("remote-identity-trial");
     std::fs::create_dir_all(dir).with_context(|| format!("could not create {}", dir.display()))?;
-    rota_host::files::replace_durably(&trial, &[0; 8_192])?;
-    std::fs::remove_file(trial)?;
-    let (key, csr) = rota_settings::Identity::request()?;
+    rota_host::files::replace_durably(&test_file, &[0; 8_192])?;
+    std::fs::remove_file(test_file)?;
+    let (key, csr) = rota_settings::Identity::generate_csr()?;
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-    let reply = runtime.block_on(ask_members(&line, csr, settings))?;
+    let reply = runtime.block_on(enroll_with_any_member(&join_token, csr, settings))?;
     let identity = Identity {
         cluster: reply.cluster_name,
         node: reply.name,
         node_id: NodeId(reply.node_id),
         key,
         certificate: reply.certificate_pem,
-        authorities: reply.authorities_pem,
+        ca_certificates: reply.authorities_pem,
         check_port: None,
         gateways: Gateway::decode_list(&reply.gateways).context(
             "could not join: the list of cluster nodes in the cluster's reply is invalid",
@@ -66,7 +66,7 @@ pub fn run(settings: &Settings, token: &str, options: Options) -> Result<ExitCod
     if options.no_start {
         return Ok(ExitCode::SUCCESS);
     }
-    if !settings.is_standard() || !Path::new("/run/systemd/system").exists() {
+    if !settings.uses_default_dir() || !Path::new("/run/systemd/system").exists() {
         println!("Start its daemon: rota-remoted --config {} supervise", dir.display());
         return Ok(ExitCode::SUCCESS);
     }
@@ -83,13 +83,17 @@ pub fn run(settings: &Settings, token: &str, options: Options) -> Result<ExitCod
     Ok(ExitCode::SUCCESS)
 }
 
-async fn ask_members(line: &JoinLine, csr: Vec<u8>, settings: &Settings) -> Result<CertifyReply> {
-    let request = CertifyRequest { secret: line.secret.to_vec(), csr };
+async fn enroll_with_any_member(
+    join_token: &JoinToken,
+    csr: Vec<u8>,
+    settings: &Settings,
+) -> Result<CertifyReply> {
+    let request = CertifyRequest { secret: join_token.secret.to_vec(), csr };
     let mut failures = Vec::new();
-    for address in &line.addresses {
+    for address in &join_token.addresses {
         let addresses = [*address];
-        let attempt = certify(
-            (&line.ca_certificate, ANY_MEMBER),
+        let attempt = request_certificate(
+            (&join_token.ca_certificate, ANY_MEMBER),
             (&addresses, settings.bind),
             request.clone(),
         );

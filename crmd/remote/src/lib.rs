@@ -18,8 +18,8 @@ use std::process::ExitCode;
 
 use anyhow::Result;
 use clap::{Parser, Subcommand};
-use rota_host::agents::KEEPER;
-use rota_host::replica::NAME_VARIABLE;
+use rota_host::agents::KEEPER_ARG;
+use rota_host::bundle_replica::NAME_VARIABLE;
 
 use crate::settings::Settings;
 
@@ -59,7 +59,7 @@ enum Mode {
 /// Runs the program.
 pub fn main() -> ExitCode {
     let mut args = std::env::args_os();
-    if args.nth(1).is_some_and(|arg| arg == KEEPER) {
+    if args.nth(1).is_some_and(|arg| arg == KEEPER_ARG) {
         return ExitCode::from(rota_runner::keeper::main(args));
     }
     run(Args::parse()).unwrap_or_else(|error| {
@@ -73,7 +73,7 @@ fn run(Args { config, mode }: Args) -> Result<ExitCode> {
     let settings = Settings::read(&config, replica.is_some())?;
     match mode {
         Some(Mode::Join { token, force, no_start }) => {
-            join::run(&settings, &token, join::Options { force, no_start })
+            join::run(&settings, &token, join::JoinOptions { force, no_start })
         }
         Some(Mode::Check) => identity::Identity::read(&config).map(|_| ExitCode::SUCCESS),
         Some(Mode::Supervise) => supervisor::run(&settings),

@@ -25,7 +25,7 @@ use tonic::transport::{Channel, Endpoint};
 use crate::identity::Identity;
 
 /// Each of a member's addresses is tried this long before the next one is tried too.
-const HEAD_START: Duration = Duration::from_millis(200);
+const CONNECT_STAGGER: Duration = Duration::from_millis(200);
 
 /// The rows of all instances on one node.
 const MESSAGE_MAX: usize = 64 << 20;
@@ -36,24 +36,24 @@ impl<T: AsyncRead + AsyncWrite + Send + Unpin> Connection for T {}
 
 /// How this node reaches its gateways.
 #[derive(Clone)]
-pub enum Link {
+pub enum GatewayTransport {
     /// Mutual TLS, from this address if one is given.
     Network(watch::Sender<Identity>, Option<IpAddr>),
     /// The socket of the member that runs this container.
     Socket(PathBuf),
 }
 
-impl Link {
+impl GatewayTransport {
     /// An authenticated connection.
     pub async fn open(&self, gateway: &Gateway) -> io::Result<Box<dyn Connection>> {
         match self {
             Self::Socket(path) => Ok(Box::new(UnixStream::connect(path).await?)),
-            Self::Network(identity, from) => {
+            Self::Network(identity, source) => {
                 let config = {
                     let own = identity.borrow();
-                    client_config(&own.authorities, Some((&own.certificate, &own.key)))?
+                    client_config(&own.ca_certificates, Some((&own.certificate, &own.key)))?
                 };
-                secure(config, &server_name(gateway.node), &gateway.addresses, *from).await
+                connect_tls(config, &server_name(gateway.node), &gateway.addresses, *source).await
             }
         }
     }
@@ -61,56 +61,57 @@ impl Link {
     /// A client for a session. A certificate that the member rejects is renewed first.
     pub async fn client(&self, gateway: &Gateway) -> Result<GatewayClient<Channel>> {
         let connection = match (self.open(gateway).await, self) {
-            (Err(error), Self::Network(identity, from)) if is_rejection(&error) => {
-                renew(identity, gateway, *from).await?;
+            (Err(error), Self::Network(identity, source)) if is_tls_rejection(&error) => {
+                renew_certificate(identity, gateway, *source).await?;
                 self.open(gateway).await?
             }
             (opened, _) => opened?,
         };
-        client(connection).await
+        gateway_client(connection).await
     }
 }
 
 /// Requests a certificate from a member whose own is signed by one of `authorities` and has this name.
-pub async fn certify(
+pub async fn request_certificate(
     (authorities, name): (&str, &str),
-    (addresses, from): (&[SocketAddr], Option<IpAddr>),
+    (addresses, source): (&[SocketAddr], Option<IpAddr>),
     request: CertifyRequest,
 ) -> Result<CertifyReply> {
-    let connection = secure(client_config(authorities, None)?, name, addresses, from).await?;
-    Ok(client(connection).await?.certify(request).await?.into_inner())
+    let connection =
+        connect_tls(client_config(authorities, None)?, name, addresses, source).await?;
+    Ok(gateway_client(connection).await?.certify(request).await?.into_inner())
 }
 
 /// After a key rotation, the member proves the new CA with a certificate from the old one.
-async fn renew(
+async fn renew_certificate(
     identity: &watch::Sender<Identity>,
     gateway: &Gateway,
-    from: Option<IpAddr>,
+    source: Option<IpAddr>,
 ) -> Result<()> {
     let own = identity.borrow().clone();
     let request =
         CertifyRequest { secret: Vec::new(), csr: CertificateRequest::for_key(&own.key)? };
-    let reply = certify(
-        (&own.authorities, &server_name(gateway.node)),
-        (&gateway.addresses, from),
+    let reply = request_certificate(
+        (&own.ca_certificates, &server_name(gateway.node)),
+        (&gateway.addresses, source),
         request,
     )
     .await?;
     identity.send_modify(|own| {
-        (own.certificate, own.authorities) = (reply.certificate_pem, reply.authorities_pem)
+        (own.certificate, own.ca_certificates) = (reply.certificate_pem, reply.authorities_pem)
     });
     tracing::info!("renewed the certificate after a key rotation");
     Ok(())
 }
 
-fn is_rejection(error: &io::Error) -> bool {
+fn is_tls_rejection(error: &io::Error) -> bool {
     matches!(
         error.get_ref().and_then(|it| it.downcast_ref()),
         Some(rustls::Error::AlertReceived(_))
     )
 }
 
-async fn client(connection: Box<dyn Connection>) -> Result<GatewayClient<Channel>> {
+async fn gateway_client(connection: Box<dyn Connection>) -> Result<GatewayClient<Channel>> {
     let mut connection = Some(TokioIo::new(connection));
     let once = tower::service_fn(move |_| {
         std::future::ready(
@@ -123,15 +124,15 @@ async fn client(connection: Box<dyn Connection>) -> Result<GatewayClient<Channel
     Ok(GatewayClient::new(channel).max_decoding_message_size(MESSAGE_MAX))
 }
 
-async fn secure(
+async fn connect_tls(
     config: Arc<rustls::ClientConfig>,
     name: &str,
     addresses: &[SocketAddr],
-    from: Option<IpAddr>,
+    source: Option<IpAddr>,
 ) -> io::Result<Box<dyn Connection>> {
     let name = ServerName::try_from(name.to_owned()).map_err(io::Error::other)?;
     let stream =
-        TlsConnector::from(config).connect(name, first_to_answer(addresses, from).await?).await?;
+        TlsConnector::from(config).connect(name, connect_any(addresses, source).await?).await?;
     let mut stream = BufReader::new(stream);
     // In TLS 1.3 the server checks the client's certificate after the handshake has returned here.
     if stream.fill_buf().await?.is_empty() {
@@ -140,12 +141,12 @@ async fn secure(
     Ok(Box::new(stream))
 }
 
-async fn first_to_answer(addresses: &[SocketAddr], from: Option<IpAddr>) -> io::Result<TcpStream> {
+async fn connect_any(addresses: &[SocketAddr], source: Option<IpAddr>) -> io::Result<TcpStream> {
     let mut attempts = JoinSet::new();
     for (position, &address) in (0..).zip(addresses) {
         attempts.spawn(async move {
-            tokio::time::sleep(HEAD_START * position).await;
-            dial(address, from).await
+            tokio::time::sleep(CONNECT_STAGGER * position).await;
+            dial(address, source).await
         });
     }
     let mut last = Err(ErrorKind::AddrNotAvailable.into());

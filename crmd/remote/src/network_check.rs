@@ -4,7 +4,7 @@ use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::time::Duration;
 
-use rota_host::network_check::{LENGTH, answer};
+use rota_host::network_check::{DATAGRAM_LEN, reply_to};
 use tokio::net::UdpSocket;
 use tokio::sync::watch;
 
@@ -23,10 +23,10 @@ pub async fn serve(mut identity: watch::Receiver<Identity>, address: Option<IpAd
         let answer_all = async {
             let Some(port) = port else { return std::future::pending().await };
             let socket = bind(address, port).await?;
-            let mut datagram = [0; LENGTH + 1];
+            let mut datagram = [0; DATAGRAM_LEN + 1];
             loop {
                 let (length, from) = socket.recv_from(&mut datagram).await?;
-                if let Some(answer) = answer(&datagram[..length], me) {
+                if let Some(answer) = reply_to(&datagram[..length], me) {
                     // A network that is down must not delay the answers on the others.
                     let _ = socket.try_send_to(&answer, from);
                 }

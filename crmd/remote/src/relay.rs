@@ -6,7 +6,7 @@ use rota_executor::remote::Gateway;
 use tokio::net::{UnixListener, UnixStream};
 use tokio::sync::watch;
 
-use crate::link::Link;
+use crate::link::GatewayTransport;
 
 /// A tool waits this long for a gateway, so that a monitor does not fail while the node changes it.
 const GATEWAY_TIMEOUT: Duration = Duration::from_secs(9);
@@ -14,9 +14,9 @@ const GATEWAY_TIMEOUT: Duration = Duration::from_secs(9);
 const RETRY_DELAY: Duration = Duration::from_millis(100);
 
 /// The gateway of the present session.
-pub type Current = watch::Receiver<Option<Gateway>>;
+pub type CurrentGateway = watch::Receiver<Option<Gateway>>;
 
-pub async fn serve(listener: UnixListener, link: Link, current: Current) {
+pub async fn serve(listener: UnixListener, link: GatewayTransport, current: CurrentGateway) {
     loop {
         match listener.accept().await {
             Ok((tool, _)) => drop(tokio::spawn(relay(tool, link.clone(), current.clone()))),
@@ -25,7 +25,7 @@ pub async fn serve(listener: UnixListener, link: Link, current: Current) {
     }
 }
 
-async fn relay(mut tool: UnixStream, link: Link, mut current: Current) {
+async fn relay(mut tool: UnixStream, link: GatewayTransport, mut current: CurrentGateway) {
     let connect = async {
         loop {
             let gateway = current.wait_for(Option::is_some).await.ok()?.clone()?;

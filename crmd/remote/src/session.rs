@@ -1,19 +1,19 @@
 //! One stream to one gateway.
 
 use anyhow::Result;
-use rota_executor::remote::{Downstream, Gateway, Upstream};
+use rota_executor::remote::{DownstreamMessage, Gateway, UpstreamMessage};
 use rota_wire::remote::Frame;
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tokio_stream::wrappers::UnboundedReceiverStream;
 use tonic::{Code, Status};
 
-use crate::link::Link;
+use crate::link::GatewayTransport;
 
 /// What happens on a stream.
-pub enum Event {
+pub enum SessionEvent {
     Connected,
-    Received(Downstream),
+    Received(DownstreamMessage),
     /// With the error, if it has failed.
     Ended(Option<String>),
 }
@@ -22,26 +22,26 @@ pub enum Event {
 pub struct Session {
     pub gateway: Gateway,
     outgoing: mpsc::UnboundedSender<Frame>,
-    events: mpsc::UnboundedReceiver<Event>,
+    events: mpsc::UnboundedReceiver<SessionEvent>,
     _task: JoinSet<()>,
 }
 
 impl Session {
-    pub fn open(link: Link, gateway: Gateway) -> Self {
+    pub fn open(link: GatewayTransport, gateway: Gateway) -> Self {
         let (outgoing, frames) = mpsc::unbounded_channel();
         let (sender, events) = mpsc::unbounded_channel();
         let (mut task, member) = (JoinSet::new(), gateway.clone());
         task.spawn(async move {
             // The receiver outlives this task.
             let report = |event| drop(sender.send(event));
-            report(match carry(&link, &member, frames, &report).await {
-                Ok(()) => Event::Ended(None),
+            report(match run_session(&link, &member, frames, &report).await {
+                Ok(()) => SessionEvent::Ended(None),
                 Err(error) => match error.downcast_ref::<Status>() {
                     Some(status) if status.code() == Code::PermissionDenied => {
-                        Event::Received(Downstream::Refused(status.message().into()))
+                        SessionEvent::Received(DownstreamMessage::Refused(status.message().into()))
                     }
-                    Some(status) => Event::Ended(Some(status.message().to_owned())),
-                    None => Event::Ended(Some(format!("{error:#}"))),
+                    Some(status) => SessionEvent::Ended(Some(status.message().to_owned())),
+                    None => SessionEvent::Ended(Some(format!("{error:#}"))),
                 },
             });
         });
@@ -49,29 +49,29 @@ impl Session {
     }
 
     /// A message that is lost is repeated in the next session.
-    pub fn send(&self, message: &Upstream) {
+    pub fn send(&self, message: &UpstreamMessage) {
         if let Ok(message) = message.encode() {
             let _ = self.outgoing.send(Frame { message });
         }
     }
 
-    pub async fn next(&mut self) -> Event {
-        self.events.recv().await.unwrap_or(Event::Ended(None))
+    pub async fn next(&mut self) -> SessionEvent {
+        self.events.recv().await.unwrap_or(SessionEvent::Ended(None))
     }
 }
 
-async fn carry(
-    link: &Link,
+async fn run_session(
+    link: &GatewayTransport,
     gateway: &Gateway,
     frames: mpsc::UnboundedReceiver<Frame>,
-    report: &(impl Fn(Event) + Sync),
+    report: &(impl Fn(SessionEvent) + Sync),
 ) -> Result<()> {
     let mut client = link.client(gateway).await?;
     let mut incoming = client.session(UnboundedReceiverStream::new(frames)).await?.into_inner();
-    report(Event::Connected);
+    report(SessionEvent::Connected);
     while let Some(frame) = incoming.message().await? {
-        match Downstream::decode(&frame.message) {
-            Ok(message) => report(Event::Received(message)),
+        match DownstreamMessage::decode(&frame.message) {
+            Ok(message) => report(SessionEvent::Received(message)),
             Err(error) => {
                 tracing::warn!(%error, "ignored a message that could not be decoded; the cluster node that sent it \
                  probably runs a newer Rota release")

@@ -46,7 +46,7 @@ impl Settings {
         let mut settings: Self =
             toml::from_str(&text).with_context(|| format!("{} is invalid", path.display()))?;
         settings.config_dir = std::path::absolute(config_dir)?;
-        let is_standard = settings.is_standard();
+        let is_standard = settings.uses_default_dir();
         for (dir, standard, name) in [
             (&mut settings.state_dir, "/var/lib/rota", "state"),
             (&mut settings.run_dir, "/run/rota", "run"),
@@ -65,7 +65,7 @@ impl Settings {
     }
 
     /// Whether these are the files of the daemon that systemd runs.
-    pub fn is_standard(&self) -> bool {
+    pub fn uses_default_dir(&self) -> bool {
         self.config_dir == Path::new(CONFIG_DIR)
     }
 }

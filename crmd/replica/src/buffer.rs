@@ -5,7 +5,7 @@
 //! extended only if this process created it and no write to it has failed. In every other case,
 //! including the start of the process, the whole log is written to a new file first.
 
-use crate::image::{Image, Step};
+use crate::log_image::{LogImage, WriteOp};
 use crate::record::{Entry, HardState, Snapshot, SnapshotMeta};
 use crate::{Bounds, LogStore, StoreError, StoreId, SyncProgress};
 
@@ -15,7 +15,7 @@ const BACKLOG_BYTES_MAX: usize = 32 << 20;
 /// The log in memory, and what the disk still lacks of it.
 #[derive(Clone, Debug)]
 pub struct WriteBuffer {
-    image: Image,
+    image: LogImage,
     backlog: Backlog,
     progress: SyncProgress,
 }
@@ -23,17 +23,17 @@ pub struct WriteBuffer {
 #[derive(Clone, Debug)]
 enum Backlog {
     /// The file lacks these steps.
-    Steps { steps: Vec<Step>, bytes: usize },
+    Incremental { steps: Vec<WriteOp>, bytes: usize },
     /// The file must be replaced.
-    Everything,
+    FullRewrite,
 }
 
 /// Data to write and sync. One job runs at a time.
 #[derive(Clone, Debug)]
 pub struct WriteJob {
     new_store: Option<StoreId>,
-    steps: Vec<Step>,
-    sync: u64,
+    steps: Vec<WriteOp>,
+    sync_number: u64,
 }
 
 impl WriteJob {
@@ -60,42 +60,42 @@ impl WriteBuffer {
     /// The store's.
     pub fn load(store: &impl LogStore) -> Result<Self, StoreError> {
         let progress = SyncProgress { requested: 1, completed: 0 };
-        Ok(Self { image: Image::read(store)?, backlog: Backlog::Everything, progress })
+        Ok(Self { image: LogImage::read(store)?, backlog: Backlog::FullRewrite, progress })
     }
 
     /// Takes all that awaits a sync. Report the result with [`Self::complete`] or
-    /// [`Self::distrust_file`] before taking the next job.
+    /// [`Self::require_rewrite`] before taking the next job.
     pub fn next_job(&mut self) -> Option<WriteJob> {
         if !self.progress.is_pending() {
             return None;
         }
-        let empty = Backlog::Steps { steps: Vec::new(), bytes: 0 };
+        let empty = Backlog::Incremental { steps: Vec::new(), bytes: 0 };
         let (new_store, steps) = match std::mem::replace(&mut self.backlog, empty) {
-            Backlog::Steps { steps, .. } => (None, steps),
-            Backlog::Everything => (Some(self.image.id), self.image.as_steps()),
+            Backlog::Incremental { steps, .. } => (None, steps),
+            Backlog::FullRewrite => (Some(self.image.id), self.image.to_write_ops()),
         };
-        Some(WriteJob { new_store, steps, sync: self.progress.requested })
+        Some(WriteJob { new_store, steps, sync_number: self.progress.requested })
     }
 
     /// Records that a job is durable.
     pub const fn complete(&mut self, job: &WriteJob) {
-        self.progress.completed = job.sync;
+        self.progress.completed = job.sync_number;
     }
 
     /// Records that a job failed or the file is damaged. The next job replaces the file.
-    pub fn distrust_file(&mut self) {
-        self.backlog = Backlog::Everything;
+    pub fn require_rewrite(&mut self) {
+        self.backlog = Backlog::FullRewrite;
         self.progress.requested += 1;
     }
 
-    fn write(&mut self, step: Step) -> Result<(), StoreError> {
+    fn write(&mut self, step: WriteOp) -> Result<(), StoreError> {
         self.image.check(&step)?;
         match &mut self.backlog {
-            Backlog::Steps { steps, bytes } if *bytes < BACKLOG_BYTES_MAX => {
-                *bytes += step.bytes();
+            Backlog::Incremental { steps, bytes } if *bytes < BACKLOG_BYTES_MAX => {
+                *bytes += step.size_bytes();
                 steps.push(step.clone());
             }
-            backlog => *backlog = Backlog::Everything,
+            backlog => *backlog = Backlog::FullRewrite,
         }
         self.image.apply(step);
         Ok(())
@@ -108,11 +108,11 @@ impl LogStore for WriteBuffer {
     }
 
     fn renumber(&mut self, id: StoreId) -> Result<(), StoreError> {
-        self.write(Step::Renumber(id))
+        self.write(WriteOp::SetStoreId(id))
     }
 
     fn hard_state(&self) -> HardState {
-        self.image.hard
+        self.image.hard_state
     }
 
     fn snapshot_meta(&self) -> SnapshotMeta {
@@ -136,15 +136,15 @@ impl LogStore for WriteBuffer {
     }
 
     fn append(&mut self, entries: &[Entry], hard: Option<HardState>) -> Result<(), StoreError> {
-        self.write(Step::Append(entries.to_vec(), hard))
+        self.write(WriteOp::Append(entries.to_vec(), hard))
     }
 
     fn install(&mut self, snapshot: &Snapshot, hard: HardState) -> Result<(), StoreError> {
-        self.write(Step::Install(snapshot.clone(), hard))
+        self.write(WriteOp::Install(snapshot.clone(), hard))
     }
 
     fn compact(&mut self, snapshot: &Snapshot, first: u64) -> Result<(), StoreError> {
-        self.write(Step::Compact(snapshot.clone(), first))
+        self.write(WriteOp::Compact(snapshot.clone(), first))
     }
 
     /// Always fails: only the owner that runs the jobs can wait for them.

@@ -52,7 +52,7 @@ pub enum ProposeError {
 
 /// Why a configuration change was refused. Nothing was changed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Refused {
+pub enum ConfChangeError {
     /// Ask the leader.
     #[error(transparent)]
     NotLeader(#[from] NotLeader),

@@ -15,30 +15,32 @@
 //! - elections start when the caller's detector is sure, spread by rank, and by a repeatable clock.
 
 mod buffer;
-mod check;
 mod config;
 mod core;
-mod elect;
+mod election_timer;
 mod error;
-mod image;
 pub mod limits;
+mod log_image;
 mod logger;
-mod mem;
+mod mem_store;
 mod members;
 mod raft_types;
 pub mod record;
 mod salvage;
+mod snapshot_transfers;
 mod store;
-mod transfers;
-mod unsynced;
+mod sync_tracker;
+mod validate;
 
-pub mod laws;
+mod compat;
+pub mod store_contract;
 
+pub use crate::compat::root_aliases::*;
 pub use buffer::{WriteBuffer, WriteJob};
 pub use config::{Config, Effect, Input, LogIndex, Position, Role};
 pub use core::Replica;
-pub use error::{Error, NotLeader, ProposeError, Refused};
-pub use mem::MemStore;
-pub use members::{Follower, Members, Seat};
-pub use salvage::{Salvage, salvage};
-pub use store::{Bounds, Budget, LogStore, StoreError, StoreId, SyncProgress};
+pub use error::{ConfChangeError, Error, NotLeader, ProposeError};
+pub use mem_store::MemStore;
+pub use members::{Follower, MemberRole, Members};
+pub use salvage::{SalvagedLog, salvage};
+pub use store::{Bounds, ByteBudget, LogStore, StoreError, StoreId, SyncProgress};

@@ -1,5 +1,7 @@
 //! Every bound of this crate, with its reason.
 
+pub use crate::compat::limits_aliases::*;
+
 /// One tick of the caller's clock, in milliseconds. Twenty wake-ups a second cost nothing that
 /// can be measured and are fine enough for a fallback timer.
 pub const TICK_MS: u64 = 50;
@@ -29,15 +31,15 @@ pub const CANDIDACY_TICKS: u32 = 20;
 pub const CANDIDACY_DOUBLINGS: u32 = 4;
 
 /// Fast attempts after the loss of a leader; then raft's slow timer takes over.
-pub const FAST_ATTEMPTS: u32 = 10;
+pub const FAST_CAMPAIGN_ATTEMPTS: u32 = 10;
 
 /// How long a leader that stepped aside does not campaign (4 s). The others campaign after one to two election
 /// timeouts.
-pub const HOLD_BACK_TICKS: u32 = 80;
+pub const STEP_DOWN_PAUSE_TICKS: u32 = 80;
 
 /// How long a node that may have been removed from the cluster does not campaign (1 s). That gives it time to ask its
 /// peers, and can be renewed.
-pub const STAND_BACK_TICKS: u32 = 20;
+pub const CAMPAIGN_PAUSE_TICKS: u32 = 20;
 
 /// A learner this close behind the commit index has caught up and may vote.
 pub const CAUGHT_UP_ENTRIES: u64 = 16;
@@ -76,8 +78,8 @@ pub const COMMITTED_BYTES: u64 = 1 << 20;
 pub const MESSAGE_BYTES_MAX: usize = 256 << 20;
 
 /// A new leader that has not committed within this time has no majority. It allows for slow disks.
-pub const LEADS_WITHIN_TICKS: u64 = 5_000 / TICK_MS;
+pub const FIRST_COMMIT_TIMEOUT_TICKS: u64 = 5_000 / TICK_MS;
 
 /// The window for recent Raft messages from a peer. It is longer than the heartbeat interval, and shorter than the
 /// failure detection time (0.4 s).
-pub const LETTERS_COME_WITHIN_TICKS: u64 = 6;
+pub const RECENT_CONTACT_TICKS: u64 = 6;

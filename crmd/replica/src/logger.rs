@@ -2,9 +2,9 @@
 
 use slog::{Drain, Level, Logger, OwnedKVList, Record};
 
-struct ToTracing;
+struct TracingDrain;
 
-impl Drain for ToTracing {
+impl Drain for TracingDrain {
     type Ok = ();
     type Err = slog::Never;
 
@@ -32,5 +32,5 @@ impl Drain for ToTracing {
 
 /// A logger whose lines are tracing events of the target `raft`.
 pub(crate) fn raft_logger() -> Logger {
-    Logger::root(ToTracing, slog::o!())
+    Logger::root(TracingDrain, slog::o!())
 }

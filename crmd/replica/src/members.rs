@@ -7,12 +7,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use rota_ids::NodeId;
 
-use crate::record::{ChangeContext, ChangeSingle, ChangeType, ConfChange, ConfState, Person};
+use crate::record::{ChangeContext, ChangeSingle, ChangeType, ConfChange, ConfState, MemberRecord};
 use crate::{LogIndex, StoreId, limits};
 
 /// The intended role of a member.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Seat {
+pub enum MemberRole {
     /// Votes, once it has caught up.
     Voter,
     /// Never votes.
@@ -30,7 +30,7 @@ pub struct Members {
     pub outgoing: BTreeSet<NodeId>,
     /// The newest store of every current or former member.
     pub stores: BTreeMap<NodeId, StoreId>,
-    /// Members whose seat is [`Seat::Voter`], caught up or not.
+    /// Members whose seat is [`MemberRole::Voter`], caught up or not.
     pub meant_to_vote: BTreeSet<NodeId>,
 }
 
@@ -49,18 +49,19 @@ impl Members {
         !self.outgoing.is_empty()
     }
 
-    /// Whether `here` is a majority (of both halves while joint).
+    /// Whether `is_present` is a majority (of both halves while joint).
     #[must_use]
-    pub fn is_quorum(&self, here: impl Fn(NodeId) -> bool) -> bool {
-        let most = |half: &BTreeSet<NodeId>| most(half.iter().map(|node| here(*node)));
-        most(&self.voters) && (self.outgoing.is_empty() || most(&self.outgoing))
+    pub fn is_quorum(&self, is_present: impl Fn(NodeId) -> bool) -> bool {
+        let has_majority =
+            |half: &BTreeSet<NodeId>| is_majority(half.iter().map(|node| is_present(*node)));
+        has_majority(&self.voters) && (self.outgoing.is_empty() || has_majority(&self.outgoing))
     }
 }
 
 /// Whether more than half are there.
-fn most(are_there: impl ExactSizeIterator<Item = bool>) -> bool {
-    let all = are_there.len();
-    are_there.filter(|is_there| *is_there).count() > all / 2
+fn is_majority(presence: impl ExactSizeIterator<Item = bool>) -> bool {
+    let all = presence.len();
+    presence.filter(|present| *present).count() > all / 2
 }
 
 /// The leader's view of a follower.
@@ -78,39 +79,42 @@ pub struct Follower {
 
 /// The Raft configuration at one index, with Rota's record of each node.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub(crate) struct Roll {
+pub(crate) struct MemberConfig {
     pub conf: ConfState,
-    pub people: BTreeMap<u64, Person>,
+    pub records: BTreeMap<u64, MemberRecord>,
 }
 
-impl Roll {
-    pub fn new(conf: ConfState, people: &[Person]) -> Self {
-        Roll { conf, people: people.iter().map(|person| (person.node, *person)).collect() }
+impl MemberConfig {
+    pub fn new(conf: ConfState, records: &[MemberRecord]) -> Self {
+        MemberConfig {
+            conf,
+            records: records.iter().map(|record| (record.node, *record)).collect(),
+        }
     }
 
-    pub fn store_of(&self, node: u64) -> Option<StoreId> {
-        self.people.get(&node).map(|person| StoreId(person.store))
+    pub fn store_id(&self, node: u64) -> Option<StoreId> {
+        self.records.get(&node).map(|record| StoreId(record.store))
     }
 
-    pub fn has(&self, node: u64) -> bool {
+    pub fn contains(&self, node: u64) -> bool {
         let conf = &self.conf;
         [&conf.voters, &conf.learners, &conf.voters_outgoing].iter().any(|set| set.contains(&node))
     }
 
     /// [`Members::is_quorum`] without the conversion, for frequent calls.
-    pub fn is_quorum(&self, here: impl Fn(u64) -> bool) -> bool {
-        let most = |half: &[u64]| most(half.iter().map(|node| here(*node)));
-        most(&self.conf.voters)
-            && (self.conf.voters_outgoing.is_empty() || most(&self.conf.voters_outgoing))
+    pub fn is_quorum(&self, is_present: impl Fn(u64) -> bool) -> bool {
+        let has_majority = |half: &[u64]| is_majority(half.iter().map(|node| is_present(*node)));
+        has_majority(&self.conf.voters)
+            && (self.conf.voters_outgoing.is_empty() || has_majority(&self.conf.voters_outgoing))
     }
 
     /// Applies new records, and returns the nodes that have a new store.
-    pub fn learn(&mut self, context: &ChangeContext) -> Vec<u64> {
+    pub fn apply_context(&mut self, context: &ChangeContext) -> Vec<u64> {
         let mut joined = Vec::new();
-        for person in &context.people {
-            let old = self.people.insert(person.node, *person);
-            if old.is_none_or(|old| old.store != person.store) {
-                joined.push(person.node);
+        for record in &context.people {
+            let old = self.records.insert(record.node, *record);
+            if old.is_none_or(|old| old.store != record.store) {
+                joined.push(record.node);
             }
         }
         joined
@@ -118,14 +122,14 @@ impl Roll {
 
     pub fn members(&self) -> Members {
         let set = |ids: &[u64]| ids.iter().filter_map(|id| node_id(*id)).collect();
-        let people = || self.people.values().filter_map(|p| Some((node_id(p.node)?, p)));
+        let records = || self.records.values().filter_map(|p| Some((node_id(p.node)?, p)));
         Members {
             voters: set(&self.conf.voters),
             learners: set(&self.conf.learners),
             outgoing: set(&self.conf.voters_outgoing),
-            stores: people().map(|(node, p)| (node, StoreId(p.store))).collect(),
-            meant_to_vote: people()
-                .filter(|(_, p)| p.votes && self.has(p.node))
+            stores: records().map(|(node, p)| (node, StoreId(p.store))).collect(),
+            meant_to_vote: records()
+                .filter(|(_, p)| p.votes && self.contains(p.node))
                 .map(|(node, _)| node)
                 .collect(),
         }
@@ -138,85 +142,95 @@ pub(crate) fn node_id(id: u64) -> Option<NodeId> {
 
 /// A requested change for one node. It is dropped when the leadership ends, and the caller repeats it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Wish {
-    Be { store: StoreId, seat: Seat },
-    BeGone,
+pub(crate) enum MemberRequest {
+    AddOrUpdate { store: StoreId, role: MemberRole },
+    Remove,
 }
 
 /// What a leader knows about a member's progress.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Standing {
+pub(crate) struct CatchUpStatus {
     pub caught_up: bool,
 }
 
 /// The next configuration change, if one is due. Completed requests are dropped.
-pub(crate) fn next_change(
+pub(crate) fn next_conf_change(
     me: u64,
-    roll: &Roll,
-    wishes: &mut BTreeMap<u64, Wish>,
-    standing: impl Fn(u64) -> Standing,
+    config: &MemberConfig,
+    requests: &mut BTreeMap<u64, MemberRequest>,
+    catch_up_status: impl Fn(u64) -> CatchUpStatus,
 ) -> Option<ConfChange> {
-    if !roll.conf.voters_outgoing.is_empty() {
+    if !config.conf.voters_outgoing.is_empty() {
         // The previous leader failed before it left the joint state.
         return Some(ConfChange::default());
     }
-    wishes.retain(|node, wish| !is_fulfilled(roll, *node, *wish));
-    let mut plan = Plan::default();
-    for (node, wish) in wishes.iter() {
-        plan.towards(me, roll, *node, *wish);
+    requests.retain(|node, request| !is_fulfilled(config, *node, *request));
+    let mut builder = ConfChangeBuilder::default();
+    for (node, request) in requests.iter() {
+        builder.add_request(me, config, *node, *request);
     }
-    let mut room = limits::VOTERS_MAX.saturating_sub(roll.conf.voters.len());
-    for learner in &roll.conf.learners {
-        let votes = roll.people.get(learner).is_some_and(|person| person.votes);
-        if votes && room > 0 && standing(*learner).caught_up && !plan.touches(*learner) {
-            plan.push(ChangeType::AddVoter, *learner);
-            room -= 1;
+    let mut free_voter_slots = limits::VOTERS_MAX.saturating_sub(config.conf.voters.len());
+    for learner in &config.conf.learners {
+        let votes = config.records.get(learner).is_some_and(|record| record.votes);
+        if votes
+            && free_voter_slots > 0
+            && catch_up_status(*learner).caught_up
+            && !builder.includes_node(*learner)
+        {
+            builder.push(ChangeType::AddVoter, *learner);
+            free_voter_slots -= 1;
         }
     }
-    plan.into_change()
+    builder.into_change()
 }
 
-/// Whether the voters that answer stay a majority when `leaver` is gone.
-pub(crate) fn keeps_quorum(roll: &Roll, leaver: u64, reachable: impl Fn(u64) -> bool) -> bool {
-    let rest: Vec<u64> = roll.conf.voters.iter().copied().filter(|id| *id != leaver).collect();
+/// Whether the voters that answer stay a majority when `removed` is gone.
+pub(crate) fn keeps_quorum(
+    config: &MemberConfig,
+    removed: u64,
+    reachable: impl Fn(u64) -> bool,
+) -> bool {
+    let rest: Vec<u64> = config.conf.voters.iter().copied().filter(|id| *id != removed).collect();
     rest.iter().filter(|id| reachable(**id)).count() > rest.len() / 2
 }
 
-fn is_fulfilled(roll: &Roll, node: u64, wish: Wish) -> bool {
-    match wish {
-        Wish::BeGone => !roll.has(node),
-        Wish::Be { store, seat } => {
-            let wanted = Person { node, store: store.0, votes: seat == Seat::Voter };
-            let demotion = seat == Seat::Learner && roll.conf.voters.contains(&node);
-            roll.has(node) && !demotion && roll.people.get(&node) == Some(&wanted)
+fn is_fulfilled(config: &MemberConfig, node: u64, request: MemberRequest) -> bool {
+    match request {
+        MemberRequest::Remove => !config.contains(node),
+        MemberRequest::AddOrUpdate { store, role } => {
+            let wanted = MemberRecord { node, store: store.0, votes: role == MemberRole::Voter };
+            let demotion = role == MemberRole::Learner && config.conf.voters.contains(&node);
+            config.contains(node) && !demotion && config.records.get(&node) == Some(&wanted)
         }
     }
 }
 
 #[derive(Default)]
-struct Plan {
+struct ConfChangeBuilder {
     changes: Vec<ChangeSingle>,
     context: ChangeContext,
 }
 
-impl Plan {
-    fn towards(&mut self, me: u64, roll: &Roll, node: u64, wish: Wish) {
-        match wish {
+impl ConfChangeBuilder {
+    fn add_request(&mut self, me: u64, config: &MemberConfig, node: u64, request: MemberRequest) {
+        match request {
             // The leader never removes itself, which raft-rs does not support.
-            Wish::BeGone if node == me => {}
-            Wish::BeGone => self.push(ChangeType::Remove, node),
-            Wish::Be { store, .. } if roll.has(node) && roll.store_of(node) != Some(store) => {
+            MemberRequest::Remove if node == me => {}
+            MemberRequest::Remove => self.push(ChangeType::Remove, node),
+            MemberRequest::AddOrUpdate { store, .. }
+                if config.contains(node) && config.store_id(node) != Some(store) =>
+            {
                 // Not one joint change: raft would keep the progress of the lost store.
                 self.push(ChangeType::Remove, node);
             }
-            Wish::Be { store, seat } => {
-                let change = match roll.conf.voters.contains(&node) && seat == Seat::Voter {
+            MemberRequest::AddOrUpdate { store, role } => {
+                let change = match config.conf.voters.contains(&node) && role == MemberRole::Voter {
                     true => ChangeType::AddVoter,
                     false => ChangeType::AddLearner,
                 };
                 self.push(change, node);
-                let votes = seat == Seat::Voter;
-                self.context.people.push(Person { node, store: store.0, votes });
+                let votes = role == MemberRole::Voter;
+                self.context.people.push(MemberRecord { node, store: store.0, votes });
             }
         }
     }
@@ -225,7 +239,7 @@ impl Plan {
         self.changes.push(ChangeSingle { change_type: change.into(), node });
     }
 
-    fn touches(&self, node: u64) -> bool {
+    fn includes_node(&self, node: u64) -> bool {
         self.changes.iter().any(|change| change.node == node)
     }
 

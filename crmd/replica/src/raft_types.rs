@@ -17,42 +17,42 @@ use crate::{LogStore, StoreError, limits};
 
 /// Adapts the store to raft-rs, which would panic on a read error. The error is saved and reported as temporary, and
 /// the next flush fails with it.
-pub(crate) struct Disk<S> {
+pub(crate) struct StorageAdapter<S> {
     pub store: S,
     /// At which entry a node joined with the store it has now; missing for those that did before
     /// the snapshot.
-    pub joined: BTreeMap<u64, u64>,
-    failure: RefCell<Option<StoreError>>,
-    waiting: RefCell<BTreeSet<u64>>,
+    pub join_indexes: BTreeMap<u64, u64>,
+    read_error: RefCell<Option<StoreError>>,
+    awaiting_snapshot: RefCell<BTreeSet<u64>>,
 }
 
-impl<S: LogStore> Disk<S> {
+impl<S: LogStore> StorageAdapter<S> {
     pub fn new(store: S) -> Self {
-        Disk {
+        StorageAdapter {
             store,
-            joined: BTreeMap::new(),
-            failure: RefCell::new(None),
-            waiting: RefCell::new(BTreeSet::new()),
+            join_indexes: BTreeMap::new(),
+            read_error: RefCell::new(None),
+            awaiting_snapshot: RefCell::new(BTreeSet::new()),
         }
     }
 
     /// Takes the peers that need a newer snapshot than the stored one.
-    pub fn take_waiting(&self) -> BTreeSet<u64> {
-        self.waiting.take()
+    pub fn take_snapshot_waiters(&self) -> BTreeSet<u64> {
+        self.awaiting_snapshot.take()
     }
 
     /// Takes the first read error.
     pub fn take_failure(&self) -> Option<StoreError> {
-        self.failure.borrow_mut().take()
+        self.read_error.borrow_mut().take()
     }
 
-    fn fail(&self, error: StoreError, say: StorageError) -> raft::Error {
-        self.failure.borrow_mut().get_or_insert(error);
-        raft::Error::Store(say)
+    fn record_error(&self, error: StoreError, reported: StorageError) -> raft::Error {
+        self.read_error.borrow_mut().get_or_insert(error);
+        raft::Error::Store(reported)
     }
 }
 
-impl<S: LogStore> Storage for Disk<S> {
+impl<S: LogStore> Storage for StorageAdapter<S> {
     fn initial_state(&self) -> raft::Result<RaftState> {
         let conf = self.store.snapshot_meta().conf_state.unwrap_or_default();
         Ok(RaftState::new(hard_to_raft(self.store.hard_state()), conf_to_raft(&conf)))
@@ -71,7 +71,7 @@ impl<S: LogStore> Storage for Disk<S> {
         let bytes_max = max_size.into().unwrap_or(limits::UNCOMMITTED_BYTES_MAX);
         match self.store.entries(low, high, bytes_max) {
             Ok(entries) => Ok(entries.into_iter().map(entry_to_raft).collect()),
-            Err(error) => Err(self.fail(error, StorageError::LogTemporarilyUnavailable)),
+            Err(error) => Err(self.record_error(error, StorageError::LogTemporarilyUnavailable)),
         }
     }
 
@@ -79,7 +79,7 @@ impl<S: LogStore> Storage for Disk<S> {
         if index + 1 < self.store.bounds().first {
             return Err(raft::Error::Store(StorageError::Compacted));
         }
-        self.store.term(index).map_err(|error| self.fail(error, StorageError::Unavailable))
+        self.store.term(index).map_err(|error| self.record_error(error, StorageError::Unavailable))
     }
 
     fn first_index(&self) -> raft::Result<u64> {
@@ -91,18 +91,18 @@ impl<S: LogStore> Storage for Disk<S> {
     }
 
     fn snapshot(&self, request_index: u64, to: u64) -> raft::Result<pb::Snapshot> {
-        let later = StorageError::SnapshotTemporarilyUnavailable;
+        let unavailable = StorageError::SnapshotTemporarilyUnavailable;
         let meta = self.store.snapshot_meta();
         // A new member needs a snapshot taken after it joined. In an older one it is missing, or is still the voter
         // whose disk was lost.
-        let joined = self.joined.get(&to).copied().unwrap_or(0);
+        let joined = self.join_indexes.get(&to).copied().unwrap_or(0);
         if meta.index < request_index.max(joined).max(1) {
-            self.waiting.borrow_mut().insert(to);
-            return Err(raft::Error::Store(later));
+            self.awaiting_snapshot.borrow_mut().insert(to);
+            return Err(raft::Error::Store(unavailable));
         }
         match self.store.snapshot() {
             Ok(snapshot) => Ok(snapshot_to_raft(snapshot)),
-            Err(error) => Err(self.fail(error, later)),
+            Err(error) => Err(self.record_error(error, unavailable)),
         }
     }
 }

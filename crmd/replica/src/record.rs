@@ -3,6 +3,8 @@
 //! Field numbers are those of `eraftpb.proto` in raft-rs, so that its schema can read a dump. The fields are plain
 //! integers; the typed equivalents are in the crate root. Fields are only ever added.
 
+pub use crate::compat::record_aliases::*;
+
 /// What an entry is for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, prost::Enumeration)]
 #[repr(i32)]
@@ -99,7 +101,7 @@ pub struct Snapshot {
 pub struct SnapshotBody {
     /// All current and former members.
     #[prost(message, repeated, tag = "1")]
-    pub people: Vec<Person>,
+    pub people: Vec<MemberRecord>,
     /// The caller's state.
     #[prost(bytes = "vec", tag = "2")]
     pub payload: Vec<u8>,
@@ -110,7 +112,7 @@ pub struct SnapshotBody {
 
 /// What the log knows about one node beyond raft's membership.
 #[derive(Clone, Copy, PartialEq, Eq, prost::Message)]
-pub struct Person {
+pub struct MemberRecord {
     /// The node.
     #[prost(uint64, tag = "1")]
     pub node: u64,
@@ -164,7 +166,7 @@ pub struct ConfChange {
 pub struct ChangeContext {
     /// New or changed records.
     #[prost(message, repeated, tag = "1")]
-    pub people: Vec<Person>,
+    pub people: Vec<MemberRecord>,
 }
 
 /// The kinds of message that travel between replicas. raft's other kinds are local, or are not

@@ -2,13 +2,13 @@
 
 use rota_ids::Term;
 
-use crate::core::open_snapshot;
+use crate::core::decode_snapshot;
 use crate::record::EntryType;
 use crate::{Effect, Error, LogIndex, LogStore};
 
 /// The snapshot and the later entries, as the caller's bytes.
 #[derive(Debug)]
-pub struct Salvage {
+pub struct SalvagedLog {
     /// The last snapshot.
     pub snapshot: Vec<u8>,
     /// The entries after it, in order.
@@ -24,14 +24,14 @@ pub struct Salvage {
 ///
 /// # Errors
 /// [`Error::Inconsistent`] when the store never held a state; the disk's.
-pub fn salvage<S: LogStore>(store: &S) -> Result<Salvage, Error> {
+pub fn salvage<S: LogStore>(store: &S) -> Result<SalvagedLog, Error> {
     let meta = store.snapshot_meta();
     if meta.index == 0 {
         return Err(Error::Inconsistent(
             "the Raft log on disk cannot be used: it contains no cluster state".to_owned(),
         ));
     }
-    let (_, effect) = open_snapshot(store.snapshot()?)?;
+    let (_, effect) = decode_snapshot(store.snapshot()?)?;
     let Effect::Restore { snapshot, .. } = effect else {
         return Err(Error::Inconsistent(
             "the Raft snapshot cannot be used: it contains no cluster state".to_owned(),
@@ -40,13 +40,13 @@ pub fn salvage<S: LogStore>(store: &S) -> Result<Salvage, Error> {
     let mut entries = Vec::new();
     let (mut next, last) = ((meta.index + 1).max(store.bounds().first), store.bounds().last);
     while next <= last {
-        let some = store.entries(next, last + 1, u64::MAX)?;
-        next += some.len() as u64;
+        let batch = store.entries(next, last + 1, u64::MAX)?;
+        next += batch.len() as u64;
         let is_data = |entry: &crate::record::Entry| {
             entry.entry_type != i32::from(EntryType::ConfChangeV2) && !entry.data.is_empty()
         };
-        entries.extend(some.into_iter().filter(is_data).map(|entry| entry.data));
+        entries.extend(batch.into_iter().filter(is_data).map(|entry| entry.data));
     }
     let term = Term(store.hard_state().term);
-    Ok(Salvage { snapshot, entries, last: LogIndex(last.max(meta.index)), term })
+    Ok(SalvagedLog { snapshot, entries, last: LogIndex(last.max(meta.index)), term })
 }

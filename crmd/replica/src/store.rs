@@ -45,7 +45,7 @@ pub enum StoreError {
 ///
 /// Each writing call is one atomic step. Readers see it at once; a power-cut may undo it until
 /// `sync` has returned, together with everything after it: **what survives is a prefix of the steps
-/// that includes all synced ones**. `laws::check` holds every implementation to this page.
+/// that includes all synced ones**. `store_contract::check` holds every implementation to this page.
 pub trait LogStore {
     /// The store's ID.
     fn id(&self) -> StoreId;
@@ -145,24 +145,24 @@ impl SyncProgress {
 
 /// The size limit of one [`LogStore::entries`] call. The first entry always fits.
 #[derive(Debug)]
-pub struct Budget {
-    left: u64,
-    first: bool,
+pub struct ByteBudget {
+    remaining_bytes: u64,
+    is_first_entry: bool,
 }
 
-impl Budget {
+impl ByteBudget {
     /// For `bytes_max` bytes of data.
     #[must_use]
     pub fn new(bytes_max: u64) -> Self {
-        Budget { left: bytes_max, first: true }
+        ByteBudget { remaining_bytes: bytes_max, is_first_entry: true }
     }
 
     /// Whether this entry still fits.
-    pub fn admits(&mut self, entry: &Entry) -> bool {
+    pub fn try_consume(&mut self, entry: &Entry) -> bool {
         let size = entry.data.len() as u64;
-        let fits = self.first || size <= self.left;
-        self.left = self.left.saturating_sub(size);
-        self.first = false;
+        let fits = self.is_first_entry || size <= self.remaining_bytes;
+        self.remaining_bytes = self.remaining_bytes.saturating_sub(size);
+        self.is_first_entry = false;
         fits
     }
 }

@@ -3,7 +3,7 @@
 // Tells clippy that helper functions are test code too.
 #![cfg(test)]
 
-mod hostile;
-mod random;
-mod stories;
-mod world;
+mod invalid_messages;
+mod raft_scenarios;
+mod random_faults;
+mod sim_cluster;

@@ -7,11 +7,11 @@ use std::{fs, io};
 
 use serde::Deserialize;
 
-use crate::files::{Directory, Error};
+use crate::files::{ConfigDir, Error};
 use crate::settings::{LogLevel, Settings, Timing};
 
 /// Keys that Rota generates. Overriding them would change the node's identity, or hide a link change.
-const GENERATED: [&str; 8] =
+const GENERATED_KEYS: [&str; 8] =
     ["cluster", "node", "node_id", "links", "founder", "key_number", "state_dir", "run_dir"];
 
 /// The content of one file. See [`Settings`] for the keys.
@@ -34,9 +34,9 @@ pub(crate) struct DropIn {
 impl DropIn {
     pub(crate) fn read(path: &Path) -> Result<Self, Error> {
         let invalid = |why: String| Error::Damaged { path: path.to_owned(), why };
-        let text = fs::read_to_string(path).map_err(|source| unreadable(path, source))?;
+        let text = fs::read_to_string(path).map_err(|source| read_error(path, source))?;
         let table: toml::Table = toml::from_str(&text).map_err(|why| invalid(why.to_string()))?;
-        if let Some(key) = GENERATED.iter().find(|key| table.contains_key(**key)) {
+        if let Some(key) = GENERATED_KEYS.iter().find(|key| table.contains_key(**key)) {
             return Err(invalid(format!("'{key}' can only be set in rotad.toml")));
         }
         // Parsed from the text again, so that errors have line numbers.
@@ -61,7 +61,7 @@ impl DropIn {
     }
 }
 
-impl Directory {
+impl ConfigDir {
     /// The `*.toml` files in `rotad.toml.d`, in the order in which they apply.
     ///
     /// # Errors
@@ -80,7 +80,7 @@ impl Directory {
         let directory = self.path().join("rotad.toml.d");
         let entries = match fs::read_dir(&directory).and_then(Iterator::collect) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
-            entries => entries.map_err(|source| unreadable(&directory, source))?,
+            entries => entries.map_err(|source| read_error(&directory, source))?,
         };
         let is_visible =
             |entry: &&fs::DirEntry| !entry.file_name().as_encoded_bytes().starts_with(b".");
@@ -94,6 +94,6 @@ fn is_toml(path: &Path) -> bool {
     path.extension().is_some_and(|extension| extension == "toml")
 }
 
-fn unreadable(path: &Path, source: io::Error) -> Error {
+fn read_error(path: &Path, source: io::Error) -> Error {
     Error::File { doing: "reading", path: path.to_owned(), source }
 }

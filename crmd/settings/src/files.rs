@@ -9,7 +9,7 @@ use rota_atomic_file::AtomicFile;
 use sha2::{Digest as _, Sha256};
 
 use crate::drop_in::DropIn;
-use crate::identity::{Authority, Identity, LinkKey};
+use crate::identity::{CertificateAuthority, Identity, LinkKey};
 use crate::settings::{Roster, Settings};
 
 /// Why a file of this host could not be used.
@@ -58,10 +58,10 @@ impl Error {
 
 /// The directory that holds this host's files (`/etc/rota`).
 #[derive(Clone, Debug)]
-pub struct Directory(PathBuf);
+pub struct ConfigDir(PathBuf);
 
 /// An upper bound on the size of the files that provisioning writes.
-const ROOM: usize = 64 << 10;
+const PROVISION_BYTES_MAX: usize = 64 << 10;
 
 /// The settings of the last successful daemon start.
 pub(crate) const LAST_SETTINGS: &str = "last-settings.toml";
@@ -70,7 +70,7 @@ pub(crate) const LAST_SETTINGS: &str = "last-settings.toml";
 const STORE_KEY: &str = "store.key";
 
 /// Optional settings that an operator may append to the file.
-const ADDED_BY_HAND: [&str; 7] =
+const OPTIONAL_KEYS: [&str; 7] =
     ["bind", "log", "metrics", "ocf_root", "tools_dir", "watchdog", "web"];
 
 /// Checks what the parser cannot. `path` is the file that was read last.
@@ -80,7 +80,7 @@ fn validate(settings: &Settings, path: &Path) -> Result<(), Error> {
         return invalid("'bind' needs one address for each of 'links'".to_owned());
     }
     // Appended to a file that ends with this table, a setting would become an environment variable.
-    match ADDED_BY_HAND.iter().find(|name| settings.agent_env.contains_key(**name)) {
+    match OPTIONAL_KEYS.iter().find(|name| settings.agent_env.contains_key(**name)) {
         Some(name) => {
             invalid(format!("'{name}' is inside the table [agent_env]: move it above all tables"))
         }
@@ -88,9 +88,9 @@ fn validate(settings: &Settings, path: &Path) -> Result<(), Error> {
     }
 }
 
-impl Directory {
+impl ConfigDir {
     /// The directory at this path; nothing is read yet.
-    pub fn at(path: impl Into<PathBuf>) -> Self {
+    pub fn new(path: impl Into<PathBuf>) -> Self {
         Self(path.into())
     }
 
@@ -152,7 +152,7 @@ impl Directory {
     ///
     /// # Errors
     /// If the write fails.
-    pub fn keep_settings(&self, settings: &Settings) -> Result<(), Error> {
+    pub fn save_last_settings(&self, settings: &Settings) -> Result<(), Error> {
         if self.last_settings().is_ok_and(|last| last == *settings) {
             return Ok(());
         }
@@ -183,8 +183,8 @@ impl Directory {
     ///
     /// # Errors
     /// If the files cannot be read.
-    pub fn authority(&self) -> Result<Authority, Error> {
-        Ok(Authority { certificate: self.read("ca.pem")?, key: self.read("ca.key")? })
+    pub fn authority(&self) -> Result<CertificateAuthority, Error> {
+        Ok(CertificateAuthority { certificate: self.read("ca.pem")?, key: self.read("ca.key")? })
     }
 
     /// An ID that distinguishes this host's current cluster from its past and future ones. The first call saves it, so
@@ -216,11 +216,11 @@ impl Directory {
     ///
     /// # Errors
     /// If the files cannot be read or written.
-    pub fn browser_identity(&self, names: Vec<String>) -> Result<Identity, Error> {
+    pub fn web_identity(&self, names: Vec<String>) -> Result<Identity, Error> {
         if !self.0.join("web.key").exists() {
-            let made = Identity::for_browsers(names)?;
-            self.write("web.pem", 0o644, made.certificate.as_bytes())?;
-            self.write("web.key", 0o600, made.key.as_bytes())?;
+            let generated = Identity::self_signed(names)?;
+            self.write("web.pem", 0o644, generated.certificate.as_bytes())?;
+            self.write("web.key", 0o600, generated.key.as_bytes())?;
         }
         Ok(Identity { certificate: self.read("web.pem")?, key: self.read("web.key")? })
     }
@@ -230,7 +230,7 @@ impl Directory {
     /// # Errors
     /// When the file cannot be read or has the wrong length.
     pub fn link_key(&self) -> Result<LinkKey, Error> {
-        self.key("link.key").map(LinkKey)
+        self.read_key("link.key").map(LinkKey)
     }
 
     /// The key that encrypts this host's Raft log. `None` on a node provisioned before log encryption existed.
@@ -238,22 +238,22 @@ impl Directory {
     /// # Errors
     /// If the file exists but cannot be read or has the wrong length.
     pub fn store_key(&self) -> Result<Option<[u8; 32]>, Error> {
-        let is_missing = self.0.join(STORE_KEY).try_exists().is_ok_and(|is_there| !is_there);
-        (!is_missing).then(|| self.key(STORE_KEY)).transpose()
+        let is_missing = self.0.join(STORE_KEY).try_exists().is_ok_and(|exists| !exists);
+        (!is_missing).then(|| self.read_key(STORE_KEY)).transpose()
     }
 
     /// Creates the Raft log's key if it is missing.
     ///
     /// # Errors
     /// If an existing key cannot be read, or the write fails.
-    pub fn make_store_key(&self) -> Result<(), Error> {
+    pub fn ensure_store_key(&self) -> Result<(), Error> {
         match self.store_key()? {
             Some(_) => Ok(()),
             None => self.write(STORE_KEY, 0o600, &LinkKey::random()?.0),
         }
     }
 
-    fn key(&self, name: &str) -> Result<[u8; 32], Error> {
+    fn read_key(&self, name: &str) -> Result<[u8; 32], Error> {
         let path = self.0.join(name);
         let bytes = fs::read(&path).map_err(|source| Error::File {
             doing: "reading",
@@ -270,7 +270,7 @@ impl Directory {
     ///
     /// # Errors
     /// If the file exists but cannot be read.
-    pub fn ring(&self) -> Result<Option<Vec<u8>>, Error> {
+    pub fn read_key_ring(&self) -> Result<Option<Vec<u8>>, Error> {
         let path = self.0.join("keys.ring");
         match fs::read(&path) {
             Ok(bytes) => Ok(Some(bytes)),
@@ -283,7 +283,7 @@ impl Directory {
     ///
     /// # Errors
     /// If the write fails.
-    pub fn write_ring(&self, ring: &[u8]) -> Result<(), Error> {
+    pub fn write_key_ring(&self, ring: &[u8]) -> Result<(), Error> {
         self.write("keys.ring", 0o600, ring)
     }
 
@@ -293,7 +293,7 @@ impl Directory {
     /// If a write fails.
     pub fn write_keys(
         &self,
-        authority: &Authority,
+        authority: &CertificateAuthority,
         identity: &Identity,
         link_key: &LinkKey,
     ) -> Result<(), Error> {
@@ -309,12 +309,12 @@ impl Directory {
     ///
     /// # Errors
     /// If the test write fails.
-    pub fn try_out(&self) -> Result<(), Error> {
+    pub fn check_writable(&self) -> Result<(), Error> {
         const NAME: &str = "tried";
         self.create()?;
-        let tried = self.write(NAME, 0o600, &[0; ROOM]);
+        let result = self.write(NAME, 0o600, &[0; PROVISION_BYTES_MAX]);
         let _ = fs::remove_file(self.0.join(NAME));
-        tried
+        result
     }
 
     fn create(&self) -> Result<(), Error> {
@@ -333,14 +333,14 @@ impl Directory {
     pub fn provision(
         &self,
         settings: &Settings,
-        authority: &Authority,
+        authority: &CertificateAuthority,
         identity: &Identity,
         link_key: &LinkKey,
         roster: &Roster,
     ) -> Result<(), Error> {
         self.create()?;
         self.write_keys(authority, identity, link_key)?;
-        self.make_store_key()?;
+        self.ensure_store_key()?;
         self.write_toml("roster.toml", 0o644, roster)?;
         self.write_toml("rotad.toml", 0o644, settings)
     }

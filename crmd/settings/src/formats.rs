@@ -9,6 +9,8 @@ use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
+pub use crate::compat::formats_aliases::*;
+
 /// The name of the list in each directory.
 pub const FILE: &str = "formats.toml";
 
@@ -31,7 +33,7 @@ pub const RUN: Formats = Formats(&[("memory", 1), ("journal", 1), ("markers", 1)
      release reads up to version {supported}); install the newer release",
     file.display()
 )]
-pub struct TooNew {
+pub struct FormatTooNew {
     file: PathBuf,
     format: &'static str,
     found: u32,
@@ -44,11 +46,11 @@ impl Formats {
     ///
     /// # Errors
     /// When a format is newer than this release.
-    pub fn check(self, directory: &Path) -> Result<(), TooNew> {
-        let listed = listed(directory);
-        self.0.iter().try_for_each(|&(format, supported)| match listed.get(format) {
+    pub fn check(self, directory: &Path) -> Result<(), FormatTooNew> {
+        let versions = read_versions(directory);
+        self.0.iter().try_for_each(|&(format, supported)| match versions.get(format) {
             Some(&found) if found > supported => {
-                Err(TooNew { file: directory.join(FILE), format, found, supported })
+                Err(FormatTooNew { file: directory.join(FILE), format, found, supported })
             }
             _ => Ok(()),
         })
@@ -59,14 +61,14 @@ impl Formats {
     /// # Errors
     /// When the list cannot be written.
     pub fn record(self, directory: &Path) -> io::Result<()> {
-        let mut listed = listed(directory);
-        if self.0.iter().all(|(format, _)| listed.contains_key(*format)) {
+        let mut versions = read_versions(directory);
+        if self.0.iter().all(|(format, _)| versions.contains_key(*format)) {
             return Ok(());
         }
         for &(format, version) in self.0 {
-            listed.entry(format.to_owned()).or_insert(version);
+            versions.entry(format.to_owned()).or_insert(version);
         }
-        let text = toml::to_string(&listed).map_err(io::Error::other)?;
+        let text = toml::to_string(&versions).map_err(io::Error::other)?;
         let mut file = fs::File::create(directory.join(FILE))?;
         file.write_all(
             format!("# Written by rotad: format versions in this directory.\n{text}").as_bytes(),
@@ -74,7 +76,7 @@ impl Formats {
     }
 }
 
-fn listed(directory: &Path) -> BTreeMap<String, u32> {
+fn read_versions(directory: &Path) -> BTreeMap<String, u32> {
     let text = fs::read_to_string(directory.join(FILE)).unwrap_or_default();
     toml::from_str(&text).unwrap_or_default()
 }
@@ -90,7 +92,7 @@ mod tests {
         STATE.check(directory).unwrap();
         fs::write(directory.join(FILE), "history = 2\n").unwrap();
         STATE.record(directory).unwrap();
-        assert_eq!(listed(directory)["store"], 2);
+        assert_eq!(read_versions(directory)["store"], 2);
         let error = STATE.check(directory).unwrap_err().to_string();
         assert!(
             error.contains("'history' data was written by a newer Rota release (format version 2"),

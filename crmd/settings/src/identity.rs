@@ -16,7 +16,7 @@ pub fn server_name(node: NodeId) -> String {
 /// A name in every node's certificate, for joining nodes that do not know the node IDs yet.
 pub const ANY_MEMBER: &str = "member.rota";
 
-/// The node that a DER certificate names, or `None` if it is not a node certificate from an [`Authority`].
+/// The node that a DER certificate names, or `None` if it is not a node certificate from an [`CertificateAuthority`].
 ///
 /// The caller must have verified the signature.
 pub fn node_of_certificate(der: &[u8]) -> Option<NodeId> {
@@ -28,7 +28,7 @@ pub fn node_of_certificate(der: &[u8]) -> Option<NodeId> {
 
 /// The cluster's certificate authority. Every full node has it, so that any of them can admit new nodes.
 #[derive(Clone)]
-pub struct Authority {
+pub struct CertificateAuthority {
     /// The certificate, PEM.
     pub certificate: String,
     /// The private key, PEM.
@@ -60,12 +60,12 @@ impl LinkKey {
     }
 }
 
-impl Authority {
+impl CertificateAuthority {
     /// Creates the CA of a new cluster.
     ///
     /// # Errors
     /// If key generation fails.
-    pub fn found(cluster: &str) -> Result<Self, Error> {
+    pub fn generate(cluster: &str) -> Result<Self, Error> {
         let key = KeyPair::generate_for(&PKCS_ED25519).map_err(Error::certificate)?;
         let name = format!("Rota cluster {cluster}");
         let params = authority_params(name, BasicConstraints::Constrained(0))?;
@@ -103,7 +103,7 @@ impl Authority {
     ///
     /// # Errors
     /// If either CA's files are damaged.
-    pub fn vouch_for(&self, successor: &Self) -> Result<String, Error> {
+    pub fn cross_sign(&self, successor: &Self) -> Result<String, Error> {
         let key = KeyPair::from_pem(&successor.key).map_err(Error::certificate)?;
         let name = common_name(&successor.certificate).unwrap_or_default();
         let params = authority_params(name, BasicConstraints::Unconstrained)?;
@@ -122,7 +122,7 @@ impl Identity {
     ///
     /// # Errors
     /// If key generation fails.
-    pub fn request() -> Result<(String, Vec<u8>), Error> {
+    pub fn generate_csr() -> Result<(String, Vec<u8>), Error> {
         let key = KeyPair::generate_for(&PKCS_ED25519).map_err(Error::certificate)?;
         let params = CertificateParams::new(Vec::new()).map_err(Error::certificate)?;
         let request = params.serialize_request(&key).map_err(Error::certificate)?;
@@ -135,11 +135,11 @@ impl Identity {
         node_of_certificate(&pem.contents)
     }
 
-    /// A self-signed P-256 certificate for the web UI. Browsers do not accept Ed25519, so [`Authority`] cannot sign it.
+    /// A self-signed P-256 certificate for the web UI. Browsers do not accept Ed25519, so [`CertificateAuthority`] cannot sign it.
     ///
     /// # Errors
     /// If a name is not valid in a certificate.
-    pub fn for_browsers(names: Vec<String>) -> Result<Self, Error> {
+    pub fn self_signed(names: Vec<String>) -> Result<Self, Error> {
         let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256).map_err(Error::certificate)?;
         let common = names.first().cloned().unwrap_or_default();
         let mut params = CertificateParams::new(names).map_err(Error::certificate)?;
@@ -149,10 +149,13 @@ impl Identity {
     }
 }
 
-fn authority_params(name: String, below: BasicConstraints) -> Result<CertificateParams, Error> {
+fn authority_params(
+    name: String,
+    constraints: BasicConstraints,
+) -> Result<CertificateParams, Error> {
     let mut params = CertificateParams::new(Vec::new()).map_err(Error::certificate)?;
     params.distinguished_name.push(DnType::CommonName, name);
-    params.is_ca = IsCa::Ca(below);
+    params.is_ca = IsCa::Ca(constraints);
     params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
     Ok(params)
 }

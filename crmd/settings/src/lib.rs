@@ -12,26 +12,30 @@
 //! | `web.pem`, `web.key` | the web UI certificate, which an operator may replace | root |
 //! | `roster.toml` | the last known nodes, used if the store is lost | root |
 
+mod compat;
+mod daemon_probe;
 mod drop_in;
 mod files;
 pub mod formats;
 mod identity;
-mod join_line;
-pub mod marks;
-pub mod private;
+mod join_token;
+pub mod markers;
+pub mod permissions;
 pub mod reload;
 pub mod remote;
-mod seen;
 mod settings;
 pub mod supervisor;
-mod zone;
+mod time_zone;
 
-pub use files::{Directory, Error};
-pub use identity::{ANY_MEMBER, Authority, Identity, LinkKey, node_of_certificate, server_name};
-pub use join_line::{JoinLine, SECRET_LEN, secret_digest};
-pub use seen::Seen;
+pub use crate::compat::root_aliases::*;
+pub use daemon_probe::DaemonLiveness;
+pub use files::{ConfigDir, Error};
+pub use identity::{
+    ANY_MEMBER, CertificateAuthority, Identity, LinkKey, node_of_certificate, server_name,
+};
+pub use join_token::{JoinToken, SECRET_LEN, secret_digest};
 pub use settings::{DEFAULT_PORT, LogLevel, Member, Roster, Settings, Timing};
-pub use zone::system_zone;
+pub use time_zone::system_zone;
 
 /// Request metadata with which a client asks that its change keeps waiting while a two-node cluster fences its
 /// lost node.

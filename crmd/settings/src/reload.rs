@@ -58,7 +58,7 @@ pub struct Locks {
 
 impl Locks {
     /// The locks of the daemon that listens on `socket`.
-    pub fn beside(socket: &Path) -> Self {
+    pub fn for_socket(socket: &Path) -> Self {
         let socket = socket.canonicalize().unwrap_or_else(|_| socket.to_owned());
         Self { path: socket.with_file_name(LOCK_FILE), socket }
     }
@@ -67,23 +67,23 @@ impl Locks {
     ///
     /// # Errors
     /// [`io::ErrorKind::TimedOut`] if another process still holds one after `timeout`, or a file system error.
-    pub fn take(&self, locks: &[Lock], timeout: Duration) -> io::Result<Guard> {
+    pub fn acquire(&self, locks: &[Lock], timeout: Duration) -> io::Result<Guard> {
         let file = File::options().append(true).create(true).mode(0o640).open(&self.path)?;
         file.set_permissions(Permissions::from_mode(0o640))?;
         if let Ok(socket) = self.socket.metadata() {
             fchown(&file, Some(socket.uid()), Some(socket.gid()))?;
         }
         let deadline = Instant::now() + timeout;
-        locks.iter().try_for_each(|lock| set(&file, *lock, libc::F_WRLCK, deadline))?;
+        locks.iter().try_for_each(|lock| set_lock(&file, *lock, libc::F_WRLCK, deadline))?;
         Ok(Guard { _file: file })
     }
 
     /// Holds back new writes and waits for those in flight.
     ///
     /// # Errors
-    /// As [`Locks::take`].
+    /// As [`Locks::acquire`].
     pub fn pause_writes(&self, timeout: Duration) -> io::Result<Guard> {
-        self.take(&[Lock::Turnstile, Lock::Writes], timeout)
+        self.acquire(&[Lock::Turnstile, Lock::Writes], timeout)
     }
 
     /// Waits while writes are paused, then keeps the daemon from being replaced.
@@ -92,15 +92,15 @@ impl Locks {
     /// If the daemon has no lock file, or writes are still paused after [`START_TIMEOUT`].
     pub fn begin_write(&self) -> io::Result<Guard> {
         let (file, deadline) = (File::open(&self.path)?, Instant::now() + START_TIMEOUT);
-        set(&file, Lock::Turnstile, libc::F_RDLCK, deadline)?;
-        set(&file, Lock::Writes, libc::F_RDLCK, deadline)?;
-        set(&file, Lock::Turnstile, libc::F_UNLCK, deadline)?;
+        set_lock(&file, Lock::Turnstile, libc::F_RDLCK, deadline)?;
+        set_lock(&file, Lock::Writes, libc::F_RDLCK, deadline)?;
+        set_lock(&file, Lock::Turnstile, libc::F_UNLCK, deadline)?;
         Ok(Guard { _file: file })
     }
 
     /// Whether this lock is held exclusively.
     pub fn is_held(&self, lock: Lock) -> bool {
-        let mut found = range(lock, libc::F_RDLCK);
+        let mut found = byte_range_lock(lock, libc::F_RDLCK);
         let Ok(file) = File::open(&self.path) else { return false };
         fcntl(&file, FcntlArg::F_OFD_GETLK(&mut found)).is_ok()
             && libc::c_int::from(found.l_type) != libc::F_UNLCK
@@ -112,9 +112,9 @@ impl Locks {
     }
 }
 
-fn set(file: &File, lock: Lock, kind: libc::c_int, deadline: Instant) -> io::Result<()> {
+fn set_lock(file: &File, lock: Lock, kind: libc::c_int, deadline: Instant) -> io::Result<()> {
     loop {
-        match fcntl(file, FcntlArg::F_OFD_SETLK(&range(lock, kind))) {
+        match fcntl(file, FcntlArg::F_OFD_SETLK(&byte_range_lock(lock, kind))) {
             Err(Errno::EAGAIN) if Instant::now() < deadline => std::thread::sleep(POLL_INTERVAL),
             Err(Errno::EAGAIN) => return Err(io::ErrorKind::TimedOut.into()),
             result => return Ok(result.map(drop)?),
@@ -122,7 +122,7 @@ fn set(file: &File, lock: Lock, kind: libc::c_int, deadline: Instant) -> io::Res
     }
 }
 
-fn range(lock: Lock, kind: libc::c_int) -> libc::flock {
+fn byte_range_lock(lock: Lock, kind: libc::c_int) -> libc::flock {
     libc::flock {
         l_type: kind as libc::c_short,
         l_whence: libc::SEEK_SET as libc::c_short,
@@ -139,8 +139,8 @@ mod tests {
     #[test]
     fn a_pause_needs_all_writes_finished_and_a_failed_one_blocks_nothing() {
         let dir = tempfile::tempdir().unwrap();
-        let locks = Locks::beside(&dir.path().join("rota.sock"));
-        let _daemon = locks.take(&[Lock::Daemon], Duration::ZERO).unwrap();
+        let locks = Locks::for_socket(&dir.path().join("rota.sock"));
+        let _daemon = locks.acquire(&[Lock::Daemon], Duration::ZERO).unwrap();
         let first = locks.begin_write().unwrap();
         assert_eq!(locks.pause_writes(Duration::ZERO).unwrap_err().kind(), io::ErrorKind::TimedOut);
         let second = locks.begin_write().unwrap();

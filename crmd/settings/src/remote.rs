@@ -8,7 +8,9 @@ use rota_ids::NodeId;
 use sha2::{Digest, Sha256};
 
 use crate::files::Error;
-use crate::identity::Authority;
+use crate::identity::CertificateAuthority;
+
+pub use crate::compat::remote_aliases::*;
 
 /// A certificate request that has proved possession of its key.
 pub struct CertificateRequest(CertificateSigningRequestParams);
@@ -35,7 +37,7 @@ impl CertificateRequest {
     }
 
     /// A client certificate for a remote node, PEM.
-    pub fn sign(&self, authority: &Authority, node: NodeId) -> Result<String, Error> {
+    pub fn sign(&self, authority: &CertificateAuthority, node: NodeId) -> Result<String, Error> {
         let mut params = CertificateParams::default();
         params.distinguished_name.push(DnType::CommonName, format!("remote-{node}.rota"));
         params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth];
@@ -45,7 +47,7 @@ impl CertificateRequest {
 }
 
 /// The remote node that a verified certificate (DER) names, and the digest of its public key.
-pub fn holder(der: &[u8]) -> Option<(NodeId, [u8; 32])> {
+pub fn parse_remote_identity(der: &[u8]) -> Option<(NodeId, [u8; 32])> {
     let (_, certificate) = x509_parser::parse_x509_certificate(der).ok()?;
     let name = certificate.subject().iter_common_name().next()?.as_str().ok()?;
     let node = name.strip_prefix("remote-")?.strip_suffix(".rota")?.parse().ok()?;
@@ -63,14 +65,17 @@ mod tests {
 
     #[test]
     fn certificates_of_members_and_remote_nodes_are_not_interchangeable() {
-        let authority = Authority::found("test").unwrap();
-        let (key, first) = Identity::request().unwrap();
+        let authority = CertificateAuthority::generate("test").unwrap();
+        let (key, first) = Identity::generate_csr().unwrap();
         let first = CertificateRequest::parse(&first).unwrap();
         let renewal =
             CertificateRequest::parse(&CertificateRequest::for_key(&key).unwrap()).unwrap();
         let remote = der(&renewal.sign(&authority, NodeId(9)).unwrap());
-        assert_eq!(holder(&remote), Some((NodeId(9), first.key_digest())));
+        assert_eq!(parse_remote_identity(&remote), Some((NodeId(9), first.key_digest())));
         assert_eq!(node_of_certificate(&remote), None);
-        assert_eq!(holder(&der(&authority.issue(NodeId(9)).unwrap().certificate)), None);
+        assert_eq!(
+            parse_remote_identity(&der(&authority.issue(NodeId(9)).unwrap().certificate)),
+            None
+        );
     }
 }

@@ -31,7 +31,7 @@ pub struct Settings {
     #[serde(default)]
     pub founder: bool,
     /// The generation of the cluster keys that this host joined with, counted from the bootstrap.
-    #[serde(default, skip_serializing_if = "is_founding")]
+    #[serde(default, skip_serializing_if = "is_initial_generation")]
     pub key_number: u64,
     /// The directory of the Raft log.
     pub state_dir: PathBuf,
@@ -66,29 +66,29 @@ pub struct Settings {
 }
 
 #[expect(clippy::trivially_copy_pass_by_ref, reason = "serde wants a reference")]
-const fn is_founding(key_number: &u64) -> bool {
+const fn is_initial_generation(key_number: &u64) -> bool {
     *key_number == 0
 }
 
 impl Settings {
     /// The addresses to listen on, one for each link.
-    pub fn listen(&self) -> &[SocketAddr] {
+    pub fn listen_addresses(&self) -> &[SocketAddr] {
         if self.bind.is_empty() { &self.links } else { &self.bind }
     }
 
     /// Whether this is the host's system daemon. Sandbox daemons are not, and must not reset the machine.
-    pub fn is_the_hosts_own(&self) -> bool {
+    pub fn is_system_daemon(&self) -> bool {
         self.run_dir == std::path::Path::new("/run/rota")
     }
 
     /// The watchdog that may reset this host.
     pub fn watchdog_device(&self) -> Option<PathBuf> {
-        self.watchdog.clone().or_else(|| self.is_the_hosts_own().then(|| "/dev/watchdog".into()))
+        self.watchdog.clone().or_else(|| self.is_system_daemon().then(|| "/dev/watchdog".into()))
     }
 
     /// The agents' tools directory: `tools_dir` if it exists, otherwise the daemon's own. `tools_dir` may name a build
     /// directory that was removed, and agents could then not set scores.
-    pub fn tools(&self) -> PathBuf {
+    pub fn effective_tools_dir(&self) -> PathBuf {
         let configured = self.tools_dir.clone().filter(|dir| dir.is_dir());
         configured.unwrap_or_else(|| self.run_dir.join("tools"))
     }

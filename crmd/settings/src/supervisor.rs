@@ -7,25 +7,27 @@ use std::fs::{File, TryLockError};
 use std::path::Path;
 use std::time::{Duration, Instant};
 
+pub use crate::compat::supervisor_aliases::*;
+
 /// How long a supervisor may take to exit after its daemon.
-pub const ENDS_WITHIN: Duration = Duration::from_secs(5);
+pub const EXIT_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// How often the lock is tried.
-const TRY_AGAIN: Duration = Duration::from_millis(20);
+const RETRY_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Takes the lock, which is held until the file is closed. Returns `None` if another process still holds it after
-/// `patience`.
+/// `timeout`.
 ///
 /// # Errors
 /// If the directory cannot be opened, or its file system does not support locks.
-pub fn lock(settings: &Path, patience: Duration) -> std::io::Result<Option<File>> {
-    let place = File::open(settings)?;
-    let deadline = Instant::now() + patience;
+pub fn lock(config_dir: &Path, timeout: Duration) -> std::io::Result<Option<File>> {
+    let dir = File::open(config_dir)?;
+    let deadline = Instant::now() + timeout;
     loop {
-        match place.try_lock() {
-            Ok(()) => return Ok(Some(place)),
+        match dir.try_lock() {
+            Ok(()) => return Ok(Some(dir)),
             Err(TryLockError::WouldBlock) if Instant::now() >= deadline => return Ok(None),
-            Err(TryLockError::WouldBlock) => std::thread::sleep(TRY_AGAIN),
+            Err(TryLockError::WouldBlock) => std::thread::sleep(RETRY_INTERVAL),
             Err(TryLockError::Error(error)) => return Err(error),
         }
     }
@@ -38,12 +40,12 @@ mod tests {
     /// Covers two concurrent runs of 'rota cluster start' without systemd.
     #[test]
     fn one_daemon_has_one_supervisor() {
-        let place = tempfile::tempdir().unwrap();
-        let first = lock(place.path(), Duration::ZERO).unwrap();
+        let dir = tempfile::tempdir().unwrap();
+        let first = lock(dir.path(), Duration::ZERO).unwrap();
         assert!(first.is_some());
-        assert!(lock(place.path(), Duration::ZERO).unwrap().is_none());
+        assert!(lock(dir.path(), Duration::ZERO).unwrap().is_none());
         drop(first);
         // A process spawned by another test may hold the descriptor briefly.
-        assert!(lock(place.path(), ENDS_WITHIN).unwrap().is_some(), "it has ended");
+        assert!(lock(dir.path(), EXIT_TIMEOUT).unwrap().is_some(), "it has ended");
     }
 }

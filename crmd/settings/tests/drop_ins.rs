@@ -3,7 +3,7 @@
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
 
-use rota_settings::{Directory, LogLevel, private};
+use rota_settings::{ConfigDir, LogLevel, permissions};
 
 const BASE: &str = r#"
 cluster = "lab"
@@ -18,7 +18,7 @@ agent_env = { A = "base", B = "base" }
 timing = { heartbeat_ms = 40 }
 "#;
 
-fn host(files: &[(&str, &str)]) -> (tempfile::TempDir, Directory) {
+fn config_with_drop_ins(files: &[(&str, &str)]) -> (tempfile::TempDir, ConfigDir) {
     let dir = tempfile::tempdir().unwrap();
     fs::create_dir(dir.path().join("rotad.toml.d")).unwrap();
     let files = files.iter().map(|(name, text)| (format!("rotad.toml.d/{name}"), *text));
@@ -26,13 +26,13 @@ fn host(files: &[(&str, &str)]) -> (tempfile::TempDir, Directory) {
         fs::write(dir.path().join(&name), text).unwrap();
         fs::set_permissions(dir.path().join(name), fs::Permissions::from_mode(0o644)).unwrap();
     }
-    let directory = Directory::at(dir.path());
+    let directory = ConfigDir::new(dir.path());
     (dir, directory)
 }
 
 #[test]
 fn later_files_override_earlier_ones_key_by_key() {
-    let (_dir, host) = host(&[
+    let (_dir, host) = config_with_drop_ins(&[
         ("20-b.toml", "\u{feff}log = 'debug'\r\n[timing]\r\nlost_after_ms = 900\r\n"),
         ("10-a.toml", "log = 'error'\nweb = '127.0.0.1:9612'\n[agent_env]\nB = 'a'"),
         ("15-empty.toml", ""),
@@ -60,7 +60,8 @@ fn an_error_names_the_file_and_the_cause() {
         ("bind = ['127.0.0.1:1', '127.0.0.1:2']", "one address for each"),
         ("[agent_env]\nweb = '127.0.0.1:1'", "move it above all tables"),
     ] {
-        let (_dir, host) = host(&[("bad.toml", text), ("good.toml", "log = 'info'")]);
+        let (_dir, host) =
+            config_with_drop_ins(&[("bad.toml", text), ("good.toml", "log = 'info'")]);
         let error = host.settings().unwrap_err().to_string();
         assert!(error.contains("rotad.toml.d/bad.toml") && error.contains(cause), "{error}");
     }
@@ -68,9 +69,14 @@ fn an_error_names_the_file_and_the_cause() {
 
 #[test]
 fn only_the_file_with_a_password_is_closed_to_other_users() {
-    let (_dir, host) =
-        host(&[("a.toml", "agent_env.DB_PASSWORD = 'x'"), ("b.toml", "log = 'info'")]);
-    assert_eq!(private::secrets(&host, &host.settings().unwrap()).unwrap().len(), 1);
+    let (_dir, host) = config_with_drop_ins(&[
+        ("a.toml", "agent_env.DB_PASSWORD = 'x'"),
+        ("b.toml", "log = 'info'"),
+    ]);
+    assert_eq!(
+        permissions::restrict_secret_files(&host, &host.settings().unwrap()).unwrap().len(),
+        1
+    );
     let mode = |name| host.path().join(name).metadata().unwrap().permissions().mode() & 0o777;
     let files = ["rotad.toml.d/a.toml", "rotad.toml.d/b.toml", "rotad.toml"];
     assert_eq!(files.map(mode), [0o640, 0o644, 0o644]);

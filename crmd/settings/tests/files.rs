@@ -2,8 +2,8 @@
 
 use rota_ids::NodeId;
 use rota_settings::{
-    Authority, Directory, Identity, JoinLine, LinkKey, LogLevel, Member, Roster, Settings, Timing,
-    private,
+    CertificateAuthority, ConfigDir, Identity, JoinToken, LinkKey, LogLevel, Member, Roster,
+    Settings, Timing, permissions,
 };
 
 fn settings() -> Settings {
@@ -31,9 +31,9 @@ fn settings() -> Settings {
 #[test]
 fn provisioned_files_round_trip() {
     let dir = tempfile::tempdir().unwrap();
-    let directory = Directory::at(dir.path().join("rota"));
+    let directory = ConfigDir::new(dir.path().join("rota"));
     assert!(!directory.is_provisioned());
-    let authority = Authority::found("lab").unwrap();
+    let authority = CertificateAuthority::generate("lab").unwrap();
     let identity = authority.issue(NodeId(1)).unwrap();
     assert_eq!(identity.node(), Some(NodeId(1)));
     let key = LinkKey::random().unwrap();
@@ -52,18 +52,18 @@ fn provisioned_files_round_trip() {
 #[test]
 fn write_test_leaves_no_files() {
     let dir = tempfile::tempdir().unwrap();
-    let directory = Directory::at(dir.path().join("rota"));
-    directory.try_out().unwrap();
+    let directory = ConfigDir::new(dir.path().join("rota"));
+    directory.check_writable().unwrap();
     assert_eq!(std::fs::read_dir(directory.path()).unwrap().count(), 0);
     std::fs::write(dir.path().join("file"), "").unwrap();
-    assert!(Directory::at(dir.path().join("file/rota")).try_out().is_err());
+    assert!(ConfigDir::new(dir.path().join("file/rota")).check_writable().is_err());
 }
 
 /// With ansible's `lineinfile`, or `echo … >>`.
 #[test]
 fn appended_line_is_a_top_level_setting() {
     let dir = tempfile::tempdir().unwrap();
-    let directory = Directory::at(dir.path());
+    let directory = ConfigDir::new(dir.path());
     let new = Settings { agent_env: [].into(), timing: Timing::default(), ..settings() };
     directory.write_settings(&new).unwrap();
     let mut text = std::fs::read_to_string(directory.settings_path()).unwrap();
@@ -76,24 +76,24 @@ fn appended_line_is_a_top_level_setting() {
 fn last_settings_are_private_and_written_only_on_change() {
     use std::os::unix::fs::{MetadataExt, PermissionsExt};
     let dir = tempfile::tempdir().unwrap();
-    let directory = Directory::at(dir.path());
+    let directory = ConfigDir::new(dir.path());
     assert!(directory.last_settings().is_err());
-    directory.keep_settings(&settings()).unwrap();
+    directory.save_last_settings(&settings()).unwrap();
     assert_eq!(directory.last_settings().unwrap(), settings());
     let file = || dir.path().join("last-settings.toml").metadata().unwrap();
     let first = file();
     assert_eq!(first.permissions().mode() & 0o777, 0o600);
-    directory.keep_settings(&settings()).unwrap();
+    directory.save_last_settings(&settings()).unwrap();
     assert_eq!(file().ino(), first.ino(), "nothing has changed");
     let others = Settings { log: Some(LogLevel::Debug), ..settings() };
-    directory.keep_settings(&others).unwrap();
+    directory.save_last_settings(&others).unwrap();
     assert_eq!(directory.last_settings().unwrap(), others);
 }
 
 #[test]
 fn log_level_is_parsed_and_validated() {
     let dir = tempfile::tempdir().unwrap();
-    let directory = Directory::at(dir.path());
+    let directory = ConfigDir::new(dir.path());
     directory.write_settings(&settings()).unwrap();
     let text = std::fs::read_to_string(directory.settings_path()).unwrap();
     let with = |line: &str| {
@@ -107,7 +107,7 @@ fn log_level_is_parsed_and_validated() {
 #[test]
 fn setting_inside_agent_env_is_rejected() {
     let dir = tempfile::tempdir().unwrap();
-    let directory = Directory::at(dir.path());
+    let directory = ConfigDir::new(dir.path());
     directory.write_settings(&Settings { timing: Timing::default(), ..settings() }).unwrap();
     let mut text = std::fs::read_to_string(directory.settings_path()).unwrap();
     text += "metrics = \"127.0.0.1:9611\"\n";
@@ -120,9 +120,9 @@ fn setting_inside_agent_env_is_rejected() {
 fn secrets_are_for_their_owner_only() {
     use std::os::unix::fs::PermissionsExt;
     let dir = tempfile::tempdir().unwrap();
-    let authority = Authority::found("lab").unwrap();
+    let authority = CertificateAuthority::generate("lab").unwrap();
     let identity = authority.issue(NodeId(1)).unwrap();
-    Directory::at(dir.path())
+    ConfigDir::new(dir.path())
         .provision(
             &settings(),
             &authority,
@@ -142,27 +142,27 @@ fn unknown_field_is_named_in_the_error() {
     let dir = tempfile::tempdir().unwrap();
     let text = "cluster = 'a'\nnode = 'b'\nnode_id = 1\nlinks = []\nstate_dir = '/x'\nrun_dir = '/y'\ntokn = 3\n";
     std::fs::write(dir.path().join("rotad.toml"), text).unwrap();
-    let error = Directory::at(dir.path()).settings().unwrap_err().to_string();
+    let error = ConfigDir::new(dir.path()).settings().unwrap_err().to_string();
     assert!(error.contains("tokn"), "{error}");
 }
 
 #[test]
 fn only_a_valid_certificate_request_is_signed() {
-    let authority = Authority::found("lab").unwrap();
-    let (_key, request) = Identity::request().unwrap();
+    let authority = CertificateAuthority::generate("lab").unwrap();
+    let (_key, request) = Identity::generate_csr().unwrap();
     assert!(authority.sign(&request, NodeId(2)).unwrap().contains("BEGIN CERTIFICATE"));
     assert!(authority.sign(b"nonsense", NodeId(2)).is_err());
 }
 
 #[test]
 fn join_token_round_trips_and_detects_truncation() {
-    let authority = Authority::found("lab").unwrap();
-    let line =
-        JoinLine::new(vec!["10.0.0.1:7610".parse().unwrap()], authority.certificate).unwrap();
-    let word = line.encode().unwrap();
-    assert!(!word.contains(char::is_whitespace));
-    assert!(word.parse::<JoinLine>().unwrap() == line);
-    let cut = word[..word.len() - 9].parse::<JoinLine>().err().unwrap().to_string();
+    let authority = CertificateAuthority::generate("lab").unwrap();
+    let token =
+        JoinToken::new(vec!["10.0.0.1:7610".parse().unwrap()], authority.certificate).unwrap();
+    let encoded = token.encode().unwrap();
+    assert!(!encoded.contains(char::is_whitespace));
+    assert!(encoded.parse::<JoinToken>().unwrap() == token);
+    let cut = encoded[..encoded.len() - 9].parse::<JoinToken>().err().unwrap().to_string();
     assert!(cut.contains("rota cluster token"), "{cut}");
 }
 
@@ -178,8 +178,8 @@ fn state_and_run_directories_are_made_private() {
         fs::write(file, "password=secret").unwrap();
         fs::set_permissions(file, fs::Permissions::from_mode(0o644)).unwrap();
     }
-    private::state_dir(&state).unwrap();
-    private::run_dir(&run).unwrap();
+    permissions::prepare_state_dir(&state).unwrap();
+    permissions::prepare_run_dir(&run).unwrap();
     let mode = |path: &std::path::Path| path.metadata().unwrap().permissions().mode() & 0o777;
     assert_eq!(files.each_ref().map(|file| mode(file)), [0o600; 3]);
     assert_eq!((mode(&state), mode(&run)), (0o700, 0o711), "the socket can be reached");
@@ -191,7 +191,7 @@ fn exposed_keys_are_restricted_and_reported() {
     use std::fs;
     use std::os::unix::fs::PermissionsExt;
     let host = tempfile::tempdir().unwrap();
-    let directory = Directory::at(host.path());
+    let directory = ConfigDir::new(host.path());
     let names = ["ca.key", "node.key", "link.key", "keys.ring", "web.key", "rotad.toml", "ca.pem"];
     let modes_after = |settings: &Settings| {
         for name in names {
@@ -199,16 +199,22 @@ fn exposed_keys_are_restricted_and_reported() {
             let open = fs::Permissions::from_mode(0o644);
             fs::set_permissions(host.path().join(name), open).unwrap();
         }
-        let told = private::secrets(&directory, settings).unwrap();
-        assert!(private::secrets(&directory, settings).unwrap().is_empty(), "told once");
+        let warnings = permissions::restrict_secret_files(&directory, settings).unwrap();
+        assert!(
+            permissions::restrict_secret_files(&directory, settings).unwrap().is_empty(),
+            "told once"
+        );
         let mode = |name| host.path().join(name).metadata().unwrap().permissions().mode() & 0o777;
-        (names.map(mode), told)
+        (names.map(mode), warnings)
     };
-    let (modes, told) = modes_after(&settings());
+    let (modes, warnings) = modes_after(&settings());
     assert_eq!(modes, [0o600, 0o600, 0o600, 0o600, 0o640, 0o644, 0o644]);
-    assert!(told[0].contains("ca.key") && told[0].contains("rota cluster keys rotate"), "{told:?}");
+    assert!(
+        warnings[0].contains("ca.key") && warnings[0].contains("rota cluster keys rotate"),
+        "{warnings:?}"
+    );
     let agent_env = [("DB_PASSWORD".to_owned(), "x".to_owned())].into();
-    let (modes, told) = modes_after(&Settings { agent_env, ..settings() });
+    let (modes, warnings) = modes_after(&Settings { agent_env, ..settings() });
     assert_eq!(modes[5..], [0o640, 0o644]);
-    assert_eq!(told.len(), 6);
+    assert_eq!(warnings.len(), 6);
 }

@@ -3,9 +3,9 @@
 use rota_cib::zone::Zone;
 
 use crate::history::availability::Outage;
-use crate::impact::{self, Impact};
-use crate::trouble::{self, Trouble};
-use crate::{Conditions, Restraint, SchedulerContextSource, StatusReport};
+use crate::impact::{self, FailureImpact};
+use crate::problems::{self, StatusProblem};
+use crate::{Conditions, SchedulerContext, SchedulerContextSource, StatusReport};
 
 // Released clients match the first wording of each, so the daemon must keep it.
 const MAINTENANCE_MODE: [&str; 1] = ["maintenance mode:"];
@@ -62,9 +62,9 @@ impl Outage {
     }
 }
 
-/// [`trouble::list`] for a report without its conditions.
-pub fn troubles(report: &StatusReport, zone: &Zone) -> Vec<Trouble> {
-    trouble::list(report, &Conditions::from_text(report), zone)
+/// [`problems::list_problems`] for a report without its conditions.
+pub fn troubles(report: &StatusReport, zone: &Zone) -> Vec<StatusProblem> {
+    problems::list_problems(report, &Conditions::from_text(report), zone)
 }
 
 /// [`impact::fencing_blockers`] for a report without its conditions.
@@ -72,16 +72,144 @@ pub fn fencing_obstacles(report: &StatusReport) -> Vec<String> {
     impact::fencing_blockers(report, &Conditions::from_text(report))
 }
 
-impl Impact {
+impl FailureImpact {
     /// [`Self::assess`] for a report without its conditions.
     pub fn of(report: &StatusReport) -> Option<Self> {
         Self::assess(report, &Conditions::from_text(report))
     }
 }
 
-/// The released [`Restraint::of`] was not generic, so its callers may rely on deref coercion.
+/// The released [`SchedulerContext::from_snapshot`] was not generic, so its callers may rely on deref coercion.
 impl<T: std::ops::Deref<Target: SchedulerContextSource>> SchedulerContextSource for T {
-    fn scheduler_context(&self) -> Restraint {
+    fn scheduler_context(&self) -> SchedulerContext {
         (**self).scheduler_context()
+    }
+}
+
+pub(crate) mod root_aliases {
+    pub use crate::PendingFencing as FencingNow;
+}
+
+pub(crate) mod history_availability_aliases {
+    pub use crate::history::availability::AvailabilityReport as Account;
+}
+
+pub(crate) mod impact_aliases {
+    pub use crate::impact::{AffectedService as Affected, FailureImpact as Impact};
+}
+
+pub(crate) mod problems_aliases {
+    pub use crate::problems::{StatusProblem as Trouble, needs_attention as is_in_trouble};
+}
+
+pub(crate) mod removed_node_settings_aliases {
+    pub use crate::removed_node_settings::{removal_notice as lost, restore_commands as again};
+}
+
+/// The released names of renamed methods. Clippy rejects their use in this workspace.
+mod renamed_methods {
+    use std::borrow::Cow;
+    use std::collections::BTreeSet;
+
+    use rota_cib::Cib;
+    use rota_cib::zone::Zone;
+    use rota_ids::{Text, WallTime};
+    use rota_protocol::entry::Entry;
+
+    use crate::history::availability::AvailabilityReport;
+    use crate::history::{ConfigChange, Operation, Record};
+    use crate::{NodeReport, SchedulerContext, SchedulerContextSource, StatusReport};
+
+    #[doc(hidden)]
+    #[cfg_attr(clippy, deprecated)]
+    impl AvailabilityReport {
+        pub fn of<'r>(
+            resource: &str,
+            records: impl Iterator<Item = &'r Record>,
+            since_ms_and_until_ms: (i64, i64),
+            is_available_now: bool,
+        ) -> Self {
+            Self::from_records(resource, records, since_ms_and_until_ms, is_available_now)
+        }
+
+        pub fn together(self, other: Self) -> Self {
+            self.combine(other)
+        }
+
+        pub fn since_first_wanted(self) -> Self {
+            self.since_first_enabled()
+        }
+
+        pub fn down_ms(&self, planned: bool) -> i64 {
+            self.downtime_ms(planned)
+        }
+
+        pub fn failures(&self) -> usize {
+            self.failure_count()
+        }
+
+        pub fn left_ms(&self, target: f64) -> i64 {
+            self.remaining_budget_ms(target)
+        }
+    }
+
+    #[doc(hidden)]
+    #[cfg_attr(clippy, deprecated)]
+    impl ConfigChange {
+        pub fn beyond_the_veil<'c>(&self, later: impl Iterator<Item = &'c Self>) -> BTreeSet<Text> {
+            self.unrevertible_devices(later)
+        }
+    }
+
+    #[doc(hidden)]
+    #[cfg_attr(clippy, deprecated)]
+    impl NodeReport {
+        pub fn is_well(&self) -> bool {
+            self.is_healthy()
+        }
+    }
+
+    #[doc(hidden)]
+    #[cfg_attr(clippy, deprecated)]
+    impl Operation {
+        pub fn of(entry: &Entry) -> Option<Self> {
+            Self::from_entry(entry)
+        }
+
+        pub fn went_well(&self) -> bool {
+            self.succeeded()
+        }
+
+        pub fn outcome(&self) -> &'static str {
+            self.outcome_text()
+        }
+
+        pub fn sentence(&self) -> String {
+            self.describe()
+        }
+    }
+
+    #[doc(hidden)]
+    #[cfg_attr(clippy, deprecated)]
+    impl SchedulerContext {
+        pub fn of(source: &impl SchedulerContextSource) -> Self {
+            Self::from_snapshot(source)
+        }
+
+        pub fn foreseen<'c>(&self, cib: &'c Cib, now: WallTime, zone: &Zone) -> Cow<'c, Cib> {
+            self.scheduler_input(cib, now, zone)
+        }
+
+        pub fn left_running(&self, resource: &str) -> Option<Text> {
+            self.left_running_reason(resource)
+        }
+    }
+
+    #[doc(hidden)]
+    #[cfg_attr(clippy, deprecated)]
+    impl StatusReport {
+        pub fn each_node(&self) -> impl Iterator<Item = &NodeReport> {
+            self.all_nodes()
+        }
     }
 }

@@ -2,17 +2,18 @@
 
 use std::collections::BTreeMap;
 
-use rota_ids::{Text, leaf};
+use rota_ids::{Text, strip_instance_suffix};
 use serde::Serialize;
 
 pub use crate::compat::fencing_obstacles;
+pub use crate::compat::impact_aliases::*;
 use crate::{Conditions, NodeCondition, NodeReport, ResourceReport, StatusReport, split_remedy};
 
 /// What a failure affects, and what to do about it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct Impact {
+pub struct FailureImpact {
     /// Those without a healthy instance come first. Fence devices are not services.
-    pub services: Vec<Affected>,
+    pub services: Vec<AffectedService>,
     /// What has happened, most important first.
     pub causes: Vec<String>,
     /// What the operator should do.
@@ -23,7 +24,7 @@ pub struct Impact {
 
 /// A resource with instances that are unavailable, or whose state is unknown.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct Affected {
+pub struct AffectedService {
     /// Its id, without an instance number.
     pub id: Text,
     /// How many instances are affected.
@@ -32,7 +33,7 @@ pub struct Affected {
     pub active: usize,
 }
 
-impl std::fmt::Display for Affected {
+impl std::fmt::Display for AffectedService {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self.active {
             0 => f.write_str(&self.id),
@@ -41,7 +42,7 @@ impl std::fmt::Display for Affected {
     }
 }
 
-impl Impact {
+impl FailureImpact {
     /// The impact of the current failures; none if the cluster has quorum, no unclean node and no affected service.
     pub fn assess(report: &StatusReport, conditions: &Conditions) -> Option<Self> {
         let services = affected_services(report);
@@ -54,14 +55,19 @@ impl Impact {
         causes.extend((!report.quorum).then(|| "this node has no quorum".to_owned()));
         causes.extend(fencing_blockers(report, conditions));
         let (next_step, command) = if !unclean.is_empty() {
-            step_for_unclean(report, &unclean)
+            advice_for_unclean(report, &unclean)
         } else if !report.quorum {
             ("start the cluster on the missing nodes".to_owned(), Some("rota cluster start".into()))
         } else {
             let (id, absent) = (&services.first()?.id, report.absent_nodes());
-            let mut instances = report.resources.iter().filter(|one| *id == leaf(&one.id));
-            let (cause, step, command) =
-                step_for_resource(report, instances.find(|one| is_affected(report, &absent, one))?);
+            let mut instances = report
+                .resources
+                .iter()
+                .filter(|instance| *id == strip_instance_suffix(&instance.id));
+            let (cause, step, command) = advice_for_resource(
+                report,
+                instances.find(|instance| is_affected(report, &absent, instance))?,
+            );
             causes.push(cause);
             (step.to_owned(), Some(command))
         };
@@ -81,7 +87,8 @@ pub fn fencing_blockers(report: &StatusReport, conditions: &Conditions) -> Vec<S
     let withheld =
         report.remotes.iter().find_map(|it| Some((&it.node.name, it.fencing_withheld.as_ref()?)));
     obstacles.extend(withheld.map(|(name, why)| format!("{name} is not being fenced: {why}")));
-    let disabled = report.resources.iter().filter(|one| is_fence_device(one) && one.disabled);
+    let disabled =
+        report.resources.iter().filter(|instance| is_fence_device(instance) && instance.disabled);
     let disabled: Vec<&str> = disabled.map(|device| device.id.as_str()).collect();
     if !disabled.is_empty() {
         obstacles.push(format!("disabled fence devices cannot be used: {}", disabled.join(", ")));
@@ -90,7 +97,7 @@ pub fn fencing_blockers(report: &StatusReport, conditions: &Conditions) -> Vec<S
 }
 
 fn unclean_nodes(report: &StatusReport) -> Vec<&NodeReport> {
-    report.each_node().filter(|node| node.state == NodeCondition::Unclean).collect()
+    report.all_nodes().filter(|node| node.state == NodeCondition::Unclean).collect()
 }
 
 fn is_fence_device(resource: &ResourceReport) -> bool {
@@ -103,14 +110,14 @@ fn is_affected(report: &StatusReport, absent: &[NodeReport], resource: &Resource
     is_stopped_for_quorum || resource.health(absent).needs_attention()
 }
 
-fn affected_services(report: &StatusReport) -> Vec<Affected> {
+fn affected_services(report: &StatusReport) -> Vec<AffectedService> {
     let absent = report.absent_nodes();
     let mut positions = BTreeMap::new();
     let mut services = Vec::new();
-    for resource in report.resources.iter().filter(|one| !is_fence_device(one)) {
-        let id = leaf(&resource.id);
+    for resource in report.resources.iter().filter(|instance| !is_fence_device(instance)) {
+        let id = strip_instance_suffix(&resource.id);
         let position = *positions.entry(id).or_insert_with(|| {
-            services.push(Affected { id: id.into(), affected: 0, active: 0 });
+            services.push(AffectedService { id: id.into(), affected: 0, active: 0 });
             services.len() - 1
         });
         if is_affected(report, &absent, resource) {
@@ -124,7 +131,7 @@ fn affected_services(report: &StatusReport) -> Vec<Affected> {
     services
 }
 
-fn step_for_unclean(report: &StatusReport, unclean: &[&NodeReport]) -> (String, Option<String>) {
+fn advice_for_unclean(report: &StatusReport, unclean: &[&NodeReport]) -> (String, Option<String>) {
     let is_being_fenced = |node: &NodeReport| {
         report.fencing_now.iter().any(|now| now.target == node.name && !now.stuck)
     };
@@ -145,12 +152,14 @@ fn step_for_unclean(report: &StatusReport, unclean: &[&NodeReport]) -> (String, 
 }
 
 /// The cause, the next step and its command.
-fn step_for_resource(
+fn advice_for_resource(
     report: &StatusReport,
     resource: &ResourceReport,
 ) -> (String, &'static str, String) {
-    let id = leaf(&resource.id);
-    if let Some(failure) = report.failures.iter().find(|failure| leaf(&failure.resource) == id) {
+    let id = strip_instance_suffix(&resource.id);
+    if let Some(failure) =
+        report.failures.iter().find(|failure| strip_instance_suffix(&failure.resource) == id)
+    {
         let reason = if failure.reason.is_empty() { "no reason given" } else { &failure.reason };
         return (
             format!("{} failed on {}: {reason}", failure.key, failure.node),

@@ -26,7 +26,7 @@ pub struct NodeReport {
 
 impl NodeReport {
     /// Whether it is online, or is a witness in its permanent standby.
-    pub fn is_well(&self) -> bool {
+    pub fn is_healthy(&self) -> bool {
         self.state == NodeCondition::Online || self.witness && self.state == NodeCondition::Standby
     }
 }

@@ -4,12 +4,12 @@ use rota_ids::{NodeName, Text};
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    DatagramReport, FailureReport, FencingNow, FencingReport, KeysReport, LinkReport, NodeReport,
-    RemoteReport, ResourceReport, Restraint, trouble,
+    DatagramReport, FailureReport, FencingReport, KeysReport, LinkReport, NodeReport,
+    PendingFencing, RemoteReport, ResourceReport, SchedulerContext, problems,
 };
 
 /// The warning when fencing is enabled without any device.
-pub const NO_FENCER: &str = "fencing is enabled, but there is no fence device: resources cannot be recovered from a \
+pub const NO_FENCE_DEVICE_WARNING: &str = "fencing is enabled, but there is no fence device: resources cannot be recovered from a \
      lost node. Create one for each node with 'rota stonith create', or use watchdogs: 'rota property set \
      stonith-watchdog-timeout=30s'";
 
@@ -42,14 +42,14 @@ pub struct StatusReport {
     /// The fencing history, oldest first.
     pub fencing_history: Vec<FencingReport>,
     /// Fencing that is under way or stuck.
-    pub fencing_now: Vec<FencingNow>,
+    pub fencing_now: Vec<PendingFencing>,
     /// The pending work.
     pub pending: Vec<Text>,
     /// Warnings, each with its remedy.
     pub warnings: Vec<Text>,
     /// All problems, worst first: the warnings, and those derived from the rest of the report.
     #[serde(default)]
-    pub troubles: Vec<trouble::Trouble>,
+    pub troubles: Vec<problems::StatusProblem>,
     /// The links between this node and its peers; empty if the heartbeat layer reports none.
     #[serde(default)]
     pub links: Vec<LinkReport>,
@@ -61,18 +61,18 @@ pub struct StatusReport {
     pub keys: KeysReport,
     /// The nodes that are not fenced for resource failures.
     #[serde(default)]
-    pub restraint: Restraint,
+    pub restraint: SchedulerContext,
 }
 
 impl StatusReport {
     /// The members, then the remote and guest nodes.
-    pub fn each_node(&self) -> impl Iterator<Item = &NodeReport> {
+    pub fn all_nodes(&self) -> impl Iterator<Item = &NodeReport> {
         self.nodes.iter().chain(self.remotes.iter().map(|remote| &remote.node))
     }
 
     /// The nodes that decide a resource's [`ResourceReport::health`]: a node that is not listed counts as
     /// online.
     pub fn absent_nodes(&self) -> Vec<NodeReport> {
-        self.each_node().filter(|node| !node.state.is_member()).cloned().collect()
+        self.all_nodes().filter(|node| !node.state.is_member()).cloned().collect()
     }
 }

@@ -4,17 +4,17 @@ use rota_ids::Text;
 use rota_replica::limits::VOTERS_MAX;
 
 /// The number of voters in a cluster of this size.
-pub const fn voters(nodes: usize) -> usize {
+pub const fn voter_count(nodes: usize) -> usize {
     if nodes < VOTERS_MAX { nodes } else { VOTERS_MAX }
 }
 
 /// The votes needed for quorum in a cluster of this size.
 pub const fn majority(nodes: usize) -> usize {
-    voters(nodes) / 2 + 1
+    voter_count(nodes) / 2 + 1
 }
 
 /// The warning for an even number of votes, with its remedy.
-pub fn even(votes: usize) -> Option<Text> {
+pub fn even_votes_warning(votes: usize) -> Option<Text> {
     match votes {
         2 => Some(
             "only two nodes vote: failover needs power fencing, and after a full outage both nodes must boot \

@@ -9,7 +9,7 @@ use std::time::Instant;
 
 use rota_replica::record::{ConfState, Entry, HardState, Snapshot, SnapshotMeta};
 use rota_replica::{LogStore, StoreId};
-use rota_store::{Error, Opened, open, open_sled};
+use rota_store::{Error, OpenOutcome, open, open_sled};
 
 const BATCHES: u64 = 200;
 
@@ -22,7 +22,11 @@ fn main() {
     std::fs::remove_dir_all(&root).unwrap();
 }
 
-fn measure<S: LogStore>(name: &str, dir: &Path, open: impl Fn(&Path) -> Result<Opened<S>, Error>) {
+fn measure<S: LogStore>(
+    name: &str,
+    dir: &Path,
+    open: impl Fn(&Path) -> Result<OpenOutcome<S>, Error>,
+) {
     let memory = resident_kib();
     let mut store = open(dir).unwrap().into_store();
     let conf = ConfState { voters: vec![1], ..ConfState::default() };
@@ -31,13 +35,13 @@ fn measure<S: LogStore>(name: &str, dir: &Path, open: impl Fn(&Path) -> Result<O
     store.install(&snapshot, HardState { term: 1, vote: 0, commit: 1 }).unwrap();
     store.sync().unwrap();
     for size in [1, 100] {
-        let mut times: Vec<u128> = (0..BATCHES).map(|_| append(&mut store, size)).collect();
+        let mut times: Vec<u128> = (0..BATCHES).map(|_| timed_append(&mut store, size)).collect();
         times.sort_unstable();
         let (median, worst) = (times[times.len() / 2], times[times.len() - 1]);
         println!("{name}: append {size} x 200 B + sync: median {median} us, worst {worst} us");
     }
     while store.bounds().last < 10_000 {
-        append(&mut store, 500);
+        timed_append(&mut store, 500);
     }
     let entries = store.bounds().last;
     drop(store);
@@ -45,12 +49,12 @@ fn measure<S: LogStore>(name: &str, dir: &Path, open: impl Fn(&Path) -> Result<O
     let store = open(dir).unwrap().into_store();
     assert!(store.bounds().last == entries);
     let took = start.elapsed().as_micros();
-    let (grown, bytes) = (resident_kib() - memory, size_of(dir));
+    let (grown, bytes) = (resident_kib() - memory, dir_size(dir));
     println!("{name}: open and verify {entries} entries: {took} us; {bytes} bytes on disk");
     println!("{name}: resident memory grew by {grown} KiB in all");
 }
 
-fn append(store: &mut impl LogStore, count: u64) -> u128 {
+fn timed_append(store: &mut impl LogStore, count: u64) -> u128 {
     let last = store.bounds().last;
     let entries: Vec<Entry> = (last + 1..=last + count)
         .map(|index| Entry { term: 1, index, data: vec![index as u8; 200], ..Entry::default() })
@@ -67,11 +71,11 @@ fn resident_kib() -> i64 {
     line.split_whitespace().nth(1).unwrap().parse().unwrap()
 }
 
-fn size_of(dir: &Path) -> u64 {
+fn dir_size(dir: &Path) -> u64 {
     let items = std::fs::read_dir(dir).unwrap().map(|item| item.unwrap());
     items
         .map(|item| match item.file_type().unwrap().is_dir() {
-            true => size_of(&item.path()),
+            true => dir_size(&item.path()),
             false => item.metadata().unwrap().len(),
         })
         .sum()

@@ -20,7 +20,7 @@ use crate::{Error, Key, limits};
 pub struct Archive {
     db: Db,
     /// The total size of all keys and events.
-    bytes: u64,
+    total_bytes: u64,
     key: Option<Key>,
 }
 
@@ -33,20 +33,20 @@ impl Archive {
     /// # Errors
     /// When the disk fails, or an empty archive cannot be created.
     pub fn open(dir: &Path) -> Result<Self, Error> {
-        match guarded(|| Self::start(dir)) {
+        match catch_panic(|| Self::open_db(dir)) {
             Err(error @ Error::Damaged(_)) => {
-                let moved_to = beside(dir);
+                let moved_to = damaged_path(dir);
                 tracing::warn!(%error, moved_to = %moved_to.display(), "starting a new history");
                 // Keep only the latest damaged archive.
                 let _ = fs::remove_dir_all(&moved_to);
                 fs::rename(dir, &moved_to)?;
-                guarded(|| Self::start(dir))
+                catch_panic(|| Self::open_db(dir))
             }
             opened => opened,
         }
     }
 
-    fn start(dir: &Path) -> Result<Self, Error> {
+    fn open_db(dir: &Path) -> Result<Self, Error> {
         fs::create_dir_all(dir)?;
         remove_incomplete_snapshots(dir)?;
         let db = Config::new()
@@ -55,27 +55,30 @@ impl Archive {
             .cache_capacity(limits::ARCHIVE_CACHE_BYTES)
             .flush_every_ms(None)
             .open()
-            .map_err(failed)?;
-        let mut bytes = 0;
+            .map_err(map_sled_error)?;
+        let mut total_bytes = 0;
         for item in db.iter() {
-            let (key, event) = item.map_err(failed)?;
-            bytes += size(&key, &event);
+            let (key, event) = item.map_err(map_sled_error)?;
+            total_bytes += event_size(&key, &event);
         }
-        Ok(Archive { db, bytes, key: None })
+        Ok(Archive { db, total_bytes, key: None })
     }
 
     /// Enables encryption, because changes of fence devices contain passwords. An event that this key cannot decrypt
     /// reads as empty.
     #[must_use]
-    pub fn sealed_with(self, key: Option<Key>) -> Self {
+    pub fn with_encryption(self, key: Option<Key>) -> Self {
         Self { key, ..self }
     }
 
-    fn opened(&self, (key, event): (IVec, IVec)) -> Event {
-        let open = |with: &Key| with.open(&key, &event).unwrap_or_default();
+    fn decrypt_event(&self, (key, event): (IVec, IVec)) -> Event {
+        let open = |cipher: &Key| cipher.decrypt(&key, &event).unwrap_or_default();
         // Events from before encryption begin with a map marker instead.
-        let with = self.key.as_ref().filter(|_| event.first() == Some(&crate::value::SEALED));
-        (key.to_vec(), with.map_or_else(|| event.to_vec(), open))
+        let cipher = self
+            .key
+            .as_ref()
+            .filter(|_| event.first() == Some(&crate::record_format::ENCRYPTED_VERSION));
+        (key.to_vec(), cipher.map_or_else(|| event.to_vec(), open))
     }
 
     /// Adds an event, and drops the oldest while there is more than `bytes_max` of them. It may be lost
@@ -84,15 +87,15 @@ impl Archive {
     /// # Errors
     /// The database's; the event may be missing then.
     pub fn add(&mut self, key: &[u8], event: &[u8], bytes_max: u64) -> Result<(), Error> {
-        let sealed = self.key.as_ref().map(|with| with.seal(key, event)).transpose()?;
-        let event = sealed.as_deref().unwrap_or(event);
-        guarded(|| {
-            let old = self.db.insert(key, event).map_err(failed)?;
-            self.bytes += size(key, event);
-            self.bytes -= old.map_or(0, |old| size(key, &old));
-            while self.bytes > bytes_max {
-                let Some((key, event)) = self.db.pop_min().map_err(failed)? else { break };
-                self.bytes = self.bytes.saturating_sub(size(&key, &event));
+        let encrypted = self.key.as_ref().map(|cipher| cipher.encrypt(key, event)).transpose()?;
+        let event = encrypted.as_deref().unwrap_or(event);
+        catch_panic(|| {
+            let old = self.db.insert(key, event).map_err(map_sled_error)?;
+            self.total_bytes += event_size(key, event);
+            self.total_bytes -= old.map_or(0, |old| event_size(key, &old));
+            while self.total_bytes > bytes_max {
+                let Some((key, event)) = self.db.pop_min().map_err(map_sled_error)? else { break };
+                self.total_bytes = self.total_bytes.saturating_sub(event_size(&key, &event));
             }
             Ok(())
         })
@@ -102,12 +105,12 @@ impl Archive {
     ///
     /// # Errors
     /// The database's.
-    pub fn forget_before(&mut self, key: &[u8]) -> Result<(), Error> {
-        guarded(|| {
+    pub fn remove_before(&mut self, key: &[u8]) -> Result<(), Error> {
+        catch_panic(|| {
             for item in self.db.range(..key) {
-                let (key, event) = item.map_err(failed)?;
-                self.db.remove(&key).map_err(failed)?;
-                self.bytes = self.bytes.saturating_sub(size(&key, &event));
+                let (key, event) = item.map_err(map_sled_error)?;
+                self.db.remove(&key).map_err(map_sled_error)?;
+                self.total_bytes = self.total_bytes.saturating_sub(event_size(&key, &event));
             }
             Ok(())
         })
@@ -118,7 +121,7 @@ impl Archive {
     /// # Errors
     /// The database's.
     pub fn flush(&self) -> Result<(), Error> {
-        guarded(|| self.db.flush().map_err(failed).map(drop))
+        catch_panic(|| self.db.flush().map_err(map_sled_error).map(drop))
     }
 
     /// The newest event.
@@ -126,7 +129,9 @@ impl Archive {
     /// # Errors
     /// The database's.
     pub fn last(&self) -> Result<Option<Event>, Error> {
-        guarded(|| Ok(self.db.last().map_err(failed)?.map(|found| self.opened(found))))
+        catch_panic(|| {
+            Ok(self.db.last().map_err(map_sled_error)?.map(|found| self.decrypt_event(found)))
+        })
     }
 
     /// Events within a range of keys, the oldest first or the newest first.
@@ -135,7 +140,7 @@ impl Archive {
         keys: impl RangeBounds<Vec<u8>>,
     ) -> impl DoubleEndedIterator<Item = Result<Event, Error>> {
         let items = self.db.range(keys);
-        items.map(|item| item.map(|found| self.opened(found)).map_err(failed))
+        items.map(|item| item.map(|found| self.decrypt_event(found)).map_err(map_sled_error))
     }
 }
 
@@ -151,17 +156,17 @@ pub(crate) fn remove_incomplete_snapshots(dir: &Path) -> Result<(), Error> {
     Ok(())
 }
 
-fn size(key: &[u8], event: &[u8]) -> u64 {
+fn event_size(key: &[u8], event: &[u8]) -> u64 {
     (key.len() + event.len()) as u64
 }
 
 /// sled panics on some damage.
-fn guarded<T>(act: impl FnOnce() -> Result<T, Error>) -> Result<T, Error> {
-    let done = catch_unwind(AssertUnwindSafe(act));
+fn catch_panic<T>(operation: impl FnOnce() -> Result<T, Error>) -> Result<T, Error> {
+    let done = catch_unwind(AssertUnwindSafe(operation));
     done.unwrap_or_else(|_| Err(Error::damaged("the history database panicked")))
 }
 
-fn failed(error: sled::Error) -> Error {
+fn map_sled_error(error: sled::Error) -> Error {
     match error {
         sled::Error::Io(io) if io.to_string().contains("could not acquire lock") => Error::InUse,
         // sled does not sync its blob files, so a power cut can leave them missing or truncated.
@@ -173,7 +178,7 @@ fn failed(error: sled::Error) -> Error {
     }
 }
 
-fn beside(dir: &Path) -> PathBuf {
+fn damaged_path(dir: &Path) -> PathBuf {
     let mut name = dir.as_os_str().to_owned();
     name.push(".damaged");
     PathBuf::from(name)

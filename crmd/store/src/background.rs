@@ -9,8 +9,8 @@ use rota_replica::record::{Entry, HardState, Snapshot, SnapshotMeta};
 use rota_replica::{Bounds, LogStore, StoreError, StoreId, SyncProgress, WriteBuffer};
 
 use crate::open::open_with;
-use crate::writer::{ReadBack, Writer};
-use crate::{Error, Key, Opened, RedbKv};
+use crate::writer::{OnDiskCopy, Writer};
+use crate::{Error, Key, OpenOutcome, RedbKv};
 
 /// The pause after a failed write.
 const RETRY_AFTER: Duration = Duration::from_millis(500);
@@ -41,8 +41,12 @@ impl LoadedLog {
     ///
     /// # Errors
     /// As [`crate::open`].
-    pub fn open(dir: &Path, fresh: StoreId, key: Option<&Key>) -> Result<Opened<Self>, Error> {
-        open_with::<RedbKv, _>(dir, fresh, key, Self::open_existing)
+    pub fn open(
+        dir: &Path,
+        new_id: StoreId,
+        key: Option<&Key>,
+    ) -> Result<OpenOutcome<Self>, Error> {
+        open_with::<RedbKv, _>(dir, new_id, key, Self::open_existing)
     }
 
     /// Loads a store that must exist.
@@ -68,7 +72,7 @@ impl LoadedLog {
         listener: impl Fn(DiskEvent<'_>) + Send + Sync + 'static,
     ) -> Result<BackgroundLog, Error> {
         let state = State { buffer: self.buffer, failure: None, is_closing: false };
-        let shared = Arc::new(Shared {
+        let shared = Arc::new(SharedLog {
             state: Mutex::new(state),
             changed: Condvar::new(),
             writer: Mutex::new(Some(self.writer)),
@@ -77,7 +81,7 @@ impl LoadedLog {
         let (worker, (running, closed)) = (Arc::clone(&shared), channel());
         std::thread::Builder::new().name("raft-log".to_owned()).spawn(move || {
             prepare();
-            worker.work(running);
+            worker.run_writer(running);
         })?;
         Ok(BackgroundLog { shared, closed })
     }
@@ -85,14 +89,14 @@ impl LoadedLog {
 
 /// A [`LogStore`] in memory that a thread copies to disk. See [`WriteBuffer`] for the rules.
 pub struct BackgroundLog {
-    shared: Arc<Shared>,
+    shared: Arc<SharedLog>,
     closed: Receiver<()>,
 }
 
 /// Verifies a [`BackgroundLog`] from another thread.
-pub struct Scrubber(Arc<Shared>);
+pub struct Scrubber(Arc<SharedLog>);
 
-struct Shared {
+struct SharedLog {
     /// Never held during I/O.
     state: Mutex<State>,
     changed: Condvar,
@@ -112,32 +116,32 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-impl Shared {
+impl SharedLog {
     fn wait_until(&self, is_ready: impl Fn(&State) -> bool) -> MutexGuard<'_, State> {
         let state = self.changed.wait_while(lock(&self.state), |state| !is_ready(state));
         state.unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn work(&self, _running: Sender<()>) {
+    fn run_writer(&self, _running: Sender<()>) {
         let has_work = |it: &State| it.is_closing || it.buffer.sync_progress().is_pending();
         while !self.wait_until(has_work).is_closing {
-            if !self.write() {
+            if !self.write_pending() {
                 std::thread::sleep(RETRY_AFTER);
             }
         }
-        self.write();
+        self.write_pending();
         // This is the last chance to repair the file from memory.
         self.scrub();
-        self.write();
+        self.write_pending();
         *lock(&self.writer) = None;
     }
 
     /// Runs the pending job, if any. Returns false if that fails.
-    fn write(&self) -> bool {
+    fn write_pending(&self) -> bool {
         let mut writer = lock(&self.writer);
         let job = lock(&self.state).buffer.next_job();
         let Some((job, writer)) = job.zip(writer.as_mut()) else { return true };
-        let began = Instant::now();
+        let started = Instant::now();
         let result = writer.run(&job);
         let mut state = lock(&self.state);
         state.failure = result.as_ref().err().map(|error| match error {
@@ -147,10 +151,10 @@ impl Shared {
         let event = match &result {
             Ok(()) => {
                 state.buffer.complete(&job);
-                DiskEvent::Synced(began.elapsed())
+                DiskEvent::Synced(started.elapsed())
             }
             Err(error) => {
-                state.buffer.distrust_file();
+                state.buffer.require_rewrite();
                 DiskEvent::Failed(error)
             }
         };
@@ -163,14 +167,14 @@ impl Shared {
     fn scrub(&self) {
         let read = match lock(&self.writer).as_ref() {
             Some(writer) if lock(&self.state).failure.is_none() => {
-                writer.reserve();
+                writer.reserve_space();
                 writer.read_back()
             }
             _ => return,
         };
-        if let Err(error) = read.and_then(|read| read.map_or(Ok(()), ReadBack::verify)) {
+        if let Err(error) = read.and_then(|read| read.map_or(Ok(()), OnDiskCopy::verify)) {
             (self.listener)(DiskEvent::Failed(&error.into()));
-            lock(&self.state).buffer.distrust_file();
+            lock(&self.state).buffer.require_rewrite();
             self.changed.notify_all();
         }
     }

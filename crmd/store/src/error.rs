@@ -26,7 +26,7 @@ pub enum Error {
          cluster state from the others"
     )]
     OtherKey,
-    /// There are [`crate::limits::DAMAGED_MAX`] damaged stores already.
+    /// There are [`crate::limits::DAMAGED_STORES_MAX`] damaged stores already.
     #[error(
         "cannot replace the damaged Raft log: too many damaged logs are already kept in the \
          state directory. Check the disk for faults, then delete the log.damaged-* directories"

@@ -22,7 +22,7 @@ const RESERVE_DIVISOR: u64 = 8;
 const ALIGNMENT: usize = 4_096;
 
 /// Takes the exclusive lock that redb also takes.
-pub fn locked(file: File) -> Result<File, Error> {
+pub fn lock_exclusive(file: File) -> Result<File, Error> {
     match file.try_lock() {
         Err(TryLockError::WouldBlock) => Err(Error::InUse),
         // NFS cannot lock a file that is open for reading, or a directory.
@@ -45,12 +45,12 @@ pub fn open_reserved(path: &Path) -> io::Result<File> {
 /// Reserves as much as possible. Without a reservation the log works until the disk is full.
 pub fn reserve(file: &File) {
     let reserve = || -> io::Result<()> {
-        let (disk, held) = (fstatvfs(file)?, file.metadata()?.blocks() * 512);
+        let (disk, allocated) = (fstatvfs(file)?, file.metadata()?.blocks() * 512);
         let bytes = |blocks: u64| blocks.saturating_mul(disk.fragment_size());
         let free = if geteuid().is_root() { disk.blocks_free() } else { disk.blocks_available() };
-        let possible = held.saturating_add(bytes(free));
+        let possible = allocated.saturating_add(bytes(free));
         let wanted = RESERVE_BYTES.min(bytes(disk.blocks()) / RESERVE_DIVISOR).min(possible);
-        if held < wanted {
+        if allocated < wanted {
             fallocate(file, FallocateFlags::FALLOC_FL_KEEP_SIZE, 0, wanted.cast_signed())?;
         }
         Ok(())

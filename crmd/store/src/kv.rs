@@ -9,7 +9,7 @@ use crate::Error;
 pub type Batch = Vec<(Vec<u8>, Option<Vec<u8>>)>;
 
 /// Sees key and value of each record, and says whether to go on.
-pub type Visit<'a> = dyn FnMut(&[u8], &[u8]) -> ControlFlow<()> + 'a;
+pub type ScanVisitor<'a> = dyn FnMut(&[u8], &[u8]) -> ControlFlow<()> + 'a;
 
 /// An ordered map on disk. After a crash it is as it was after some prefix of the batches, which
 /// includes all that were written before the last `sync`.
@@ -24,7 +24,7 @@ pub trait Kv: Sized {
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, Error>;
 
     /// Visits `low..high` in order, until told to stop.
-    fn scan(&self, low: &[u8], high: &[u8], visit: &mut Visit<'_>) -> Result<(), Error>;
+    fn scan(&self, low: &[u8], high: &[u8], visit: &mut ScanVisitor<'_>) -> Result<(), Error>;
 
     /// Writes a batch.
     fn write(&mut self, batch: Batch) -> Result<(), Error>;

@@ -6,30 +6,31 @@
 mod archive;
 mod background;
 mod compat;
+mod encryption;
 mod error;
 mod file;
 mod kv;
 pub mod limits;
 mod log;
 mod open;
+mod record_format;
 mod redb_kv;
 mod salvage;
-mod sealed;
 #[cfg(feature = "sled-log")]
 mod sled_kv;
-mod value;
 mod writer;
 
+pub use crate::compat::root_aliases::*;
 pub use archive::Archive;
 pub use background::{BackgroundLog, DiskEvent, LoadedLog, Scrubber};
+pub use encryption::Key;
 pub use error::Error;
 pub use log::KvLog;
 #[cfg(feature = "sled-log")]
 pub use open::open_sled;
-pub use open::{Opened, open, open_existing, place_aside, set_aside, set_aside_as};
+pub use open::{OpenOutcome, next_backup_path, open, open_existing, set_aside, set_aside_as};
 pub use redb_kv::RedbKv;
 pub use salvage::salvage_file;
-pub use sealed::Key;
 #[cfg(feature = "sled-log")]
 pub use sled_kv::SledKv;
 

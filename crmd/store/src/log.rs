@@ -5,20 +5,20 @@ use std::ops::ControlFlow;
 use std::path::Path;
 
 use rota_replica::record::{Entry, HardState, Snapshot, SnapshotMeta};
-use rota_replica::{Bounds, Budget, LogStore, StoreError, StoreId};
+use rota_replica::{Bounds, ByteBudget, LogStore, StoreError, StoreId};
 
+use crate::encryption::{EncryptedKv, Key};
 use crate::kv::{Batch, Kv};
-use crate::sealed::{Key, Sealed};
-use crate::value::{self, Meta};
+use crate::record_format::{self, Meta};
 use crate::{Error, limits};
 
 /// A [`LogStore`] on a database. The terms and chained checksums of the entries stay in memory (12 bytes each), because
 /// Raft reads terms constantly.
 pub struct KvLog<K> {
-    kv: Sealed<K>,
+    kv: EncryptedKv<K>,
     meta: Meta,
     /// The term and chained checksum of each entry from `meta.before_index + 1` on.
-    held: VecDeque<(u64, u32)>,
+    terms_and_crcs: VecDeque<(u64, u32)>,
 }
 
 impl<K: Kv> KvLog<K> {
@@ -32,7 +32,7 @@ impl<K: Kv> KvLog<K> {
     /// A log on an empty database. Its header is written with the first step.
     pub(crate) fn empty(kv: K, id: StoreId, key: Option<&Key>) -> Self {
         let meta = Meta { store_id: id.0, ..Meta::default() };
-        KvLog { kv: Sealed::new(kv, key), meta, held: VecDeque::new() }
+        KvLog { kv: EncryptedKv::new(kv, key), meta, terms_and_crcs: VecDeque::new() }
     }
 
     pub(crate) const fn meta(&self) -> &Meta {
@@ -46,49 +46,49 @@ impl<K: Kv> KvLog<K> {
 
     /// Verifies every record, the chain of the entries, and that the database holds nothing else.
     pub(crate) fn verify(kv: K, key: Option<&Key>) -> Result<Self, Error> {
-        let kv = Sealed::as_found(kv, key)?;
+        let kv = EncryptedKv::from_existing(kv, key)?;
         let meta = kv
-            .get(value::META)?
+            .get(record_format::META_KEY)?
             .ok_or_else(|| Error::damaged("the Raft log is damaged: its header is missing"))?;
-        let meta = value::open_meta(&meta)?;
-        let mut log = KvLog { kv, meta, held: VecDeque::new() };
+        let meta = record_format::decode_meta(&meta)?;
+        let mut log = KvLog { kv, meta, terms_and_crcs: VecDeque::new() };
         log.verify_entries()?;
         log.snapshot_data()?;
         Ok(log)
     }
 
     fn verify_entries(&mut self) -> Result<(), Error> {
-        let (mut at, mut link) = (self.meta.before_index, self.meta.before_link);
+        let (mut at, mut crc) = (self.meta.before_index, self.meta.before_link);
         let mut term = self.meta.before_term;
-        let held = &mut self.held;
-        let mut wrong = None;
+        let terms_and_crcs = &mut self.terms_and_crcs;
+        let mut failure = None;
         self.kv.scan(b"e", b"f", &mut |key, bytes| {
-            let next = value::index_of(key)
+            let next = record_format::parse_entry_key(key)
                 .filter(|index| *index == at + 1)
                 .ok_or_else(|| Error::damaged(format!("the Raft log is damaged: entries are missing after entry {at}")))
-                .and_then(|index| value::open_entry(link, index, bytes));
+                .and_then(|index| record_format::decode_entry(crc, index, bytes));
             match next {
-                Ok((entry, own)) if entry.term >= term => {
-                    (at, link, term) = (entry.index, own, entry.term);
-                    held.push_back((term, link));
+                Ok((entry, entry_crc)) if entry.term >= term => {
+                    (at, crc, term) = (entry.index, entry_crc, entry.term);
+                    terms_and_crcs.push_back((term, crc));
                     ControlFlow::Continue(())
                 }
                 Ok((entry, _)) => {
-                    wrong = Some(Error::damaged(format!(
+                    failure = Some(Error::damaged(format!(
                         "the Raft log is damaged: entry {} has a lower election term than the entry before it",
                         entry.index
                     )));
                     ControlFlow::Break(())
                 }
                 Err(error) => {
-                    wrong = Some(error);
+                    failure = Some(error);
                     ControlFlow::Break(())
                 }
             }
         })?;
-        match wrong {
+        match failure {
             Some(error) => Err(error),
-            None if (at, link) != (self.meta.last_index, self.meta.last_link) => {
+            None if (at, crc) != (self.meta.last_index, self.meta.last_link) => {
                 Err(Error::damaged(format!(
                     "the Raft log is damaged: it ends at entry {at}, but should end at entry {}",
                     self.meta.last_index
@@ -99,33 +99,33 @@ impl<K: Kv> KvLog<K> {
     }
 
     fn snapshot_data(&self) -> Result<Vec<u8>, Error> {
-        let (generation, pieces) = (self.meta.generation, self.meta.pieces);
+        let (generation, chunk_count) = (self.meta.generation, self.meta.pieces);
         let mut data = Vec::new();
-        let mut piece = 0;
-        let mut wrong = None;
+        let mut chunk = 0;
+        let mut failure = None;
         self.kv.scan(b"s", b"t", &mut |key, bytes| {
-            let here = if key == value::piece_key(generation, piece) {
-                value::open_piece(generation, piece, bytes)
+            let decoded = if key == record_format::chunk_key(generation, chunk) {
+                record_format::decode_chunk(generation, chunk, bytes)
             } else {
                 Err(Error::damaged(
                     "the Raft log is damaged: it contains part of a snapshot that does not exist",
                 ))
             };
-            match here {
+            match decoded {
                 Ok(bytes) => {
                     data.extend_from_slice(bytes);
-                    piece += 1;
+                    chunk += 1;
                     ControlFlow::Continue(())
                 }
                 Err(error) => {
-                    wrong = Some(error);
+                    failure = Some(error);
                     ControlFlow::Break(())
                 }
             }
         })?;
-        match wrong {
+        match failure {
             Some(error) => Err(error),
-            None if piece != pieces => {
+            None if chunk != chunk_count => {
                 Err(Error::damaged("the Raft log is damaged: a snapshot chunk is missing"))
             }
             None => Ok(data),
@@ -134,34 +134,34 @@ impl<K: Kv> KvLog<K> {
 
     /// Writes a batch atomically with its updated header.
     fn write(&mut self, mut batch: Batch, meta: Meta) -> Result<(), Error> {
-        batch.push((value::META.to_vec(), Some(value::seal_meta(&meta))));
+        batch.push((record_format::META_KEY.to_vec(), Some(record_format::encode_meta(&meta))));
         self.kv.write(batch)?;
         self.meta = meta;
         Ok(())
     }
 
-    fn held_at(&self, index: u64) -> Option<(u64, u32)> {
+    fn term_and_crc(&self, index: u64) -> Option<(u64, u32)> {
         if index == self.meta.before_index {
             return Some((self.meta.before_term, self.meta.before_link));
         }
         let at = index.checked_sub(self.meta.before_index + 1)?;
-        self.held.get(usize::try_from(at).ok()?).copied()
+        self.terms_and_crcs.get(usize::try_from(at).ok()?).copied()
     }
 
     fn delete_entries(batch: &mut Batch, range: std::ops::RangeInclusive<u64>) {
-        batch.extend(range.map(|index| (value::entry_key(index), None)));
+        batch.extend(range.map(|index| (record_format::entry_key(index), None)));
     }
 
     /// Replaces the snapshot's chunks.
     fn swap_snapshot(&self, batch: &mut Batch, meta: &mut Meta, snapshot: &Snapshot) {
-        for piece in 0..meta.pieces {
-            batch.push((value::piece_key(meta.generation, piece), None));
+        for chunk in 0..meta.pieces {
+            batch.push((record_format::chunk_key(meta.generation, chunk), None));
         }
         meta.generation += 1;
         meta.pieces = 0;
-        for data in snapshot.data.chunks(limits::PIECE_BYTES) {
-            let sealed = value::seal_piece(meta.generation, meta.pieces, data);
-            batch.push((value::piece_key(meta.generation, meta.pieces), Some(sealed)));
+        for data in snapshot.data.chunks(limits::CHUNK_BYTES) {
+            let encoded = record_format::encode_chunk(meta.generation, meta.pieces, data);
+            batch.push((record_format::chunk_key(meta.generation, meta.pieces), Some(encoded)));
             meta.pieces += 1;
         }
         meta.snapshot = snapshot.metadata.clone().unwrap_or_default();
@@ -206,21 +206,25 @@ impl<K: Kv> LogStore for KvLog<K> {
         if low < bounds.first || high > bounds.last + 1 || low > high {
             return Err(StoreError::Missing(low));
         }
-        let mut budget = Budget::new(bytes_max);
+        let mut budget = ByteBudget::new(bytes_max);
         let mut entries: Vec<Entry> = Vec::new();
-        let mut wrong = None;
-        self.kv.scan(&value::entry_key(low), &value::entry_key(high), &mut |_, bytes| {
-            match value::read_entry(low + entries.len() as u64, bytes) {
-                Ok(entry) if budget.admits(&entry) => entries.push(entry),
-                Ok(_) => return ControlFlow::Break(()),
-                Err(error) => {
-                    wrong = Some(error);
-                    return ControlFlow::Break(());
+        let mut failure = None;
+        self.kv.scan(
+            &record_format::entry_key(low),
+            &record_format::entry_key(high),
+            &mut |_, bytes| {
+                match record_format::decode_entry_unverified(low + entries.len() as u64, bytes) {
+                    Ok(entry) if budget.try_consume(&entry) => entries.push(entry),
+                    Ok(_) => return ControlFlow::Break(()),
+                    Err(error) => {
+                        failure = Some(error);
+                        return ControlFlow::Break(());
+                    }
                 }
-            }
-            ControlFlow::Continue(())
-        })?;
-        match wrong {
+                ControlFlow::Continue(())
+            },
+        )?;
+        match failure {
             Some(error) => Err(error.into()),
             None if entries.is_empty() && low < high => Err(StoreError::Missing(low)),
             None => Ok(entries),
@@ -228,7 +232,7 @@ impl<K: Kv> LogStore for KvLog<K> {
     }
 
     fn term(&self, index: u64) -> Result<u64, StoreError> {
-        self.held_at(index).map(|(term, _)| term).ok_or(StoreError::Missing(index))
+        self.term_and_crc(index).map(|(term, _)| term).ok_or(StoreError::Missing(index))
     }
 
     fn append(&mut self, entries: &[Entry], hard: Option<HardState>) -> Result<(), StoreError> {
@@ -236,24 +240,24 @@ impl<K: Kv> LogStore for KvLog<K> {
         meta.hard = hard.unwrap_or(meta.hard);
         let mut batch = Batch::new();
         let mut added = Vec::with_capacity(entries.len());
-        let mut keep = self.held.len();
+        let mut keep = self.terms_and_crcs.len();
         if let (Some(first), Some(last)) = (entries.first(), entries.last()) {
             let missing = StoreError::Missing(first.index);
-            let before = first.index.checked_sub(1).and_then(|index| self.held_at(index));
-            let Some((_, mut link)) = before else { return Err(missing) };
+            let before = first.index.checked_sub(1).and_then(|index| self.term_and_crc(index));
+            let Some((_, mut crc)) = before else { return Err(missing) };
             Self::delete_entries(&mut batch, last.index + 1..=meta.last_index);
             for entry in entries {
-                let (sealed, own) = value::seal_entry(link, entry);
-                batch.push((value::entry_key(entry.index), Some(sealed)));
-                added.push((entry.term, own));
-                link = own;
+                let (encoded, entry_crc) = record_format::encode_entry(crc, entry);
+                batch.push((record_format::entry_key(entry.index), Some(encoded)));
+                added.push((entry.term, entry_crc));
+                crc = entry_crc;
             }
             keep = usize::try_from(first.index - 1 - meta.before_index).unwrap_or(usize::MAX);
-            (meta.last_index, meta.last_link) = (last.index, link);
+            (meta.last_index, meta.last_link) = (last.index, crc);
         }
         self.write(batch, meta)?;
-        self.held.truncate(keep);
-        self.held.extend(added);
+        self.terms_and_crcs.truncate(keep);
+        self.terms_and_crcs.extend(added);
         Ok(())
     }
 
@@ -266,7 +270,7 @@ impl<K: Kv> LogStore for KvLog<K> {
         (meta.before_index, meta.before_term) = (meta.snapshot.index, meta.snapshot.term);
         (meta.last_index, meta.before_link, meta.last_link) = (meta.before_index, 0, 0);
         self.write(batch, meta)?;
-        self.held.clear();
+        self.terms_and_crcs.clear();
         Ok(())
     }
 
@@ -276,15 +280,15 @@ impl<K: Kv> LogStore for KvLog<K> {
         let old_first = meta.before_index + 1;
         let missing = StoreError::Missing(first);
         let in_order = old_first <= first && first <= index + 1 && index <= meta.last_index;
-        let (true, Some((term, link))) = (in_order, self.held_at(first - 1)) else {
+        let (true, Some((term, crc))) = (in_order, self.term_and_crc(first - 1)) else {
             return Err(missing);
         };
         let mut batch = Batch::new();
         Self::delete_entries(&mut batch, old_first..=first - 1);
         self.swap_snapshot(&mut batch, &mut meta, snapshot);
-        (meta.before_index, meta.before_term, meta.before_link) = (first - 1, term, link);
+        (meta.before_index, meta.before_term, meta.before_link) = (first - 1, term, crc);
         self.write(batch, meta)?;
-        self.held.drain(..usize::try_from(first - old_first).unwrap_or(usize::MAX));
+        self.terms_and_crcs.drain(..usize::try_from(first - old_first).unwrap_or(usize::MAX));
         Ok(())
     }
 

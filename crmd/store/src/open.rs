@@ -14,7 +14,7 @@ use crate::log::KvLog;
 use crate::{Error, Key, RedbKv, limits};
 
 /// The result of an open. Except for `Ready`, the store is new and empty, and the node must rejoin as a learner.
-pub enum Opened<S> {
+pub enum OpenOutcome<S> {
     /// The store as it was left, verified.
     Ready(S),
     /// There was none.
@@ -30,16 +30,18 @@ pub enum Opened<S> {
     },
 }
 
-impl<S> Opened<S> {
+impl<S> OpenOutcome<S> {
     /// The store, whatever was found.
     pub fn into_store(self) -> S {
         match self {
-            Opened::Ready(store) | Opened::Fresh(store) | Opened::Damaged { store, .. } => store,
+            OpenOutcome::Ready(store)
+            | OpenOutcome::Fresh(store)
+            | OpenOutcome::Damaged { store, .. } => store,
         }
     }
 }
 
-/// Opens the store in `dir`, or creates an empty one with the ID `fresh`, which must be higher than that of any earlier
+/// Opens the store in `dir`, or creates an empty one with the ID `new_id`, which must be higher than that of any earlier
 /// store of this node.
 ///
 /// A new store is encrypted with `key`. One that fails to open or verify is renamed to `<dir>.damaged-<n>`, never
@@ -48,8 +50,12 @@ impl<S> Opened<S> {
 /// # Errors
 /// [`Error::Disk`] and [`Error::InUse`] say nothing about the data. [`Error::OtherFormat`] needs another version of
 /// Rota, and [`Error::OtherKey`] another key. In all these cases nothing was moved.
-pub fn open(dir: &Path, fresh: StoreId, key: Option<&Key>) -> Result<Opened<KvLog<RedbKv>>, Error> {
-    open_kv(dir, fresh, key)
+pub fn open(
+    dir: &Path,
+    new_id: StoreId,
+    key: Option<&Key>,
+) -> Result<OpenOutcome<KvLog<RedbKv>>, Error> {
+    open_kv(dir, new_id, key)
 }
 
 /// Opens an existing store. Unlike [`open`], it never creates one or sets one aside.
@@ -58,7 +64,7 @@ pub fn open(dir: &Path, fresh: StoreId, key: Option<&Key>) -> Result<Opened<KvLo
 /// As [`open`], and when the store is missing or damaged.
 pub fn open_existing(dir: &Path, key: Option<&Key>) -> Result<KvLog<RedbKv>, Error> {
     fs::read_dir(dir)?;
-    verified(dir, key)
+    open_verified(dir, key)
 }
 
 /// [`open`] for the store on sled, which loses acknowledged entries: for tests only.
@@ -66,46 +72,48 @@ pub fn open_existing(dir: &Path, key: Option<&Key>) -> Result<KvLog<RedbKv>, Err
 /// # Errors
 /// As [`open`].
 #[cfg(feature = "sled-log")]
-pub fn open_sled(dir: &Path, fresh: StoreId) -> Result<Opened<KvLog<SledKv>>, Error> {
-    open_kv(dir, fresh, None)
+pub fn open_sled(dir: &Path, new_id: StoreId) -> Result<OpenOutcome<KvLog<SledKv>>, Error> {
+    open_kv(dir, new_id, None)
 }
 
 fn open_kv<K: Kv>(
     dir: &Path,
-    fresh: StoreId,
+    new_id: StoreId,
     key: Option<&Key>,
-) -> Result<Opened<KvLog<K>>, Error> {
-    open_with::<K, _>(dir, fresh, key, verified)
+) -> Result<OpenOutcome<KvLog<K>>, Error> {
+    open_with::<K, _>(dir, new_id, key, open_verified)
 }
 
 /// Opens a store with `load`, after creating it on the database `K` if it is missing or damaged.
 pub(crate) fn open_with<K: Kv, S>(
     dir: &Path,
-    fresh: StoreId,
+    new_id: StoreId,
     key: Option<&Key>,
     load: fn(&Path, Option<&Key>) -> Result<S, Error>,
-) -> Result<Opened<S>, Error> {
-    let empty = || create::<K>(dir, fresh, key).and_then(|()| load(dir, key));
+) -> Result<OpenOutcome<S>, Error> {
+    let empty = || create::<K>(dir, new_id, key).and_then(|()| load(dir, key));
     if !dir.try_exists()? {
-        return empty().map(Opened::Fresh);
+        return empty().map(OpenOutcome::Fresh);
     }
     match load(dir, key) {
-        Ok(store) => Ok(Opened::Ready(store)),
+        Ok(store) => Ok(OpenOutcome::Ready(store)),
         Err(Error::Damaged(why)) => {
             let moved_to = set_aside(dir)?;
             tracing::error!(why, moved_to = %moved_to.display(), "the Raft log is damaged; renamed its directory");
-            Ok(Opened::Damaged { store: empty()?, why, moved_to })
+            Ok(OpenOutcome::Damaged { store: empty()?, why, moved_to })
         }
         Err(error) => Err(error),
     }
 }
 
-fn verified<K: Kv>(dir: &Path, key: Option<&Key>) -> Result<KvLog<K>, Error> {
-    catch_damage(|| KvLog::verify(K::open(dir)?, key))
+fn open_verified<K: Kv>(dir: &Path, key: Option<&Key>) -> Result<KvLog<K>, Error> {
+    catch_db_panic(|| KvLog::verify(K::open(dir)?, key))
 }
 
 /// The databases panic on some kinds of damage.
-pub(crate) fn catch_damage<T, E: From<Error>>(run: impl FnOnce() -> Result<T, E>) -> Result<T, E> {
+pub(crate) fn catch_db_panic<T, E: From<Error>>(
+    run: impl FnOnce() -> Result<T, E>,
+) -> Result<T, E> {
     match catch_unwind(AssertUnwindSafe(run)) {
         Ok(result) => result,
         Err(panic) => {
@@ -119,17 +127,17 @@ pub(crate) fn catch_damage<T, E: From<Error>>(run: impl FnOnce() -> Result<T, E>
 
 /// Creates the store under a temporary name and renames it once it is durable, so that a crash leaves no partial store.
 fn create<K: Kv>(dir: &Path, id: StoreId, key: Option<&Key>) -> Result<(), Error> {
-    let half = with_suffix(dir, ".creating");
+    let staging = with_suffix(dir, ".creating");
     let parent = parent_of(dir);
     fs::create_dir_all(parent)?;
-    if half.try_exists()? {
-        fs::remove_dir_all(&half)?;
+    if staging.try_exists()? {
+        fs::remove_dir_all(&staging)?;
     }
     // The log contains the passwords of fence devices.
-    DirBuilder::new().mode(0o700).create(&half)?;
-    drop(KvLog::<K>::create(&half, id, key)?);
-    File::open(&half)?.sync_all()?;
-    fs::rename(&half, dir)?;
+    DirBuilder::new().mode(0o700).create(&staging)?;
+    drop(KvLog::<K>::create(&staging, id, key)?);
+    File::open(&staging)?.sync_all()?;
+    fs::rename(&staging, dir)?;
     File::open(parent)?.sync_all()?;
     Ok(())
 }
@@ -146,24 +154,24 @@ pub fn set_aside(dir: &Path) -> Result<PathBuf, Error> {
 ///
 /// # Errors
 /// As [`set_aside`].
-pub fn set_aside_as(dir: &Path, why: &str) -> Result<PathBuf, Error> {
-    let place = place_aside(dir, why)?;
-    fs::rename(dir, &place)?;
+pub fn set_aside_as(dir: &Path, label: &str) -> Result<PathBuf, Error> {
+    let path = next_backup_path(dir, label)?;
+    fs::rename(dir, &path)?;
     // The next store needs the reserved space. Not every store has a spare file.
-    let _ = fs::remove_file(place.join(crate::writer::SPARE));
+    let _ = fs::remove_file(path.join(crate::writer::SPARE_FILE));
     File::open(parent_of(dir))?.sync_all()?;
-    Ok(place)
+    Ok(path)
 }
 
 /// The next free name of the form `<dir>.<why>-<n>`.
 ///
 /// # Errors
 /// When there are too many already, or the disk cannot be read.
-pub fn place_aside(dir: &Path, why: &str) -> Result<PathBuf, Error> {
-    for n in 1..=limits::DAMAGED_MAX {
-        let place = with_suffix(dir, &format!(".{why}-{n}"));
-        if !place.try_exists()? {
-            return Ok(place);
+pub fn next_backup_path(dir: &Path, label: &str) -> Result<PathBuf, Error> {
+    for n in 1..=limits::DAMAGED_STORES_MAX {
+        let path = with_suffix(dir, &format!(".{label}-{n}"));
+        if !path.try_exists()? {
+            return Ok(path);
         }
     }
     Err(Error::TooManyDamaged)
@@ -191,7 +199,7 @@ mod tests {
 
     const PASSWORD: &[u8] = b"S3cr3tXYZ42";
 
-    fn written(dir: &Path, key: Option<&Key>) -> bool {
+    fn write_leaks_password(dir: &Path, key: Option<&Key>) -> bool {
         let mut store = open_kv::<RedbKv>(dir, StoreId(1), key).unwrap().into_store();
         let entry = Entry { index: 1, term: 1, data: PASSWORD.to_vec(), ..Entry::default() };
         store.append(&[entry], None).unwrap();
@@ -201,29 +209,30 @@ mod tests {
         files.any(|bytes| bytes.windows(PASSWORD.len()).any(|some| some == PASSWORD))
     }
 
-    fn holds_it(opened: Opened<KvLog<RedbKv>>) -> bool {
-        matches!(opened, Opened::Ready(store) if store.entries(1, 2, u64::MAX).unwrap()[0].data == PASSWORD)
+    fn contains_password(opened: OpenOutcome<KvLog<RedbKv>>) -> bool {
+        matches!(opened, OpenOutcome::Ready(store) if store.entries(1, 2, u64::MAX).unwrap()[0].data == PASSWORD)
     }
 
     #[test]
     fn a_store_is_unreadable_without_its_key() {
         let (top, key) = (tempfile::tempdir().unwrap(), Key::from([1; 32]));
         let dir = top.path().join("log");
-        assert!(!written(&dir, Some(&key)), "the password can be read in the file");
+        assert!(!write_leaks_password(&dir, Some(&key)), "the password can be read in the file");
         for other in [None, Some(&Key::from([2; 32]))] {
             assert!(matches!(open(&dir, StoreId(2), other), Err(Error::OtherKey)));
         }
-        assert!(holds_it(open(&dir, StoreId(3), Some(&key)).unwrap()));
+        assert!(contains_password(open(&dir, StoreId(3), Some(&key)).unwrap()));
         // As a release without encryption reads it.
-        let head = RedbKv::open(&dir).unwrap().get(crate::value::META).unwrap().unwrap();
-        assert!(matches!(crate::value::open_meta(&head), Err(Error::OtherFormat(_))));
+        let head =
+            RedbKv::open(&dir).unwrap().get(crate::record_format::META_KEY).unwrap().unwrap();
+        assert!(matches!(crate::record_format::decode_meta(&head), Err(Error::OtherFormat(_))));
     }
 
     #[test]
     fn an_unencrypted_store_stays_readable() {
         let top = tempfile::tempdir().unwrap();
         let dir = top.path().join("log");
-        assert!(written(&dir, None));
-        assert!(holds_it(open(&dir, StoreId(2), Some(&Key::from([1; 32]))).unwrap()));
+        assert!(write_leaks_password(&dir, None));
+        assert!(contains_password(open(&dir, StoreId(2), Some(&Key::from([1; 32]))).unwrap()));
     }
 }

@@ -9,19 +9,19 @@ use redb::backends::InMemoryBackend;
 use redb::{Builder, Database, DatabaseError, ReadableDatabase, StorageError, TableDefinition};
 use redb::{ReadableTable, StorageBackend, WriteTransaction};
 
-use crate::kv::{Batch, Kv, Visit};
+use crate::kv::{Batch, Kv, ScanVisitor};
 use crate::{Error, limits};
 
 pub(crate) const FILE: &str = "log.redb";
 /// What redb says of a file that a newer redb wrote.
-const NEWER: &str = "file format version";
+const NEWER_FORMAT_MESSAGE: &str = "file format version";
 const TABLE: TableDefinition<'_, &[u8], &[u8]> = TableDefinition::new("log");
 
 /// redb in `<dir>/log.redb`. Batches between two syncs share one transaction, so that a sync is one
 /// commit, whatever was written.
 pub struct RedbKv {
     db: Database,
-    open: Option<WriteTransaction>,
+    write_txn: Option<WriteTransaction>,
 }
 
 fn builder() -> Builder {
@@ -32,13 +32,13 @@ fn builder() -> Builder {
 
 impl RedbKv {
     /// Opens or creates a database whose entries are not read again, so it needs little cache.
-    pub(crate) fn on_backend(backend: impl StorageBackend) -> Result<Self, Error> {
+    pub(crate) fn with_backend(backend: impl StorageBackend) -> Result<Self, Error> {
         let db = builder().set_cache_size(limits::CACHE_BYTES / 4).create_with_backend(backend);
-        Ok(RedbKv { db: db.map_err(opening)?, open: None })
+        Ok(RedbKv { db: db.map_err(map_open_error)?, write_txn: None })
     }
 
     /// Opens the content of a file in memory, because redb writes to every file that it opens.
-    pub(crate) fn of_bytes(bytes: Vec<u8>) -> Result<Self, Error> {
+    pub(crate) fn from_bytes(bytes: Vec<u8>) -> Result<Self, Error> {
         if bytes.is_empty() {
             return Err(Error::damaged("its file is empty"));
         }
@@ -46,15 +46,15 @@ impl RedbKv {
         memory.set_len(bytes.len() as u64)?;
         memory.write(0, &bytes)?;
         drop(bytes);
-        Self::on_backend(memory)
+        Self::with_backend(memory)
     }
 
     fn transaction(&mut self) -> Result<&WriteTransaction, Error> {
-        let open = match self.open.take() {
-            Some(open) => open,
-            None => self.db.begin_write().map_err(any)?,
+        let txn = match self.write_txn.take() {
+            Some(txn) => txn,
+            None => self.db.begin_write().map_err(map_redb_error)?,
         };
-        Ok(self.open.insert(open))
+        Ok(self.write_txn.insert(txn))
     }
 }
 
@@ -63,9 +63,9 @@ impl Kv for RedbKv {
         let path = dir.join(FILE);
         // Create the file here, because redb would make it world-readable.
         OpenOptions::new().write(true).create_new(true).mode(0o600).open(&path)?;
-        let db = builder().create(path).map_err(opening)?;
-        let mut kv = RedbKv { db, open: None };
-        kv.transaction()?.open_table(TABLE).map_err(any)?;
+        let db = builder().create(path).map_err(map_open_error)?;
+        let mut kv = RedbKv { db, write_txn: None };
+        kv.transaction()?.open_table(TABLE).map_err(map_redb_error)?;
         kv.sync()?;
         Ok(kv)
     }
@@ -75,74 +75,76 @@ impl Kv for RedbKv {
         if !path.try_exists()? {
             return Err(Error::damaged("its file is missing"));
         }
-        let mut db = builder().open(&path).map_err(opening)?;
+        let mut db = builder().open(&path).map_err(map_open_error)?;
         // The file never shrinks by itself, so one large configuration would occupy the space forever.
         if std::fs::metadata(&path)?.len() > limits::SHRINK_OVER_BYTES
             && let Err(error) = db.compact()
         {
             tracing::warn!(%error, "could not compact the Raft log file");
             drop(db);
-            db = builder().open(&path).map_err(opening)?;
+            db = builder().open(&path).map_err(map_open_error)?;
         }
-        Ok(RedbKv { db, open: None })
+        Ok(RedbKv { db, write_txn: None })
     }
 
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, Error> {
-        let read = |table: &dyn Get| table.value(key);
-        match &self.open {
-            Some(open) => read(&open.open_table(TABLE).map_err(any)?),
+        let read = |table: &dyn TableReader| table.value(key);
+        match &self.write_txn {
+            Some(txn) => read(&txn.open_table(TABLE).map_err(map_redb_error)?),
             None => {
-                let transaction = self.db.begin_read().map_err(any)?;
-                read(&transaction.open_table(TABLE).map_err(any)?)
+                let transaction = self.db.begin_read().map_err(map_redb_error)?;
+                read(&transaction.open_table(TABLE).map_err(map_redb_error)?)
             }
         }
     }
 
-    fn scan(&self, low: &[u8], high: &[u8], visit: &mut Visit<'_>) -> Result<(), Error> {
-        match &self.open {
-            Some(open) => open.open_table(TABLE).map_err(any)?.visit(low, high, visit),
+    fn scan(&self, low: &[u8], high: &[u8], visit: &mut ScanVisitor<'_>) -> Result<(), Error> {
+        match &self.write_txn {
+            Some(txn) => txn.open_table(TABLE).map_err(map_redb_error)?.visit(low, high, visit),
             None => {
-                let transaction = self.db.begin_read().map_err(any)?;
-                transaction.open_table(TABLE).map_err(any)?.visit(low, high, visit)
+                let transaction = self.db.begin_read().map_err(map_redb_error)?;
+                transaction.open_table(TABLE).map_err(map_redb_error)?.visit(low, high, visit)
             }
         }
     }
 
     fn write(&mut self, batch: Batch) -> Result<(), Error> {
-        let mut table = self.transaction()?.open_table(TABLE).map_err(any)?;
+        let mut table = self.transaction()?.open_table(TABLE).map_err(map_redb_error)?;
         for (key, value) in batch {
             match value {
-                Some(value) => table.insert(key.as_slice(), value.as_slice()).map_err(storage)?,
-                None => table.remove(key.as_slice()).map_err(storage)?,
+                Some(value) => {
+                    table.insert(key.as_slice(), value.as_slice()).map_err(map_storage_error)?
+                }
+                None => table.remove(key.as_slice()).map_err(map_storage_error)?,
             };
         }
         Ok(())
     }
 
     fn sync(&mut self) -> Result<(), Error> {
-        match self.open.take() {
+        match self.write_txn.take() {
             // redb's default durability: on disk when `commit` returns.
-            Some(open) => open.commit().map_err(any),
+            Some(txn) => txn.commit().map_err(map_redb_error),
             None => Ok(()),
         }
     }
 }
 
 /// Reading is the same in both kinds of transaction, but their tables have no common type.
-trait Get {
+trait TableReader {
     fn value(&self, key: &[u8]) -> Result<Option<Vec<u8>>, Error>;
 
-    fn visit(&self, low: &[u8], high: &[u8], visit: &mut Visit<'_>) -> Result<(), Error>;
+    fn visit(&self, low: &[u8], high: &[u8], visit: &mut ScanVisitor<'_>) -> Result<(), Error>;
 }
 
-impl<T: ReadableTable<&'static [u8], &'static [u8]>> Get for T {
+impl<T: ReadableTable<&'static [u8], &'static [u8]>> TableReader for T {
     fn value(&self, key: &[u8]) -> Result<Option<Vec<u8>>, Error> {
-        Ok(self.get(key).map_err(storage)?.map(|guard| guard.value().to_vec()))
+        Ok(self.get(key).map_err(map_storage_error)?.map(|guard| guard.value().to_vec()))
     }
 
-    fn visit(&self, low: &[u8], high: &[u8], visit: &mut Visit<'_>) -> Result<(), Error> {
-        for item in self.range(low..high).map_err(storage)? {
-            let (key, value) = item.map_err(storage)?;
+    fn visit(&self, low: &[u8], high: &[u8], visit: &mut ScanVisitor<'_>) -> Result<(), Error> {
+        for item in self.range(low..high).map_err(map_storage_error)? {
+            let (key, value) = item.map_err(map_storage_error)?;
             if visit(key.value(), value.value()).is_break() {
                 break;
             }
@@ -151,37 +153,39 @@ impl<T: ReadableTable<&'static [u8], &'static [u8]>> Get for T {
     }
 }
 
-fn opening(error: DatabaseError) -> Error {
+fn map_open_error(error: DatabaseError) -> Error {
     match error {
         DatabaseError::DatabaseAlreadyOpen => Error::InUse,
         DatabaseError::UpgradeRequired(version) => {
             Error::OtherFormat(format!("redb files of version {version}"))
         }
         // redb has no error of its own for files of a newer redb.
-        DatabaseError::Storage(StorageError::Corrupted(why)) if why.contains(NEWER) => {
+        DatabaseError::Storage(StorageError::Corrupted(why))
+            if why.contains(NEWER_FORMAT_MESSAGE) =>
+        {
             Error::OtherFormat(why)
         }
-        DatabaseError::Storage(inner) => storage(inner),
+        DatabaseError::Storage(inner) => map_storage_error(inner),
         other => Error::damaged(other),
     }
 }
 
-fn storage(error: StorageError) -> Error {
+fn map_storage_error(error: StorageError) -> Error {
     match error {
         // redb reports "invalid data" for a foreign file, and "unexpected end" for a truncated one.
-        StorageError::Io(io) if is_about_content(io.kind()) => Error::damaged(io),
+        StorageError::Io(io) if indicates_corruption(io.kind()) => Error::damaged(io),
         StorageError::Io(io) => Error::Disk(io),
         other => Error::damaged(other),
     }
 }
 
-fn is_about_content(kind: ErrorKind) -> bool {
+fn indicates_corruption(kind: ErrorKind) -> bool {
     matches!(kind, ErrorKind::InvalidData | ErrorKind::UnexpectedEof)
 }
 
-fn any(error: impl Into<redb::Error>) -> Error {
+fn map_redb_error(error: impl Into<redb::Error>) -> Error {
     match error.into() {
-        redb::Error::Io(io) if is_about_content(io.kind()) => Error::damaged(io),
+        redb::Error::Io(io) if indicates_corruption(io.kind()) => Error::damaged(io),
         redb::Error::Io(io) => Error::Disk(io),
         redb::Error::PreviousIo => Error::Disk(std::io::Error::other("failed before")),
         other => Error::damaged(other),

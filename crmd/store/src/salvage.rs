@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use rota_replica::record::{Entry, Snapshot};
 use rota_replica::{LogStore as _, MemStore, StoreId};
 
-use crate::value::{self, Meta};
+use crate::record_format::{self, Meta};
 use crate::{Error, Key};
 
 const PAGE_BYTES: usize = 4_096;
@@ -17,7 +17,7 @@ const PAGE_BYTES: usize = 4_096;
 const LEAF: u8 = 1;
 
 /// All versions of each record that were found, decrypted.
-struct Records(BTreeMap<Vec<u8>, Vec<Vec<u8>>>);
+struct SalvagedRecords(BTreeMap<Vec<u8>, Vec<Vec<u8>>>);
 
 /// The newest intact snapshot in the content of a `log.redb`, and the entries that follow it up to
 /// the first gap.
@@ -25,9 +25,11 @@ struct Records(BTreeMap<Vec<u8>, Vec<Vec<u8>>>);
 /// # Errors
 /// [`Error::Damaged`] if no snapshot is intact.
 pub fn salvage_file(bytes: &[u8], key: Option<&Key>) -> Result<MemStore, Error> {
-    let records = Records::find(bytes, key);
-    let mut headers: Vec<Meta> =
-        records.at(value::META).filter_map(|it| value::open_meta(it).ok()).collect();
+    let records = SalvagedRecords::scan_pages(bytes, key);
+    let mut headers: Vec<Meta> = records
+        .versions(record_format::META_KEY)
+        .filter_map(|it| record_format::decode_meta(it).ok())
+        .collect();
     headers.sort_by_key(|meta| (meta.generation, meta.last_index));
     let newest = headers.iter().rev().find_map(|meta| Some((meta, records.snapshot(meta)?)));
     let (meta, snapshot) = newest
@@ -38,54 +40,57 @@ pub fn salvage_file(bytes: &[u8], key: Option<&Key>) -> Result<MemStore, Error> 
     Ok(store)
 }
 
-impl Records {
-    fn find(bytes: &[u8], key: Option<&Key>) -> Self {
+impl SalvagedRecords {
+    fn scan_pages(bytes: &[u8], key: Option<&Key>) -> Self {
         let mut found: BTreeMap<_, Vec<_>> = BTreeMap::new();
-        let leaves = (0..bytes.len()).step_by(PAGE_BYTES).filter_map(|at| leaf(&bytes[at..]));
-        for (place, value) in leaves.flatten() {
+        let leaves =
+            (0..bytes.len()).step_by(PAGE_BYTES).filter_map(|at| parse_leaf_page(&bytes[at..]));
+        for (record_key, value) in leaves.flatten() {
             let plain = match value.first() {
-                Some(&value::SEALED) => key.and_then(|key| key.open(place, value).ok()),
+                Some(&record_format::ENCRYPTED_VERSION) => {
+                    key.and_then(|key| key.decrypt(record_key, value).ok())
+                }
                 _ => Some(value.to_vec()),
             };
-            found.entry(place.to_vec()).or_default().extend(plain);
+            found.entry(record_key.to_vec()).or_default().extend(plain);
         }
         Self(found)
     }
 
-    fn at(&self, place: &[u8]) -> std::slice::Iter<'_, Vec<u8>> {
-        self.0.get(place).map(|versions| versions.iter()).unwrap_or_default()
+    fn versions(&self, record_key: &[u8]) -> std::slice::Iter<'_, Vec<u8>> {
+        self.0.get(record_key).map(|versions| versions.iter()).unwrap_or_default()
     }
 
     fn snapshot(&self, meta: &Meta) -> Option<Snapshot> {
-        let piece = |number| {
-            let mut versions = self.at(&value::piece_key(meta.generation, number));
-            versions.find_map(|it| value::open_piece(meta.generation, number, it).ok())
+        let chunk = |number| {
+            let mut versions = self.versions(&record_format::chunk_key(meta.generation, number));
+            versions.find_map(|it| record_format::decode_chunk(meta.generation, number, it).ok())
         };
-        let data = (0..meta.pieces).map(piece).collect::<Option<Vec<_>>>()?.concat();
+        let data = (0..meta.pieces).map(chunk).collect::<Option<Vec<_>>>()?.concat();
         (meta.snapshot.index > 0).then(|| Snapshot { data, metadata: Some(meta.snapshot.clone()) })
     }
 
     /// Follows the checksum chain. Where an entry was overwritten, the later term wins.
     fn entries(&self, meta: &Meta) -> Vec<Entry> {
-        let before = self.at(&value::entry_key(meta.snapshot.index));
-        let mut links: Vec<u32> = before.filter_map(|it| value::link_of(it)).collect();
-        links.push(meta.before_link);
+        let before = self.versions(&record_format::entry_key(meta.snapshot.index));
+        let mut crcs: Vec<u32> = before.filter_map(|it| record_format::header_crc(it)).collect();
+        crcs.push(meta.before_link);
         let mut entries = Vec::new();
         for index in meta.snapshot.index + 1.. {
             let open = |it: &Vec<u8>| {
-                links.iter().find_map(|link| value::open_entry(*link, index, it).ok())
+                crcs.iter().find_map(|crc| record_format::decode_entry(*crc, index, it).ok())
             };
-            let versions = self.at(&value::entry_key(index)).filter_map(open);
-            let Some((entry, link)) = versions.max_by_key(|(entry, _)| entry.term) else { break };
+            let versions = self.versions(&record_format::entry_key(index)).filter_map(open);
+            let Some((entry, crc)) = versions.max_by_key(|(entry, _)| entry.term) else { break };
             entries.push(entry);
-            links = vec![link];
+            crcs = vec![crc];
         }
         entries
     }
 }
 
 /// The pairs of a leaf: a count, the end offsets of all keys and then of all values, and the data.
-fn leaf(page: &[u8]) -> Option<Vec<(&[u8], &[u8])>> {
+fn parse_leaf_page(page: &[u8]) -> Option<Vec<(&[u8], &[u8])>> {
     let [LEAF, _, low, high, rest @ ..] = page else { return None };
     let count = usize::from(u16::from_le_bytes([*low, *high]));
     let mut start = 4 + 8 * count;

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use sled::{Config, Db, Mode};
 
-use crate::kv::{Batch, Kv, Visit};
+use crate::kv::{Batch, Kv, ScanVisitor};
 use crate::{Error, limits};
 
 /// sled in `<dir>`. Its own `flush` leaves the data in caches that a power-cut empties: it uses
@@ -28,17 +28,17 @@ const LOCK_ATTEMPTS: u32 = 100;
 
 impl SledKv {
     /// sled gives its lock back only some time after the last handle is gone.
-    fn start(dir: &Path, create_new: bool) -> Result<Self, Error> {
+    fn open_with_retry(dir: &Path, create_new: bool) -> Result<Self, Error> {
         for _ in 0..LOCK_ATTEMPTS {
-            match Self::try_start(dir, create_new) {
+            match Self::try_open(dir, create_new) {
                 Err(Error::InUse) => std::thread::sleep(Duration::from_millis(10)),
                 result => return result,
             }
         }
-        Self::try_start(dir, create_new)
+        Self::try_open(dir, create_new)
     }
 
-    fn try_start(dir: &Path, create_new: bool) -> Result<Self, Error> {
+    fn try_open(dir: &Path, create_new: bool) -> Result<Self, Error> {
         let db = Config::new()
             .path(dir)
             .create_new(create_new)
@@ -48,7 +48,7 @@ impl SledKv {
             // We sync when raft says so, never by a timer.
             .flush_every_ms(None)
             .open()
-            .map_err(failed)?;
+            .map_err(map_sled_error)?;
         // Any descriptor of the file will do for a sync.
         let file = File::open(dir.join("db"))?;
         Ok(SledKv { db, file, dir: dir.to_owned() })
@@ -59,7 +59,7 @@ impl Kv for SledKv {
     fn create(dir: &Path) -> Result<Self, Error> {
         // sled wants to make the directory itself if it is to be new.
         std::fs::remove_dir(dir)?;
-        let mut kv = Self::start(dir, true)?;
+        let mut kv = Self::open_with_retry(dir, true)?;
         kv.sync()?;
         for name in ["db", "conf"] {
             File::open(dir.join(name))?.sync_all()?;
@@ -78,16 +78,16 @@ impl Kv for SledKv {
             }
         }
         crate::archive::remove_incomplete_snapshots(dir)?;
-        Self::start(dir, false)
+        Self::open_with_retry(dir, false)
     }
 
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, Error> {
-        Ok(self.db.get(key).map_err(failed)?.map(|value| value.to_vec()))
+        Ok(self.db.get(key).map_err(map_sled_error)?.map(|value| value.to_vec()))
     }
 
-    fn scan(&self, low: &[u8], high: &[u8], visit: &mut Visit<'_>) -> Result<(), Error> {
+    fn scan(&self, low: &[u8], high: &[u8], visit: &mut ScanVisitor<'_>) -> Result<(), Error> {
         for item in self.db.range(low..high) {
-            let (key, value) = item.map_err(failed)?;
+            let (key, value) = item.map_err(map_sled_error)?;
             if visit(&key, &value).is_break() {
                 break;
             }
@@ -103,17 +103,17 @@ impl Kv for SledKv {
                 None => changes.remove(key),
             }
         }
-        self.db.apply_batch(changes).map_err(failed)
+        self.db.apply_batch(changes).map_err(map_sled_error)
     }
 
     fn sync(&mut self) -> Result<(), Error> {
-        self.db.flush().map_err(failed)?;
+        self.db.flush().map_err(map_sled_error)?;
         self.file.sync_data()?;
         Ok(())
     }
 }
 
-fn failed(error: sled::Error) -> Error {
+fn map_sled_error(error: sled::Error) -> Error {
     match error {
         sled::Error::Io(io) if io.to_string().contains("could not acquire lock") => Error::InUse,
         sled::Error::Io(io) => Error::Disk(io),

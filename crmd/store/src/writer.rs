@@ -8,13 +8,13 @@ use std::path::{Path, PathBuf};
 use rota_replica::{LogStore as _, StoreError, StoreId, WriteBuffer, WriteJob};
 
 use crate::file::{self, ReservedFile};
-use crate::open::{catch_damage, parent_of};
+use crate::open::{catch_db_panic, parent_of};
+use crate::record_format::Meta;
 use crate::redb_kv::FILE;
-use crate::value::Meta;
 use crate::{Error, Key, RedbKv, Store};
 
 /// The next replacement of [`FILE`]. Until then it is empty, and only holds reserved space.
-pub const SPARE: &str = "log.spare";
+pub const SPARE_FILE: &str = "log.spare";
 
 /// Owns a store's directory.
 pub struct Writer {
@@ -30,7 +30,7 @@ pub struct Writer {
 }
 
 /// A file as the device holds it.
-pub struct ReadBack {
+pub struct OnDiskCopy {
     bytes: Vec<u8>,
     key: Option<Key>,
     expected: Meta,
@@ -39,17 +39,17 @@ pub struct ReadBack {
 impl Writer {
     /// Locks, reads and verifies a store, without writing to it.
     pub fn load(dir: &Path, key: Option<&Key>) -> Result<(Self, WriteBuffer), Error> {
-        let _dir_lock = file::locked(File::open(dir)?)?;
+        let _dir_lock = file::lock_exclusive(File::open(dir)?)?;
         let mut file = match File::open(dir.join(FILE)) {
             Err(error) if error.kind() == ErrorKind::NotFound => {
                 return Err(Error::damaged("its file is missing"));
             }
-            file => file::locked(file?)?,
+            file => file::lock_exclusive(file?)?,
         };
         let mut bytes = Vec::new();
         file.read_to_end(&mut bytes)?;
-        catch_damage(|| {
-            let copy = open_copy(bytes, key)?;
+        catch_db_panic(|| {
+            let copy = open_in_memory(bytes, key)?;
             let buffer = WriteBuffer::load(&copy).map_err(Error::damaged)?;
             let (dir, key) = (dir.to_owned(), copy.key().cloned());
             Ok((Self { dir, key, store: None, file, _dir_lock }, buffer))
@@ -58,18 +58,18 @@ impl Writer {
 
     /// Returns once the job is durable.
     pub fn run(&mut self, job: &WriteJob) -> Result<(), StoreError> {
-        catch_damage(|| match (job.new_store(), &mut self.store) {
-            (Some(id), _) => self.replace(id, job),
+        catch_db_panic(|| match (job.new_store(), &mut self.store) {
+            (Some(id), _) => self.replace_file(id, job),
             (None, Some(store)) => job.write_to(store).and_then(|()| store.sync()),
             (None, None) => Err(StoreError::Missing(0)),
         })
     }
 
-    fn replace(&mut self, id: StoreId, job: &WriteJob) -> Result<(), StoreError> {
+    fn replace_file(&mut self, id: StoreId, job: &WriteJob) -> Result<(), StoreError> {
         let (mut store, file) = self.create_spare(id)?;
         job.write_to(&mut store)?;
         store.sync()?;
-        fs::rename(self.dir.join(SPARE), self.dir.join(FILE)).map_err(Error::from)?;
+        fs::rename(self.dir.join(SPARE_FILE), self.dir.join(FILE)).map_err(Error::from)?;
         self.file = file;
         let old = self.store.replace(store);
         for dir in [&self.dir, parent_of(&self.dir)] {
@@ -78,8 +78,9 @@ impl Writer {
         // Closing the old file frees the space for the next spare, but only once the file system has
         // committed its journal, which syncing the new spare brings about.
         drop(old);
-        let _best_effort = file::open_reserved(&self.dir.join(SPARE)).and_then(|it| it.sync_all());
-        self.reserve();
+        let _best_effort =
+            file::open_reserved(&self.dir.join(SPARE_FILE)).and_then(|it| it.sync_all());
+        self.reserve_space();
         Ok(())
     }
 
@@ -87,35 +88,35 @@ impl Writer {
         if !self.dir.try_exists()? {
             DirBuilder::new().mode(0o700).create(&self.dir)?;
         }
-        let file = file::locked(file::open_reserved(&self.dir.join(SPARE))?)?;
-        let kv = RedbKv::on_backend(ReservedFile::new(file.try_clone()?))?;
+        let file = file::lock_exclusive(file::open_reserved(&self.dir.join(SPARE_FILE))?)?;
+        let kv = RedbKv::with_backend(ReservedFile::new(file.try_clone()?))?;
         Ok((Store::empty(kv, id, self.key.as_ref()), file))
     }
 
     /// Tops up both reservations.
-    pub fn reserve(&self) {
+    pub fn reserve_space(&self) {
         file::reserve(&self.file);
-        if let Err(error) = file::open_reserved(&self.dir.join(SPARE)) {
+        if let Err(error) = file::open_reserved(&self.dir.join(SPARE_FILE)) {
             tracing::debug!(%error, "could not create the Raft log's spare file");
         }
     }
 
     /// Reads the file from the device, if this process has written one.
-    pub fn read_back(&self) -> Result<Option<ReadBack>, Error> {
+    pub fn read_back(&self) -> Result<Option<OnDiskCopy>, Error> {
         let Some(store) = &self.store else { return Ok(None) };
         if self.file.metadata()?.nlink() == 0 {
             return Err(Error::damaged("its file was deleted or replaced"));
         }
         let bytes = file::read_uncached(&self.dir.join(FILE))?;
-        Ok(Some(ReadBack { bytes, key: self.key.clone(), expected: store.meta().clone() }))
+        Ok(Some(OnDiskCopy { bytes, key: self.key.clone(), expected: store.meta().clone() }))
     }
 }
 
-impl ReadBack {
+impl OnDiskCopy {
     /// Checks that a boot would find everything that was written.
     pub fn verify(self) -> Result<(), Error> {
-        catch_damage(|| {
-            let copy = open_copy(self.bytes, self.key.as_ref())?;
+        catch_db_panic(|| {
+            let copy = open_in_memory(self.bytes, self.key.as_ref())?;
             // redb silently falls back to the previous commit if the latest one is damaged.
             let is_current = *copy.meta() == self.expected;
             is_current.then_some(()).ok_or_else(|| Error::damaged("its latest write is missing"))
@@ -123,8 +124,8 @@ impl ReadBack {
     }
 }
 
-fn open_copy(bytes: Vec<u8>, key: Option<&Key>) -> Result<Store, Error> {
-    RedbKv::of_bytes(bytes).and_then(|kv| Store::verify(kv, key)).map_err(|error| match error {
+fn open_in_memory(bytes: Vec<u8>, key: Option<&Key>) -> Result<Store, Error> {
+    RedbKv::from_bytes(bytes).and_then(|kv| Store::verify(kv, key)).map_err(|error| match error {
         // No disk is involved: redb has followed a damaged pointer beyond the end.
         Error::Disk(error) => Error::damaged(error),
         error => error,

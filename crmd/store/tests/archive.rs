@@ -10,32 +10,32 @@ fn key(number: u32) -> Vec<u8> {
     number.to_be_bytes().to_vec()
 }
 
-fn numbers(archive: &Archive) -> Vec<u32> {
+fn stored_keys(archive: &Archive) -> Vec<u32> {
     let events = archive.range(key(0)..);
     events.map(|event| u32::from_be_bytes(event.unwrap().0.try_into().unwrap())).collect()
 }
 
 #[test]
 fn the_oldest_events_are_dropped_first() {
-    let place = tempfile::tempdir().unwrap();
-    let dir = place.path().join("history");
+    let temp_dir = tempfile::tempdir().unwrap();
+    let dir = temp_dir.path().join("history");
     let mut archive = Archive::open(&dir).unwrap();
     for number in 0..100 {
         archive.add(&key(number), &[7; 96], 1_000).unwrap();
     }
-    assert_eq!(numbers(&archive), (90..100).collect::<Vec<_>>());
+    assert_eq!(stored_keys(&archive), (90..100).collect::<Vec<_>>());
     archive.flush().unwrap();
     drop(archive);
     // The size is recomputed after a restart, and a large event displaces several.
     let mut archive = open(&dir);
     assert_eq!(archive.last().unwrap().unwrap().0, key(99));
     archive.add(&key(100), &[7; 496], 1_000).unwrap();
-    assert_eq!(numbers(&archive), [95, 96, 97, 98, 99, 100]);
+    assert_eq!(stored_keys(&archive), [95, 96, 97, 98, 99, 100]);
     archive.add(&key(100), &[7; 96], 1_000).unwrap();
     archive.add(&key(101), &[7; 396], 1_000).unwrap();
-    assert_eq!(numbers(&archive), [95, 96, 97, 98, 99, 100, 101]);
-    archive.forget_before(&key(99)).unwrap();
-    assert_eq!(numbers(&archive), [99, 100, 101]);
+    assert_eq!(stored_keys(&archive), [95, 96, 97, 98, 99, 100, 101]);
+    archive.remove_before(&key(99)).unwrap();
+    assert_eq!(stored_keys(&archive), [99, 100, 101]);
 }
 
 /// sled gives its lock back only some time after the last handle is gone.
@@ -51,12 +51,12 @@ fn open(dir: &Path) -> Archive {
 
 #[test]
 fn a_damaged_archive_is_replaced_by_an_empty_one() {
-    let place = tempfile::tempdir().unwrap();
-    let dir = place.path().join("history");
+    let temp_dir = tempfile::tempdir().unwrap();
+    let dir = temp_dir.path().join("history");
     // The second time, a damaged archive has already been set aside.
     for _ in 0..2 {
         let mut archive = open(&dir);
-        assert_eq!(numbers(&archive), []);
+        assert_eq!(stored_keys(&archive), []);
         archive.add(&key(1), b"event", 1_000).unwrap();
         archive.flush().unwrap();
         drop(archive);
@@ -67,12 +67,12 @@ fn a_damaged_archive_is_replaced_by_an_empty_one() {
         assert_ne!(other.as_bytes(), text);
         fs::write(conf, other).unwrap();
     }
-    assert_eq!(numbers(&open(&dir)), []);
-    assert!(place.path().join("history.damaged").exists());
+    assert_eq!(stored_keys(&open(&dir)), []);
+    assert!(temp_dir.path().join("history.damaged").exists());
 }
 
 /// A copy of an archive whose events are large enough for blob files. No sled thread works in the copy.
-fn with_blobs(parent: &Path) -> std::path::PathBuf {
+fn archive_with_blobs(parent: &Path) -> std::path::PathBuf {
     let (original, copy) = (parent.join("original"), parent.join("history"));
     let mut archive = open(&original);
     for number in 0..4 {
@@ -93,21 +93,21 @@ fn an_archive_works_again_after_losing_its_blobs() {
     let damages: [fn(&Path) -> std::io::Result<()>; 2] =
         [|blob| fs::remove_file(blob), |blob| fs::write(blob, "")];
     for damage in damages {
-        let place = tempfile::tempdir().unwrap();
-        let dir = with_blobs(place.path());
+        let temp_dir = tempfile::tempdir().unwrap();
+        let dir = archive_with_blobs(temp_dir.path());
         for blob in fs::read_dir(dir.join("blobs")).unwrap() {
             damage(&blob.unwrap().path()).unwrap();
         }
         let mut archive = open(&dir);
         archive.add(&key(9), b"event", u64::MAX).unwrap();
-        assert_eq!(numbers(&archive).last(), Some(&9));
+        assert_eq!(stored_keys(&archive).last(), Some(&9));
     }
 }
 
 #[test]
 fn an_incomplete_snapshot_loses_no_event() {
-    let place = tempfile::tempdir().unwrap();
-    let dir = with_blobs(place.path());
+    let temp_dir = tempfile::tempdir().unwrap();
+    let dir = archive_with_blobs(temp_dir.path());
     fs::write(dir.join("snap.00000000FFFFFFFF.generating"), "").unwrap();
-    assert_eq!(numbers(&open(&dir)), [0, 1, 2, 3]);
+    assert_eq!(stored_keys(&open(&dir)), [0, 1, 2, 3]);
 }

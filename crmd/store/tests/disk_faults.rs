@@ -6,10 +6,10 @@ use std::process::Command;
 use std::time::Duration;
 
 use nix::sched::{CloneFlags, unshare};
-use rota_replica::laws::observe;
 use rota_replica::record::{Entry, HardState, Snapshot, SnapshotMeta};
+use rota_replica::store_contract::read_model;
 use rota_replica::{LogStore, StoreId};
-use rota_store::{BackgroundLog, Error, Key, LoadedLog, Opened, open_existing, salvage_file};
+use rota_store::{BackgroundLog, Error, Key, LoadedLog, OpenOutcome, open_existing, salvage_file};
 use rota_test_programs::skip;
 
 fn key() -> Key {
@@ -17,12 +17,12 @@ fn key() -> Key {
 }
 
 /// Opens a store as the daemon does.
-pub fn open_in_background(dir: &Path, id: StoreId) -> Result<Opened<BackgroundLog>, Error> {
+pub fn open_in_background(dir: &Path, id: StoreId) -> Result<OpenOutcome<BackgroundLog>, Error> {
     Ok(match LoadedLog::open(dir, id, Some(&key()))? {
-        Opened::Ready(log) => Opened::Ready(start(log)),
-        Opened::Fresh(log) => Opened::Fresh(start(log)),
-        Opened::Damaged { store, why, moved_to } => {
-            Opened::Damaged { store: start(store), why, moved_to }
+        OpenOutcome::Ready(log) => OpenOutcome::Ready(start(log)),
+        OpenOutcome::Fresh(log) => OpenOutcome::Fresh(start(log)),
+        OpenOutcome::Damaged { store, why, moved_to } => {
+            OpenOutcome::Damaged { store: start(store), why, moved_to }
         }
     })
 }
@@ -95,7 +95,7 @@ impl ThinDisk {
     }
 
     /// What a boot would find after a power cut now.
-    fn on_device(&self) -> Result<LoadedLog, Error> {
+    fn load_from_device(&self) -> Result<LoadedLog, Error> {
         self.sh("mkdir -p copy booted; cp --sparse=always pool/device image
                  mount -o loop image booted; cp booted/log/log.redb copy; umount booted; rm image");
         LoadedLog::open_existing(&self.0.path().join("copy"), Some(&key()))
@@ -104,7 +104,10 @@ impl ThinDisk {
     #[track_caller]
     fn assert_durable(&self, log: &BackgroundLog) {
         await_sync(log);
-        assert!(observe(self.on_device().unwrap().content()).unwrap() == observe(log).unwrap());
+        assert!(
+            read_model(self.load_from_device().unwrap().content()).unwrap()
+                == read_model(log).unwrap()
+        );
     }
 }
 
@@ -138,7 +141,7 @@ fn a_restart_does_not_build_on_the_page_cache() {
     append(&mut reopened, 10);
     reopened.sync().unwrap();
     drop(reopened);
-    assert!(matches!(disk.on_device(), Err(Error::Damaged(_))));
+    assert!(matches!(disk.load_from_device(), Err(Error::Damaged(_))));
 
     let mut log = start(LoadedLog::open_existing(&disk.dir(), Some(&key())).unwrap());
     append(&mut log, 10);
@@ -192,26 +195,26 @@ fn damage_below_the_page_cache_is_found_and_repaired() {
             "dd if=/dev/zero of=pool/device bs=4096 seek={block} count=1 conv=notrunc"
         ));
     }
-    assert!(disk.on_device().is_err());
+    assert!(disk.load_from_device().is_err());
     log.scrubber().scrub();
     disk.assert_durable(&log);
 }
 
 #[test]
 fn a_deleted_or_overwritten_file_is_repaired_on_closing() {
-    let harms: [fn(&Path) -> std::io::Result<()>; 3] = [
+    let corruptions: [fn(&Path) -> std::io::Result<()>; 3] = [
         |dir| fs::write(dir.join("log.redb"), vec![9; 500_000]),
         |dir| fs::remove_file(dir.join("log.redb")),
         |dir| fs::remove_dir_all(dir),
     ];
-    for harm in harms {
+    for corrupt in corruptions {
         let top = tempfile::tempdir().unwrap();
         let dir = top.path().join("log");
         let log = create(&dir, None);
-        let expected = observe(&log).unwrap();
-        harm(&dir).unwrap();
+        let expected = read_model(&log).unwrap();
+        corrupt(&dir).unwrap();
         drop(log);
-        assert!(observe(&open_existing(&dir, None).unwrap()).unwrap() == expected);
+        assert!(read_model(&open_existing(&dir, None).unwrap()).unwrap() == expected);
     }
 }
 
@@ -236,7 +239,9 @@ fn salvage_returns_the_entries_before_the_damage() {
         log.sync().unwrap();
         let mut bytes = fs::read(top.path().join("log/log.redb")).unwrap();
         bytes[..4_096].fill(0);
-        assert!(observe(&salvage_file(&bytes, key).unwrap()).unwrap() == observe(&log).unwrap());
+        assert!(
+            read_model(&salvage_file(&bytes, key).unwrap()).unwrap() == read_model(&log).unwrap()
+        );
         let has_entry_30 =
             |page: &&mut [u8]| page[..64].windows(9).any(|it| it == b"e\0\0\0\0\0\0\0\x1e");
         bytes.chunks_mut(4_096).filter(has_entry_30).for_each(|page| page[1_000] ^= 1);

@@ -4,7 +4,7 @@
 #![cfg(test)]
 
 mod archive;
-mod damage;
+mod corruption;
 mod disk_faults;
-mod laws;
 mod power_cut;
+mod store_contract;

@@ -1,8 +1,10 @@
 //! The execution state of an action.
 
+pub use crate::compat::action_aliases::*;
+
 /// The state of an action in a running transition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Progress {
+pub enum ActionState {
     /// Some of its inputs are not complete.
     Waiting {
         /// The number of incomplete inputs.
@@ -22,9 +24,9 @@ pub enum Progress {
     Dropped,
 }
 
-impl Progress {
+impl ActionState {
     /// Whether the state is final.
-    pub const fn is_over(self) -> bool {
+    pub const fn is_final(self) -> bool {
         matches!(self, Self::Done | Self::Failed | Self::WrittenOff | Self::Dropped)
     }
 

@@ -24,31 +24,32 @@ impl AgentParams {
         // A recurring operation is rescheduled, never reloaded.
         let fixed = self.fixed.as_deref().filter(|_| interval_ms == 0);
         let restart = fixed.map(|names| {
-            let kept: Vec<_> = own().filter(|(n, _)| names.contains(n)).cloned().collect();
-            parameters_digest(&kept)
+            let restart_params: Vec<_> =
+                own().filter(|(n, _)| names.contains(n)).cloned().collect();
+            parameters_digest(&restart_params)
         });
         let secure = (!self.secret.is_empty()).then(|| {
-            let open: Vec<_> = own()
+            let public_params: Vec<_> = own()
                 .filter(|(n, _)| !self.secret.contains(n))
                 .filter(|(n, _)| !(is_device && n.starts_with("pcmk_")))
                 .cloned()
                 .collect();
-            parameters_digest(&open)
+            parameters_digest(&public_params)
         });
         Digests {
             all: Text::default(),
             restart,
             // If all parameters are reloadable, the list is empty rather than absent.
-            force_restart: fixed.map(|names| listed(names).unwrap_or_else(|| " ".into())),
+            force_restart: fixed.map(|names| format_name_list(names).unwrap_or_else(|| " ".into())),
             secure,
-            secure_params: listed(&self.secret),
+            secure_params: format_name_list(&self.secret),
             start: Text::default(),
         }
     }
 }
 
 /// Formats names as in the history, with a space on both sides of each.
-fn listed(names: &[Text]) -> Option<Text> {
+fn format_name_list(names: &[Text]) -> Option<Text> {
     let mut sorted: Vec<&str> = names.iter().map(Text::as_str).collect();
     sorted.sort_unstable();
     sorted.dedup();

@@ -4,24 +4,26 @@ use std::fmt::Write;
 
 use crate::graph::{Action, Graph, Task};
 
+pub use crate::compat::dot_aliases::*;
+
 /// The graph in the dot language: pseudo actions orange, the others black.
 pub fn render(graph: &Graph) -> String {
     let mut out = String::from(" digraph \"g\" {\n");
-    let names: Vec<String> = graph.actions.iter().map(name).collect();
+    let names: Vec<String> = graph.actions.iter().map(action_label).collect();
     for (action, name) in graph.actions.iter().zip(&names) {
         let color = if matches!(action.task, Task::Pseudo { .. }) { "orange" } else { "black" };
         let _ = writeln!(
             out,
             "\"{name}\" [ style=bold color=\"green\" fontcolor=\"{color}\"]",
-            name = escaped(name)
+            name = escape_label(name)
         );
         for input in &action.inputs {
             if let Some(before) = names.get(input.index()) {
                 let _ = writeln!(
                     out,
                     "\"{}\" -> \"{}\" [ style = bold]",
-                    escaped(before),
-                    escaped(name)
+                    escape_label(before),
+                    escape_label(name)
                 );
             }
         }
@@ -30,13 +32,13 @@ pub fn render(graph: &Graph) -> String {
     out
 }
 
-fn escaped(name: &str) -> String {
+fn escape_label(name: &str) -> String {
     name.replace('\\', "\\\\").replace('"', "\\\"")
 }
 
 /// A unique label for an action: its key and its node.
-pub fn name(action: &Action) -> String {
-    let what = match &action.task {
+pub fn action_label(action: &Action) -> String {
+    let label = match &action.task {
         Task::Pseudo { key } => key.to_string(),
         Task::Resource(op) => match &op.instance {
             Some(instance) => {
@@ -57,7 +59,7 @@ pub fn name(action: &Action) -> String {
         Task::LiftShutdownLock { resource } => format!("{resource}_lrm_delete_0"),
     };
     match &action.node {
-        Some(node) => format!("{what} {node}"),
-        None => what,
+        Some(node) => format!("{label} {node}"),
+        None => label,
     }
 }

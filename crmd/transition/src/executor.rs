@@ -4,14 +4,16 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use rota_ids::NodeName;
 
-use crate::action::Progress;
-use crate::graph::{Action, ActionId, Graph, Part, Task};
-use crate::may_begin::{is_delayed, is_migration};
-use crate::ready::Ready;
+use crate::action::ActionState;
+use crate::dispatch_limits::{is_delayed, is_migration};
+use crate::graph::{Action, ActionId, Graph, Task, UnitPhase};
+use crate::ready_queue::ReadyQueue;
+
+pub use crate::compat::executor_aliases::*;
 
 /// What the loss of a node means for a graph.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Loss {
+pub struct NodeLossImpact {
     /// Whether the node had unfinished resource actions other than notifications.
     pub is_missed: bool,
     /// Whether a carried action, on any node, was dropped as a result.
@@ -20,7 +22,7 @@ pub struct Loss {
 
 /// Operations in flight outside this graph, which count against the same limits.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Burden {
+pub struct ExternalLoad {
     /// Operations in flight on each node.
     pub per_node: BTreeMap<NodeName, u32>,
     /// Live migrations among them, on each node.
@@ -77,20 +79,20 @@ pub enum Effect {
 #[derive(Clone, Debug)]
 pub struct Executor {
     pub(crate) graph: Graph,
-    pub(crate) outputs: Vec<Vec<ActionId>>,
-    pub(crate) progress: Vec<Progress>,
-    ready: Ready,
+    pub(crate) successors: Vec<Vec<ActionId>>,
+    pub(crate) states: Vec<ActionState>,
+    ready: ReadyQueue,
     /// The fencing actions, indexed separately because they are queried on every step.
     fences: Vec<ActionId>,
     pub(crate) in_flight: BTreeMap<NodeName, u32>,
     pub(crate) migrations: BTreeMap<NodeName, u32>,
     pub(crate) in_flight_total: u32,
     /// The number of in-flight fencing actions.
-    pub(crate) fencing: u32,
+    pub(crate) fencing_count: u32,
     /// The number of in-flight monitors with a `start-delay`.
-    pub(crate) delayed: u32,
+    pub(crate) delayed_monitor_count: u32,
     pub(crate) limits: Limits,
-    pub(crate) burden: Burden,
+    pub(crate) external_load: ExternalLoad,
     /// Actions that were written off before they were dispatched.
     pub(crate) skipped: BTreeSet<ActionId>,
     pub(crate) draining: bool,
@@ -100,11 +102,11 @@ pub struct Executor {
 impl Executor {
     /// An executor for this graph; nothing begins before [`Input::Begin`].
     pub fn new(graph: Graph, limits: Limits) -> Self {
-        let outputs = graph.outputs();
-        let progress: Vec<Progress> = graph
+        let successors = graph.outputs();
+        let states: Vec<ActionState> = graph
             .actions
             .iter()
-            .map(|action| Progress::Waiting {
+            .map(|action| ActionState::Waiting {
                 inputs: u32::try_from(action.inputs.len()).unwrap_or(u32::MAX),
             })
             .collect();
@@ -112,16 +114,16 @@ impl Executor {
         let mut executor = Self {
             fences: fences.map(|action| action.id).collect(),
             graph,
-            outputs,
-            progress,
-            ready: Ready::default(),
+            successors,
+            states,
+            ready: ReadyQueue::default(),
             in_flight: BTreeMap::new(),
             migrations: BTreeMap::new(),
             in_flight_total: 0,
-            fencing: 0,
-            delayed: 0,
+            fencing_count: 0,
+            delayed_monitor_count: 0,
             limits,
-            burden: Burden::default(),
+            external_load: ExternalLoad::default(),
             skipped: BTreeSet::new(),
             draining: false,
             finished: false,
@@ -135,15 +137,15 @@ impl Executor {
     }
 
     /// A draining executor for `graph`, resuming from `progress`.
-    pub(crate) fn over(self, graph: Graph, progress: Vec<Progress>) -> Self {
+    pub(crate) fn resume_draining(self, graph: Graph, progress: Vec<ActionState>) -> Self {
         let mut executor = Self { draining: true, ..Self::new(graph, self.limits) };
         executor.ready.clear();
-        executor.progress.fill(Progress::Waiting { inputs: 0 });
+        executor.states.fill(ActionState::Waiting { inputs: 0 });
         for (index, progress) in progress.into_iter().enumerate() {
             let id = executor.graph.actions[index].id;
             match progress {
-                Progress::InFlight => executor.enter_in_flight(id),
-                other => executor.progress[index] = other,
+                ActionState::InFlight => executor.mark_in_flight(id),
+                other => executor.states[index] = other,
             }
         }
         executor.drain();
@@ -156,8 +158,8 @@ impl Executor {
     }
 
     /// The state of an action; `None` for an unknown id.
-    pub fn progress(&self, id: ActionId) -> Option<Progress> {
-        self.progress.get(id.index()).copied()
+    pub fn progress(&self, id: ActionId) -> Option<ActionState> {
+        self.states.get(id.index()).copied()
     }
 
     /// Whether nothing is in flight and nothing more can begin.
@@ -166,14 +168,14 @@ impl Executor {
     }
 
     /// The number of successful actions and the total number.
-    pub fn count(&self) -> (usize, usize) {
-        let done = self.progress.iter().filter(|p| matches!(p, Progress::Done)).count();
-        (done, self.progress.len())
+    pub fn done_and_total(&self) -> (usize, usize) {
+        let done = self.states.iter().filter(|p| matches!(p, ActionState::Done)).count();
+        (done, self.states.len())
     }
 
     /// The actions in flight, in the order of their ids.
     pub fn in_flight(&self) -> impl Iterator<Item = &Action> {
-        self.graph.actions.iter().filter(|a| self.progress(a.id) == Some(Progress::InFlight))
+        self.graph.actions.iter().filter(|a| self.progress(a.id) == Some(ActionState::InFlight))
     }
 
     /// The actions that have not begun and still may, in the order of their ids.
@@ -184,7 +186,7 @@ impl Executor {
     /// The fencing actions that are [in flight](Self::in_flight).
     pub fn fencing_in_flight(&self) -> impl Iterator<Item = &Action> {
         let fences =
-            self.fences.iter().filter(|id| self.progress(**id) == Some(Progress::InFlight));
+            self.fences.iter().filter(|id| self.progress(**id) == Some(ActionState::InFlight));
         fences.filter_map(|id| self.graph.action(*id))
     }
 
@@ -198,123 +200,128 @@ impl Executor {
 
     fn is_waiting(&self, id: ActionId) -> bool {
         !self.finished
-            && matches!(self.progress(id), Some(Progress::Waiting { .. } | Progress::Ready))
+            && matches!(self.progress(id), Some(ActionState::Waiting { .. } | ActionState::Ready))
     }
 
     /// Sets the operations that are in flight outside this graph.
-    pub fn set_burden(&mut self, burden: Burden) {
-        self.burden = burden;
+    pub fn set_external_load(&mut self, load: ExternalLoad) {
+        self.external_load = load;
     }
 
-    /// Processes one event and appends the resulting effects to `todo`.
-    pub fn step(&mut self, input: Input, todo: &mut Vec<Effect>) {
-        self.step_holding(input, &|_| false, todo);
+    /// Processes one event and appends the resulting effects to `effects`.
+    pub fn step(&mut self, input: Input, effects: &mut Vec<Effect>) {
+        self.step_deferring(input, &|_| false, effects);
     }
 
-    /// Like [`Self::step`], but defers the actions for which `held` is true to a later step.
-    pub fn step_holding(
+    /// Like [`Self::step`], but defers the actions for which `should_defer` is true to a later step.
+    pub fn step_deferring(
         &mut self,
         input: Input,
-        held: &dyn Fn(&Action) -> bool,
-        todo: &mut Vec<Effect>,
+        should_defer: &dyn Fn(&Action) -> bool,
+        effects: &mut Vec<Effect>,
     ) {
         match input {
             Input::Begin => {}
             // Dispatch nothing: the transition has not begun.
-            Input::Adopt(id) => return self.enter_in_flight(id),
-            Input::Confirmed(id) => self.enter_ended(id, Progress::Done),
-            Input::Failed(id) => self.enter_ended(id, Progress::Failed),
-            Input::WriteOff(id) => self.enter_ended(id, Progress::WrittenOff),
+            Input::Adopt(id) => return self.mark_in_flight(id),
+            Input::Confirmed(id) => self.finish_action(id, ActionState::Done),
+            Input::Failed(id) => self.finish_action(id, ActionState::Failed),
+            Input::WriteOff(id) => self.finish_action(id, ActionState::WrittenOff),
             Input::Drain => self.draining = true,
         }
         if self.draining {
             self.drain();
         }
-        self.hand_out(held, todo);
-        self.look_for_the_end(todo);
+        self.dispatch_ready(should_defer, effects);
+        self.check_finished(effects);
     }
 
     /// Drops the actions outside units of work that have begun. Returns whether a unit lost a main action.
     pub(crate) fn drain(&mut self) -> bool {
-        self.drain_awaiting(&self.awaiting_proof())
+        self.drain_except(&self.awaiting_fencing())
     }
 
     /// Like `drain`, but keeps the `awaited` actions.
-    pub(crate) fn drain_awaiting(&mut self, awaited: &BTreeSet<ActionId>) -> bool {
+    pub(crate) fn drain_except(&mut self, awaited: &BTreeSet<ActionId>) -> bool {
         let mut is_broken = false;
         self.draining = true;
-        let carried = self.carried(awaited);
+        let carried = self.continuing_actions(awaited);
         self.ready.clear();
         for index in 0..self.graph.actions.len() {
-            if self.progress[index].is_over() || self.progress[index] == Progress::InFlight {
+            if self.states[index].is_final() || self.states[index] == ActionState::InFlight {
                 continue;
             }
             if !carried[index] {
-                let place = self.graph.actions[index].unit;
-                is_broken |= place.is_some_and(|place| place.part == Part::Main);
-                self.progress[index] = Progress::Dropped;
+                let member = self.graph.actions[index].unit;
+                is_broken |= member.is_some_and(|member| member.part == UnitPhase::Main);
+                self.states[index] = ActionState::Dropped;
                 continue;
             }
             let inputs = &self.graph.actions[index].inputs;
-            let open = inputs.iter().filter(|i| carried[i.index()] && self.is_open(**i)).count();
+            let open =
+                inputs.iter().filter(|i| carried[i.index()] && self.is_unfinished(**i)).count();
             let id = self.graph.actions[index].id;
             match u32::try_from(open).unwrap_or(u32::MAX) {
                 0 => self.make_ready(id),
-                inputs => self.progress[index] = Progress::Waiting { inputs },
+                inputs => self.states[index] = ActionState::Waiting { inputs },
             }
         }
         is_broken
     }
 
-    fn is_open(&self, id: ActionId) -> bool {
-        !self.progress[id.index()].is_over()
+    fn is_unfinished(&self, id: ActionId) -> bool {
+        !self.states[id.index()].is_final()
     }
 
-    fn hand_out(&mut self, held: &dyn Fn(&Action) -> bool, todo: &mut Vec<Effect>) {
-        let mut held_back = Vec::new();
-        while let Some(id) = self.ready.first(|node| self.has_room(node)) {
+    fn dispatch_ready(
+        &mut self,
+        should_defer: &dyn Fn(&Action) -> bool,
+        effects: &mut Vec<Effect>,
+    ) {
+        let mut deferred = Vec::new();
+        while let Some(id) = self.ready.first(|node| self.has_free_slot(node)) {
             let action = &self.graph.actions[id.index()];
             self.ready.remove(action);
-            if !self.may_begin(id) || held(action) {
-                held_back.push(id);
+            if !self.can_dispatch(id) || should_defer(action) {
+                deferred.push(id);
                 continue;
             }
             if matches!(action.task, Task::Pseudo { .. }) {
-                self.progress[id.index()] = Progress::InFlight;
-                self.end(id, Progress::Done);
+                self.states[id.index()] = ActionState::InFlight;
+                self.set_final_state(id, ActionState::Done);
             } else {
-                self.enter_in_flight(id);
-                todo.push(Effect::Perform(id));
+                self.mark_in_flight(id);
+                effects.push(Effect::Perform(id));
             }
         }
-        held_back.into_iter().for_each(|id| self.make_ready(id));
+        deferred.into_iter().for_each(|id| self.make_ready(id));
     }
 
-    fn look_for_the_end(&mut self, todo: &mut Vec<Effect>) {
+    fn check_finished(&mut self, effects: &mut Vec<Effect>) {
         let idle = self.in_flight_total == 0 && self.ready.is_empty();
         if idle && !self.finished {
             self.finished = true;
-            let complete = self.progress.iter().all(|p| matches!(p, Progress::Done));
-            todo.push(Effect::Finished { complete });
+            let complete = self.states.iter().all(|p| matches!(p, ActionState::Done));
+            effects.push(Effect::Finished { complete });
         }
     }
 
     fn make_ready(&mut self, id: ActionId) {
-        self.progress[id.index()] = Progress::Ready;
+        self.states[id.index()] = ActionState::Ready;
         self.ready.insert(&self.graph.actions[id.index()]);
     }
 
-    fn enter_in_flight(&mut self, id: ActionId) {
+    fn mark_in_flight(&mut self, id: ActionId) {
         let Some(action) = self.graph.actions.get(id.index()) else { return };
-        if !matches!(self.progress[id.index()], Progress::Ready | Progress::Waiting { .. }) {
+        if !matches!(self.states[id.index()], ActionState::Ready | ActionState::Waiting { .. }) {
             return;
         }
         self.ready.remove(action);
-        self.progress[id.index()] = Progress::InFlight;
+        self.states[id.index()] = ActionState::InFlight;
         self.in_flight_total += 1;
-        self.fencing += u32::from(matches!(action.task, Task::Fence { .. }));
-        self.delayed += u32::from(is_delayed(action));
-        if let Some(host) = action.performer().filter(|_| !is_delayed(action)) {
+        self.fencing_count += u32::from(matches!(action.task, Task::Fence { .. }));
+        self.delayed_monitor_count += u32::from(is_delayed(action));
+        if let Some(host) = action.executing_node().filter(|_| !is_delayed(action)) {
             *self.in_flight.entry(host.clone()).or_default() += 1;
             if is_migration(action) {
                 *self.migrations.entry(host.clone()).or_default() += 1;
@@ -322,36 +329,39 @@ impl Executor {
         }
     }
 
-    pub(crate) fn enter_ended(&mut self, id: ActionId, end: Progress) {
+    pub(crate) fn finish_action(&mut self, id: ActionId, final_state: ActionState) {
         let Some(action) = self.graph.actions.get(id.index()) else { return };
         // A result may be logged twice after a DC change, or come from an earlier request for an action that has not
         // been dispatched here.
-        match self.progress[id.index()] {
-            Progress::Done | Progress::Failed | Progress::WrittenOff | Progress::Dropped => return,
-            Progress::InFlight => {
+        match self.states[id.index()] {
+            ActionState::Done
+            | ActionState::Failed
+            | ActionState::WrittenOff
+            | ActionState::Dropped => return,
+            ActionState::InFlight => {
                 self.in_flight_total -= 1;
-                self.fencing -= u32::from(matches!(action.task, Task::Fence { .. }));
-                self.delayed -= u32::from(is_delayed(action));
-                if let Some(host) = action.performer().filter(|_| !is_delayed(action)) {
-                    release(&mut self.in_flight, host);
+                self.fencing_count -= u32::from(matches!(action.task, Task::Fence { .. }));
+                self.delayed_monitor_count -= u32::from(is_delayed(action));
+                if let Some(host) = action.executing_node().filter(|_| !is_delayed(action)) {
+                    release_slot(&mut self.in_flight, host);
                     if is_migration(action) {
-                        release(&mut self.migrations, host);
+                        release_slot(&mut self.migrations, host);
                     }
                 }
             }
-            Progress::Ready => self.ready.remove(action),
-            Progress::Waiting { .. } => {}
+            ActionState::Ready => self.ready.remove(action),
+            ActionState::Waiting { .. } => {}
         }
-        self.end(id, end);
+        self.set_final_state(id, final_state);
     }
 
-    fn end(&mut self, id: ActionId, end: Progress) {
-        self.progress[id.index()] = end;
-        if !end.is_complete(self.graph.actions[id.index()].can_fail) {
+    fn set_final_state(&mut self, id: ActionId, final_state: ActionState) {
+        self.states[id.index()] = final_state;
+        if !final_state.is_complete(self.graph.actions[id.index()].can_fail) {
             return;
         }
-        for output in std::mem::take(&mut self.outputs[id.index()]) {
-            if let Progress::Waiting { inputs } = &mut self.progress[output.index()] {
+        for output in std::mem::take(&mut self.successors[id.index()]) {
+            if let ActionState::Waiting { inputs } = &mut self.states[output.index()] {
                 *inputs -= 1;
                 if *inputs == 0 {
                     self.make_ready(output);
@@ -361,7 +371,7 @@ impl Executor {
     }
 }
 
-fn release(count: &mut BTreeMap<NodeName, u32>, host: &NodeName) {
+fn release_slot(count: &mut BTreeMap<NodeName, u32>, host: &NodeName) {
     if let Some(n) = count.get_mut(host) {
         *n -= 1;
         if *n == 0 {

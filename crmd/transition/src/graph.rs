@@ -2,8 +2,10 @@
 
 use std::fmt;
 
-use rota_ids::{NodeName, OpKind, Text, leaf};
+use rota_ids::{NodeName, OpKind, Text, strip_instance_suffix};
 use serde::{Deserialize, Serialize};
+
+pub use crate::compat::graph_aliases::*;
 
 /// An action within its graph: an index into [`Graph::actions`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -75,7 +77,7 @@ impl Graph {
     }
 
     /// A copy of the limits and timeouts without the actions.
-    pub fn clone_head(&self) -> Self {
+    pub fn clone_without_actions(&self) -> Self {
         Self {
             actions: Vec::new(),
             batch_limit: self.batch_limit,
@@ -116,12 +118,12 @@ pub struct Action {
     pub note: Option<u32>,
     /// The unit of work that the action belongs to, if any.
     #[serde(default)]
-    pub unit: Option<InUnit>,
+    pub unit: Option<UnitMembership>,
 }
 
 impl Action {
     /// The member that carries it out.
-    pub fn performer(&self) -> Option<&NodeName> {
+    pub fn executing_node(&self) -> Option<&NodeName> {
         self.router.as_ref().or(self.node.as_ref())
     }
 
@@ -140,16 +142,16 @@ pub struct UnitId(pub u32);
 
 /// The place of an action in its unit of work.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct InUnit {
+pub struct UnitMembership {
     /// Which unit.
     pub unit: UnitId,
     /// Which part of it.
-    pub part: Part,
+    pub part: UnitPhase,
 }
 
 /// The parts of a unit of work.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Part {
+pub enum UnitPhase {
     /// The pre notifications.
     Before,
     /// The actions that change the resource's state.
@@ -301,7 +303,7 @@ impl ResourceOp {
     }
 
     /// Whether this is a monitor or probe.
-    pub fn is_look(&self) -> bool {
+    pub fn is_monitor(&self) -> bool {
         self.kind() == OpKind::Monitor
     }
 
@@ -316,8 +318,8 @@ impl ResourceOp {
     }
 
     /// The resource without the number of its instance: `pg` of `pg:1`.
-    pub fn leaf(&self) -> &str {
-        leaf(&self.key.resource)
+    pub fn primitive_id(&self) -> &str {
+        strip_instance_suffix(&self.key.resource)
     }
 }
 

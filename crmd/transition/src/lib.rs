@@ -3,22 +3,24 @@
 //! A [`Graph`] fully specifies the actions, their nodes and their order. The scheduler produces it, the executor runs
 //! it, and the simulator prints it.
 
+mod abandon;
 pub mod abort;
 pub mod action;
-mod carry;
+mod carry_over;
+mod compat;
 pub mod digest;
+mod dispatch_limits;
 pub mod dot;
 pub mod executor;
 pub mod graph;
-mod may_begin;
-mod ready;
-mod write_off;
+mod ready_queue;
 
+pub use crate::compat::root_aliases::*;
 pub use abort::AbortReason;
-pub use action::Progress;
-pub use carry::{Carried, is_told_if_it_fails};
+pub use action::ActionState;
+pub use carry_over::{CarriedOverActions, notifies_after_failure};
 pub use executor::Executor;
 pub use graph::{
-    Action, ActionId, Digests, FenceAction, Graph, InUnit, Interval, OpKey, Params, Part,
-    ResourceOp, Task, UnitId,
+    Action, ActionId, Digests, FenceAction, Graph, Interval, OpKey, Params, ResourceOp, Task,
+    UnitId, UnitMembership, UnitPhase,
 };

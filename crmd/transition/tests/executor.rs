@@ -2,7 +2,7 @@
 
 use rota_ids::NodeName;
 use rota_transition::executor::{Effect, Executor, Input, Limits};
-use rota_transition::{Action, ActionId, Graph, Progress, ResourceOp, Task};
+use rota_transition::{Action, ActionId, ActionState, Graph, ResourceOp, Task};
 
 /// A start on `node` that waits for `inputs`.
 fn start(id: u32, node: &str, inputs: &[u32]) -> Action {
@@ -28,9 +28,9 @@ fn pseudo(id: u32, inputs: &[u32]) -> Action {
 }
 
 fn run(executor: &mut Executor, input: Input) -> Vec<Effect> {
-    let mut todo = Vec::new();
-    executor.step(input, &mut todo);
-    todo
+    let mut effects = Vec::new();
+    executor.step(input, &mut effects);
+    effects
 }
 
 fn perform(id: u32) -> Effect {
@@ -90,7 +90,7 @@ fn per_node_action_limit_is_respected() {
 fn adopted_action_is_not_dispatched_again() {
     let mut e = executor(vec![start(0, "a", &[]), start(1, "a", &[0]), start(2, "b", &[])], 8);
     assert_eq!(run(&mut e, Input::Adopt(ActionId(0))), [], "and nothing else is handed out yet");
-    assert_eq!(e.progress(ActionId(0)), Some(Progress::InFlight));
+    assert_eq!(e.progress(ActionId(0)), Some(ActionState::InFlight));
     assert_eq!(run(&mut e, Input::Begin), [perform(2)]);
     assert_eq!(run(&mut e, Input::Confirmed(ActionId(0))), [perform(1)]);
 }
@@ -121,8 +121,8 @@ fn an_empty_graph_is_complete_at_once() {
 
 #[test]
 fn shutdown_waits_for_pending_actions_on_its_node() {
-    let leave = Action { task: Task::Shutdown, priority: 5, ..start(1, "a", &[]) };
-    let mut e = executor(vec![start(0, "a", &[]), leave, start(2, "b", &[])], 8);
+    let shutdown = Action { task: Task::Shutdown, priority: 5, ..start(1, "a", &[]) };
+    let mut e = executor(vec![start(0, "a", &[]), shutdown, start(2, "b", &[])], 8);
     assert_eq!(run(&mut e, Input::Begin), [perform(0), perform(2)]);
     assert_eq!(run(&mut e, Input::Confirmed(ActionId(0))), [perform(1)]);
 }

@@ -3,5 +3,5 @@
 // Tells clippy that helper functions are test code too.
 #![cfg(test)]
 
-mod carry;
+mod carry_over;
 mod executor;

@@ -1,8 +1,10 @@
 //! Properties of upstream agents that the fencer needs before running them. All are from their manual pages.
 
+pub use crate::compat::agents_aliases::*;
+
 /// Fabric fencing agents, which cut a host off from its storage or network and leave it on. Their "on" is unfencing. As
 /// part of a reboot, it would restore a running host's access to resources that were recovered elsewhere.
-const SHUT_OUT: [&str; 7] = [
+const FABRIC_AGENTS: [&str; 7] = [
     "fence_brocade",
     "fence_cisco_mds",
     "fence_compute",
@@ -13,19 +15,19 @@ const SHUT_OUT: [&str; 7] = [
 ];
 
 /// Whether an agent performs fabric fencing.
-pub(crate) fn shuts_out(agent: &str) -> bool {
-    SHUT_OUT.contains(&agent)
+pub(crate) fn is_fabric_agent(agent: &str) -> bool {
+    FABRIC_AGENTS.contains(&agent)
 }
 
 /// Whether a parameter makes an agent unsafe: it reports a VM with its network cut as off, and "on" reconnects a VM
 /// that may still be running.
-pub fn is_deceived_by(agent: &str, parameter: &str) -> bool {
+pub fn is_unsafe_parameter(agent: &str, parameter: &str) -> bool {
     agent == "fence_azure_arm" && matches!(parameter, "network_fencing" | "network-fencing")
 }
 
 /// Whether an agent uses a cloud API, which accepts a request at once and executes it later.
-pub(crate) fn acts_later(agent: &str) -> bool {
-    const CLOUDS: [&str; 7] = [
+pub(crate) fn is_cloud_agent(agent: &str) -> bool {
+    const CLOUD_AGENTS: [&str; 7] = [
         "fence_aliyun",
         "fence_aws",
         "fence_azure_arm",
@@ -34,22 +36,22 @@ pub(crate) fn acts_later(agent: &str) -> bool {
         "fence_ibm_vpc",
         "fence_openstack",
     ];
-    CLOUDS.contains(&agent)
+    CLOUD_AGENTS.contains(&agent)
 }
 
 /// Whether an agent is a heuristic. Its "off" switches nothing, and only permits the other devices of its level to act.
-pub fn only_permits(agent: &str) -> bool {
+pub fn is_heuristic(agent: &str) -> bool {
     agent.starts_with("fence_heuristics_") || agent == "fence_crosslink"
 }
 
 /// Whether an agent marks a host as down in OpenStack and evacuates its instances. That powers nothing off, and must
 /// not happen before fencing is confirmed.
-pub fn buries(agent: &str) -> bool {
+pub fn is_evacuation_agent(agent: &str) -> bool {
     matches!(agent, "fence_compute" | "fence_evacuate")
 }
 
 /// Whether an agent waits for a message from the host's crash kernel. That confirms fencing, because nothing else runs
 /// there and the host reboots after the dump.
-pub fn hears_a_crash(agent: &str) -> bool {
+pub fn is_kdump_agent(agent: &str) -> bool {
     agent == "fence_kdump"
 }

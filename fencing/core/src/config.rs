@@ -85,7 +85,7 @@ pub fn refers_to(name: &str, nodes: &[&str], node: &str) -> bool {
 pub fn is_target(config: &Config, nodes: &[&str], target: &LevelTarget, node: &str) -> bool {
     match target {
         LevelTarget::Node(name) => refers_to(name, nodes, node),
-        LevelTarget::Pattern(pattern) => rota_cib::pattern::is_found(pattern, node),
+        LevelTarget::Pattern(pattern) => rota_cib::pattern::is_match(pattern, node),
         LevelTarget::Attribute(name, value) => {
             let entry = config.nodes.iter().find(|entry| entry.uname == node);
             entry.and_then(|entry| entry.attributes.iter().find_map(|set| set.get(name)))

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::agents;
 use crate::limits::{ATTEMPTS_MIN, EXECUTORS_PER_ROUND};
-use crate::request::{Action, Chance};
+use crate::request::{Action, RandomFraction};
 
 /// The name of a configured fence device.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -107,7 +107,7 @@ impl Default for Timeouts {
 
 impl Timeouts {
     /// The time one attempt at this action has.
-    pub fn of(&self, action: Action) -> Duration {
+    pub fn for_action(&self, action: Action) -> Duration {
         match action {
             Action::Off => self.off,
             Action::On => self.on,
@@ -128,7 +128,7 @@ pub struct Attempts {
 
 impl Attempts {
     /// The attempts for this action. The executing node retries status and monitor itself.
-    fn at(&self, action: Action) -> Option<u32> {
+    fn for_action(&self, action: Action) -> Option<u32> {
         match action {
             Action::Off => self.off,
             Action::On => self.on,
@@ -150,9 +150,9 @@ pub struct Delay {
 
 impl Delay {
     /// The delay for this target and random value.
-    pub fn before(&self, target: &NodeName, chance: Chance) -> Duration {
+    pub fn for_target(&self, target: &NodeName, jitter: RandomFraction) -> Duration {
         let base = self.base_by_node.get(target).copied().unwrap_or(self.base);
-        base + chance.of(self.max.saturating_sub(base))
+        base + jitter.scale(self.max.saturating_sub(base))
     }
 }
 
@@ -162,7 +162,7 @@ impl Device {
         let agent = agent.into();
         Self {
             id: id.into(),
-            unfences: agents::shuts_out(&agent),
+            unfences: agents::is_fabric_agent(&agent),
             agent,
             params: Vec::new(),
             targets: Targets::Listed(None),
@@ -176,54 +176,55 @@ impl Device {
     }
 
     /// Whether this is a heuristic, whose "off" only permits the other devices of its level to act.
-    pub fn only_permits(&self) -> bool {
-        agents::only_permits(&self.agent)
+    pub fn is_heuristic(&self) -> bool {
+        agents::is_heuristic(&self.agent)
     }
 
     /// Whether the device can fence this node.
-    pub fn fences(&self, node: &NodeName) -> bool {
-        !self.only_permits() && self.targets.plug(node).is_some()
+    pub fn can_fence(&self, node: &NodeName) -> bool {
+        !self.is_heuristic() && self.targets.plug(node).is_some()
     }
 
     /// The attempts per round when this many nodes can use the device.
-    pub(crate) fn attempts_from(&self, nodes: usize, action: Action) -> usize {
-        if let Some(given) = self.attempts.at(action) {
-            return given.max(1) as usize;
+    pub(crate) fn attempts_per_round(&self, nodes: usize, action: Action) -> usize {
+        if let Some(configured) = self.attempts.for_action(action) {
+            return configured.max(1) as usize;
         }
         // A crash kernel notifies all nodes at once, so waiting again on another node is pointless.
-        let is_word_to_all = agents::hears_a_crash(&self.agent);
-        if is_word_to_all { 1 } else { nodes.clamp(ATTEMPTS_MIN, EXECUTORS_PER_ROUND) }
+        let is_broadcast = agents::is_kdump_agent(&self.agent);
+        if is_broadcast { 1 } else { nodes.clamp(ATTEMPTS_MIN, EXECUTORS_PER_ROUND) }
     }
 
     /// Whether "unreachable" from this device is reliable. External agents return the same code for a wrong password or
     /// an unsupported action.
-    pub fn knows_silence(&self) -> bool {
+    pub fn detects_unreachable(&self) -> bool {
         self.agent.starts_with("fence_rota_")
     }
 
     /// Whether a command may take effect long after the device has replied.
-    pub fn acts_later(&self) -> bool {
-        agents::acts_later(&self.agent)
+    pub fn acts_asynchronously(&self) -> bool {
+        agents::is_cloud_agent(&self.agent)
     }
 
     /// Whether the device's status is the node's power state. A fabric-fenced node keeps running.
-    pub fn shows_power(&self) -> bool {
-        !self.unfences && !self.only_permits() && !agents::hears_a_crash(&self.agent)
+    pub fn reports_power_state(&self) -> bool {
+        !self.unfences && !self.is_heuristic() && !agents::is_kdump_agent(&self.agent)
     }
 
     /// Whether its "on" belongs to a reboot.
-    pub fn switches_on_again(&self) -> bool {
-        let has_none = self.only_permits() || agents::hears_a_crash(&self.agent);
-        !(has_none || self.unfences || self.stays_off)
+    pub fn powers_on_in_reboot(&self) -> bool {
+        let lacks_power_on = self.is_heuristic() || agents::is_kdump_agent(&self.agent);
+        !(lacks_power_on || self.unfences || self.stays_off)
     }
 
     /// Records the result of the `list` action. It is ignored unless the device uses a dynamic list.
-    pub fn has_listed(&mut self, hosts: &BTreeMap<NodeName, Text>) {
+    pub fn set_listed_hosts(&mut self, hosts: &BTreeMap<NodeName, Text>) {
         let Targets::Listed(known) = &mut self.targets else { return };
         let mut hosts = hosts.clone();
         for (node, alias) in &self.aliases {
-            let is_meant = |(name, plug): &(&NodeName, &Text)| name.0 == *alias || *plug == alias;
-            if let Some(plug) = hosts.iter().find(is_meant).map(|(_, plug)| plug.clone()) {
+            let matches_alias =
+                |(name, plug): &(&NodeName, &Text)| name.0 == *alias || *plug == alias;
+            if let Some(plug) = hosts.iter().find(matches_alias).map(|(_, plug)| plug.clone()) {
                 hosts.insert(node.clone(), plug);
             }
         }

@@ -7,7 +7,7 @@ use rota_ids::{NodeId, NodeName};
 use crate::device::{Device, DeviceId};
 
 /// The number of nodes that keep a session: the first executor and its fallback.
-const KEEPERS: usize = 2;
+const SESSION_HOLDERS: usize = 2;
 
 /// A node that may drive fence devices: an online member.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -24,26 +24,31 @@ pub struct Executor {
 
 /// The nodes that may use this device, best first: those with verified access, then the deciding node. The target comes
 /// last.
-pub(crate) fn executors_of<'n>(
+pub(crate) fn rank_executors<'n>(
     device: &DeviceId,
     target: &NodeName,
     nodes: &'n [Executor],
-    decides: NodeId,
+    leader: NodeId,
 ) -> Vec<&'n Executor> {
-    let mut able: Vec<_> = nodes.iter().filter(|node| !node.barred.contains(device)).collect();
-    able.sort_by_key(|node| {
+    let mut eligible: Vec<_> = nodes.iter().filter(|node| !node.barred.contains(device)).collect();
+    eligible.sort_by_key(|node| {
         let verified = node.verified.contains(device);
-        (node.name == *target, !verified, node.id != decides, node.id)
+        (node.name == *target, !verified, node.id != leader, node.id)
     });
-    able
+    eligible
 }
 
-/// Whether `me` is one of the first executors of this device for another node, so that a persistent session does not
+/// Whether `local` is one of the first executors of this device for another node, so that a persistent session does not
 /// waste one of the BMC's few slots.
-pub fn keeps_session(device: &Device, nodes: &[Executor], decides: NodeId, me: NodeId) -> bool {
-    let targets = nodes.iter().filter(|node| node.id != me && device.fences(&node.name));
+pub fn should_keep_session(
+    device: &Device,
+    nodes: &[Executor],
+    leader: NodeId,
+    local: NodeId,
+) -> bool {
+    let targets = nodes.iter().filter(|node| node.id != local && device.can_fence(&node.name));
     let first = |target: &Executor| {
-        executors_of(&device.id, &target.name, nodes, decides).into_iter().take(KEEPERS)
+        rank_executors(&device.id, &target.name, nodes, leader).into_iter().take(SESSION_HOLDERS)
     };
-    targets.flat_map(first).any(|node| node.id == me)
+    targets.flat_map(first).any(|node| node.id == local)
 }

@@ -6,14 +6,14 @@ use std::time::Duration;
 use rota_ids::{Incarnation, Moment, NodeId, NodeName, Text};
 
 use crate::device::{Device, DeviceId};
+use crate::device_task::{AttemptId, JobContext};
 use crate::executors::Executor;
 use crate::history::{HistoryEntry, Outcome};
 use crate::job::{FencingJob, JobEvent, Phase};
-use crate::leg::{AttemptId, Surroundings};
 use crate::proof::{Proof, Reply, Verdict};
-use crate::request::{Action, Chance, Pause, Request, Wish};
-use crate::strangers::{Mistaken, Strangers};
+use crate::request::{Action, ExtendedBackoff, FenceGoal, RandomFraction, Request};
 use crate::topology::Topology;
+use crate::wrong_target::{WrongTargetDevice, WrongTargetTracker};
 
 /// An input to the fencer.
 #[derive(Clone, Debug)]
@@ -23,7 +23,7 @@ pub enum Event {
         /// The request. A duplicate of a pending one has no effect.
         request: Request,
         /// A random value.
-        chance: Chance,
+        chance: RandomFraction,
     },
     /// All requests for this target are withdrawn.
     Withdrawn {
@@ -47,7 +47,7 @@ pub enum Event {
         topology: Topology,
     },
     /// An earlier leader or a device test found that a device controls the wrong host.
-    Mistaken(Box<Mistaken>),
+    Mistaken(Box<WrongTargetDevice>),
     /// The device reports the node as on. This can clear a finding from a device test, but not one from a fencing
     /// attempt.
     ShownOn {
@@ -90,7 +90,7 @@ pub enum Event {
         proof: Proof,
     },
     /// Sets the extended backoff for devices that fail repeatedly.
-    Pauses(Option<Pause>),
+    Pauses(Option<ExtendedBackoff>),
     /// A node was seen alive in this boot. The caller must report only observations newer than the pending requests.
     Reborn {
         /// The node.
@@ -160,118 +160,127 @@ pub struct JobView<'a> {
 /// All fencing jobs. Only the leader has a fencer. A new leader starts an empty one and repeats the requests: a node
 /// that is already off is confirmed at once, and one that has rebooted is not fenced.
 pub struct Fencer {
-    local: NodeId,
-    next: AttemptId,
+    local_node: NodeId,
+    next_attempt: AttemptId,
     devices: Vec<Device>,
     topology: Topology,
-    pause: Option<Pause>,
-    nodes: Vec<Executor>,
-    heard: BTreeSet<NodeName>,
-    copies: BTreeSet<NodeName>,
+    backoff: Option<ExtendedBackoff>,
+    executors: Vec<Executor>,
+    alive_nodes: BTreeSet<NodeName>,
+    relocated_nodes: BTreeSet<NodeName>,
     jobs: BTreeMap<NodeName, FencingJob>,
     /// Each target's last verdict from a device or a new boot. A repeated request gets this verdict instead of a second
     /// fencing, because the first may not be committed yet.
-    over: BTreeMap<NodeName, Verdict>,
+    last_verdicts: BTreeMap<NodeName, Verdict>,
     /// Nodes that were powered off permanently and have not been seen since. A transition may still request a reboot
     /// for an earlier incarnation, which must not power the host on.
-    left_off: BTreeSet<NodeName>,
-    strangers: Strangers,
+    held_off_nodes: BTreeSet<NodeName>,
+    wrong_targets: WrongTargetTracker,
 }
 
 impl Fencer {
-    /// A fencer without devices, nodes and jobs. `first` must be higher than any attempt that an
+    /// A fencer without devices, nodes and jobs. `first_attempt` must be higher than any attempt that an
     /// earlier fencer may have given out (the raft term in the upper half does it).
-    pub fn new(local: NodeId, first: AttemptId) -> Self {
+    pub fn new(local_node: NodeId, first_attempt: AttemptId) -> Self {
         Self {
-            local,
-            next: first,
+            local_node,
+            next_attempt: first_attempt,
             devices: Vec::new(),
             topology: Topology::new(),
-            pause: None,
-            nodes: Vec::new(),
-            heard: BTreeSet::new(),
-            copies: BTreeSet::new(),
+            backoff: None,
+            executors: Vec::new(),
+            alive_nodes: BTreeSet::new(),
+            relocated_nodes: BTreeSet::new(),
             jobs: BTreeMap::new(),
-            over: BTreeMap::new(),
-            left_off: BTreeSet::new(),
-            strangers: Strangers::default(),
+            last_verdicts: BTreeMap::new(),
+            held_off_nodes: BTreeSet::new(),
+            wrong_targets: WrongTargetTracker::default(),
         }
     }
 
     /// Takes one event and appends what must be done, in order.
-    pub fn step(&mut self, now: Moment, event: Event, todo: &mut Vec<Effect>) {
-        let before = todo.len();
+    pub fn step(&mut self, now: Moment, event: Event, effects: &mut Vec<Effect>) {
+        let before = effects.len();
         match event {
-            Event::Asked { request, chance } => match self.known(&request) {
-                Some(verdict) => return todo.push(Effect::Proven(verdict.clone())),
-                None => self.asked(request, chance, now, todo),
+            Event::Asked { request, chance: jitter } => match self.existing_verdict(&request) {
+                Some(verdict) => return effects.push(Effect::Proven(verdict.clone())),
+                None => self.handle_request(request, jitter, now, effects),
             },
-            Event::Withdrawn { target } => self.tell(&target, now, JobEvent::Withdrawn, todo),
-            Event::Replied { attempt, reply } => {
-                self.tell_all(now, &JobEvent::Replied(attempt, reply), todo);
+            Event::Withdrawn { target } => {
+                self.step_job(&target, now, JobEvent::Withdrawn, effects)
             }
-            // `settle_down` wakes all jobs.
+            Event::Replied { attempt, reply } => {
+                self.step_all_jobs(now, &JobEvent::Replied(attempt, reply), effects);
+            }
+            // `wake_jobs` wakes all jobs.
             Event::Woken => {}
             Event::Heard { nodes, copies } => {
-                self.heard = nodes;
-                if copies != self.copies {
-                    self.copies = copies;
-                    self.tell_all(now, &JobEvent::Changed, todo);
+                self.alive_nodes = nodes;
+                if copies != self.relocated_nodes {
+                    self.relocated_nodes = copies;
+                    self.step_all_jobs(now, &JobEvent::Changed, effects);
                 }
             }
             Event::Devices { devices, topology } => {
                 if devices != self.devices || topology != self.topology {
-                    self.strangers.keep_those_of(&devices);
+                    self.wrong_targets.retain_devices(&devices);
                     self.devices = devices;
                     self.topology = topology;
-                    self.tell_all(now, &JobEvent::Changed, todo);
+                    self.step_all_jobs(now, &JobEvent::Changed, effects);
                 }
             }
-            Event::Mistaken(mistaken) => self.strangers.learn(*mistaken),
+            Event::Mistaken(finding) => self.wrong_targets.import_finding(*finding),
             Event::ShownOn { target, device, heard } => {
-                self.strangers.clear(&target, &device, &heard);
+                self.wrong_targets.clear_if_corrected(&target, &device, &heard);
             }
             Event::LeftOff { target } => {
-                self.left_off.insert(target);
+                self.held_off_nodes.insert(target);
             }
             Event::Nodes(nodes) => {
-                if nodes != self.nodes {
-                    self.nodes = nodes;
-                    self.tell_all(now, &JobEvent::Changed, todo);
+                if nodes != self.executors {
+                    self.executors = nodes;
+                    self.step_all_jobs(now, &JobEvent::Changed, effects);
                 }
             }
-            Event::Confirmed { target, incarnation, who } => {
-                self.confirmed(&target, incarnation, who, now, todo);
+            Event::Confirmed { target, incarnation, who: confirmed_by } => {
+                self.handle_confirmation(&target, incarnation, confirmed_by, now, effects);
             }
             Event::Waited { target, proof } => {
-                self.tell(&target, now, JobEvent::Waited(proof), todo)
+                self.step_job(&target, now, JobEvent::Waited(proof), effects)
             }
-            Event::Pauses(pause) => self.pause = pause,
+            Event::Pauses(pause) => self.backoff = pause,
             Event::Reborn { target, incarnation } => {
                 // If a fenced incarnation is seen alive, its verdict was wrong.
-                self.over.retain(|t, v| *t != target || !ended(v, incarnation));
-                self.left_off.remove(&target);
-                self.tell(&target, now, JobEvent::Reborn(incarnation), todo);
+                self.last_verdicts
+                    .retain(|t, v| *t != target || !covers_incarnation(v, incarnation));
+                self.held_off_nodes.remove(&target);
+                self.step_job(&target, now, JobEvent::Reborn(incarnation), effects);
             }
         }
-        if self.strangers.look(now, &self.heard) {
-            self.tell_all(now, &JobEvent::Changed, todo);
+        if self.wrong_targets.check_suspects(now, &self.alive_nodes) {
+            self.step_all_jobs(now, &JobEvent::Changed, effects);
         }
-        todo.extend(self.strangers.next_look().map(Effect::WakeAt));
-        self.settle_down(now, todo);
-        self.remember(&todo[before..]);
+        effects.extend(self.wrong_targets.next_check_at().map(Effect::WakeAt));
+        self.wake_jobs(now, effects);
+        self.record_outcomes(&effects[before..]);
     }
 
-    fn asked(&mut self, request: Request, chance: Chance, now: Moment, todo: &mut Vec<Effect>) {
+    fn handle_request(
+        &mut self,
+        request: Request,
+        jitter: RandomFraction,
+        now: Moment,
+        effects: &mut Vec<Effect>,
+    ) {
         let target = request.target.clone();
         if request.anew && request.wish.needs_off() {
-            self.strangers.forgive(&target);
+            self.wrong_targets.clear_target(&target);
         }
-        let stays_off = self.left_off.contains(&target);
+        let stays_off = self.held_off_nodes.contains(&target);
         self.jobs
             .entry(target.clone())
             .or_insert_with(|| FencingJob::new(target.clone(), now, stays_off));
-        self.tell(&target, now, JobEvent::Asked(request, chance), todo);
+        self.step_job(&target, now, JobEvent::Asked(request, jitter), effects);
     }
 
     /// The jobs under way, by target.
@@ -285,40 +294,43 @@ impl Fencer {
     }
 
     /// The devices known to control the wrong host. Pass them to the next leader with [`Event::Mistaken`].
-    pub fn strangers(&self) -> impl Iterator<Item = Mistaken> {
-        self.strangers.certain()
+    pub fn wrong_target_devices(&self) -> impl Iterator<Item = WrongTargetDevice> {
+        self.wrong_targets.confirmed_findings()
     }
 
     /// Whether the fencer needs [`Event::Heard`] even if it has no job.
-    pub fn is_looking(&self) -> bool {
-        self.strangers.next_look().is_some()
+    pub fn has_pending_checks(&self) -> bool {
+        self.wrong_targets.next_check_at().is_some()
     }
 
     /// The nodes with a device that is suspected or known to control the wrong host.
-    pub fn suspected(&self) -> impl Iterator<Item = &NodeName> {
-        self.strangers.targets()
+    pub fn suspected_targets(&self) -> impl Iterator<Item = &NodeName> {
+        self.wrong_targets.targets()
     }
 
     /// An existing verdict for the request's incarnation.
-    fn known(&self, request: &Request) -> Option<&Verdict> {
-        let life = request.incarnation?;
-        let verdict = self.over.get(&request.target)?;
-        (request.wish.needs_off() && !request.anew && ended(verdict, life)).then_some(verdict)
+    fn existing_verdict(&self, request: &Request) -> Option<&Verdict> {
+        let incarnation = request.incarnation?;
+        let verdict = self.last_verdicts.get(&request.target)?;
+        (request.wish.needs_off() && !request.anew && covers_incarnation(verdict, incarnation))
+            .then_some(verdict)
     }
 
-    fn remember(&mut self, effects: &[Effect]) {
+    fn record_outcomes(&mut self, effects: &[Effect]) {
         for effect in effects {
             if let Effect::Note(entry) = effect {
                 match (&entry.outcome, entry.wish) {
-                    (Outcome::Proven(_), Wish::Off) => self.left_off.insert(entry.target.clone()),
-                    (Outcome::TurnedOn, _) => self.left_off.remove(&entry.target),
+                    (Outcome::Proven(_), FenceGoal::Off) => {
+                        self.held_off_nodes.insert(entry.target.clone())
+                    }
+                    (Outcome::TurnedOn, _) => self.held_off_nodes.remove(&entry.target),
                     _ => false,
                 };
             }
             let Effect::Proven(verdict) = effect else { continue };
             match verdict.proof {
                 Proof::PoweredOff { .. } | Proof::NewBoot { .. } => {
-                    self.over.insert(verdict.target.clone(), verdict.clone());
+                    self.last_verdicts.insert(verdict.target.clone(), verdict.clone());
                 }
                 // These can be wrong, so a repeated request uses the devices.
                 Proof::Administrator { .. } | Proof::Watchdog { .. } => {}
@@ -327,27 +339,27 @@ impl Fencer {
     }
 
     /// Handles a manual confirmation. It counts even without a job, as when fencing has just been disabled.
-    fn confirmed(
+    fn handle_confirmation(
         &mut self,
         target: &NodeName,
         incarnation: Option<Incarnation>,
-        who: Text,
+        confirmed_by: Text,
         now: Moment,
-        todo: &mut Vec<Effect>,
+        effects: &mut Vec<Effect>,
     ) {
-        let before = todo.len();
-        self.tell(target, now, JobEvent::Confirmed(incarnation, who.clone()), todo);
-        if todo[before..].iter().any(|effect| matches!(effect, Effect::Proven(_))) {
+        let before = effects.len();
+        self.step_job(target, now, JobEvent::Confirmed(incarnation, confirmed_by.clone()), effects);
+        if effects[before..].iter().any(|effect| matches!(effect, Effect::Proven(_))) {
             return;
         }
-        let proof = Proof::Administrator { who: who.clone() };
+        let proof = Proof::Administrator { who: confirmed_by.clone() };
         let verdict = Verdict::new(target.clone(), incarnation, proof.clone());
-        todo.push(Effect::Proven(verdict));
-        todo.push(Effect::Note(HistoryEntry {
+        effects.push(Effect::Proven(verdict));
+        effects.push(Effect::Note(HistoryEntry {
             target: target.clone(),
             incarnation,
-            wish: Wish::Off,
-            requested_by: who,
+            wish: FenceGoal::Off,
+            requested_by: confirmed_by,
             why: "manual confirmation".into(),
             outcome: Outcome::Proven(proof),
             took: Duration::ZERO,
@@ -355,45 +367,51 @@ impl Fencer {
     }
 
     /// Wakes all jobs twice, because a device slot that one frees may be awaited by an earlier one.
-    fn settle_down(&mut self, now: Moment, todo: &mut Vec<Effect>) {
-        self.tell_all(now, &JobEvent::Woken, todo);
-        self.tell_all(now, &JobEvent::Woken, todo);
+    fn wake_jobs(&mut self, now: Moment, effects: &mut Vec<Effect>) {
+        self.step_all_jobs(now, &JobEvent::Woken, effects);
+        self.step_all_jobs(now, &JobEvent::Woken, effects);
         self.jobs.retain(|_, job| job.phase() != Phase::Ended);
     }
 
-    fn tell_all(&mut self, now: Moment, event: &JobEvent, todo: &mut Vec<Effect>) {
+    fn step_all_jobs(&mut self, now: Moment, event: &JobEvent, effects: &mut Vec<Effect>) {
         let targets: Vec<NodeName> = self.jobs.keys().cloned().collect();
         for target in targets {
-            self.tell(&target, now, event.clone(), todo);
+            self.step_job(&target, now, event.clone(), effects);
         }
     }
 
-    fn tell(&mut self, target: &NodeName, now: Moment, event: JobEvent, todo: &mut Vec<Effect>) {
+    fn step_job(
+        &mut self,
+        target: &NodeName,
+        now: Moment,
+        event: JobEvent,
+        effects: &mut Vec<Effect>,
+    ) {
         let mut busy = BTreeMap::new();
-        for device in self.jobs.values().flat_map(FencingJob::devices_at_work) {
+        for device in self.jobs.values().flat_map(FencingJob::busy_devices) {
             *busy.entry(device.clone()).or_default() += 1;
         }
         let is_target =
             |node: &&Executor| self.jobs.get(&node.name).is_some_and(FencingJob::is_powering_off);
-        let mut around = Surroundings {
-            targets: self.nodes.iter().filter(is_target).map(|node| node.id).collect(),
-            local: self.local,
+        let mut context = JobContext {
+            fence_targets: self.executors.iter().filter(is_target).map(|node| node.id).collect(),
+            local: self.local_node,
             devices: &self.devices,
             topology: &self.topology,
-            pause: self.pause,
-            nodes: &self.nodes,
-            heard: &self.heard,
-            copies: &self.copies,
-            strangers: &mut self.strangers,
+            pause: self.backoff,
+            nodes: &self.executors,
+            heard: &self.alive_nodes,
+            copies: &self.relocated_nodes,
+            wrong_targets: &mut self.wrong_targets,
             busy,
-            next: &mut self.next,
+            next: &mut self.next_attempt,
         };
         if let Some(job) = self.jobs.get_mut(target) {
-            job.step(now, event, &mut around, todo);
+            job.step(now, event, &mut context, effects);
         }
     }
 }
 
-fn ended(verdict: &Verdict, life: Incarnation) -> bool {
-    verdict.incarnation.is_some_and(|over| over.boot == life.boot)
+fn covers_incarnation(verdict: &Verdict, incarnation: Incarnation) -> bool {
+    verdict.incarnation.is_some_and(|fenced| fenced.boot == incarnation.boot)
 }

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use crate::compat::{CANCELLED_REASON, is_manual_cancellation};
 use crate::limits::HISTORY_ENTRIES_MAX;
 use crate::proof::Proof;
-use crate::request::Wish;
+use crate::request::FenceGoal;
 
 /// One recorded fencing result.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -19,7 +19,7 @@ pub struct HistoryEntry {
     /// The target incarnation, if known.
     pub incarnation: Option<Incarnation>,
     /// The requested action.
-    pub wish: Wish,
+    pub wish: FenceGoal,
     /// The requesters. There are several if requests were merged.
     pub requested_by: Text,
     /// The reason.
@@ -32,20 +32,25 @@ pub struct HistoryEntry {
 
 impl HistoryEntry {
     /// An entry for a manually cancelled request.
-    pub fn taken_back(target: NodeName, life: Option<Incarnation>, wish: Wish, by: Text) -> Self {
+    pub fn cancelled(
+        target: NodeName,
+        incarnation: Option<Incarnation>,
+        goal: FenceGoal,
+        requested_by: Text,
+    ) -> Self {
         Self {
             target,
-            incarnation: life,
-            wish,
-            requested_by: by,
+            incarnation,
+            wish: goal,
+            requested_by,
             why: CANCELLED_REASON.into(),
             outcome: Outcome::Withdrawn,
             took: Duration::ZERO,
         }
     }
 
-    /// Whether the entry is from [`Self::taken_back`]. The fencer also withdraws requests that were resolved otherwise.
-    pub fn is_taken_back(&self) -> bool {
+    /// Whether the entry is from [`Self::cancelled`]. The fencer also withdraws requests that were resolved otherwise.
+    pub fn is_cancelled(&self) -> bool {
         self.outcome == Outcome::Withdrawn && is_manual_cancellation(&self.why)
     }
 }
@@ -74,7 +79,7 @@ pub enum Outcome {
 
 /// An entry with the time of day at which the caller recorded it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Recorded {
+pub struct TimestampedEntry {
     /// The time of recording.
     pub at: WallTime,
     /// The entry.
@@ -88,20 +93,22 @@ pub struct Recorded {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct History {
-    entries: VecDeque<Recorded>,
+    entries: VecDeque<TimestampedEntry>,
 }
 
 impl History {
     /// Whether the entry repeats the target's last one: another failed round for the same incarnation, or another
     /// requested power-on.
-    pub fn repeats(&self, entry: &HistoryEntry) -> bool {
+    pub fn repeats_last(&self, entry: &HistoryEntry) -> bool {
         let last = self.entries.iter().rev().find(|e| e.entry.target == entry.target);
-        let is_same = |last: &Recorded| match entry.outcome {
+        let is_same = |last: &TimestampedEntry| match entry.outcome {
             Outcome::Exhausted { .. } => {
                 matches!(last.entry.outcome, Outcome::Exhausted { .. })
                     && last.entry.incarnation == entry.incarnation
             }
-            Outcome::TurnedOn if entry.wish == Wish::On => last.entry.outcome == Outcome::TurnedOn,
+            Outcome::TurnedOn if entry.wish == FenceGoal::On => {
+                last.entry.outcome == Outcome::TurnedOn
+            }
             _ => false,
         };
         last.is_some_and(is_same)
@@ -109,11 +116,11 @@ impl History {
 
     /// Adds an entry, or replaces the one that it repeats. Drops the oldest entry if the history is full.
     pub fn push(&mut self, at: WallTime, entry: HistoryEntry) {
-        if self.repeats(&entry)
+        if self.repeats_last(&entry)
             && let Some(last) =
                 self.entries.iter_mut().rev().find(|e| e.entry.target == entry.target)
         {
-            *last = Recorded { at, entry };
+            *last = TimestampedEntry { at, entry };
             return;
         }
         self.append(at, entry);
@@ -121,14 +128,14 @@ impl History {
 
     /// Adds an entry even if it repeats the previous one.
     pub fn append(&mut self, at: WallTime, entry: HistoryEntry) {
-        self.entries.push_back(Recorded { at, entry });
+        self.entries.push_back(TimestampedEntry { at, entry });
         while self.entries.len() > HISTORY_ENTRIES_MAX {
             self.entries.pop_front();
         }
     }
 
     /// The entries, oldest first.
-    pub fn iter(&self) -> impl DoubleEndedIterator<Item = &Recorded> {
+    pub fn iter(&self) -> impl DoubleEndedIterator<Item = &TimestampedEntry> {
         self.entries.iter()
     }
 

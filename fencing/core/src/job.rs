@@ -1,11 +1,11 @@
 //! The fencing of one target, from the first request to the confirmation, followed by a power-on if all requests are
 //! reboots.
 
-mod doubt;
-mod end;
-mod on;
+mod completion;
+mod disputed_power_off;
 mod phase;
-mod supplies;
+mod power_on;
+mod power_supplies;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -13,23 +13,23 @@ use std::time::Duration;
 use rota_ids::{Incarnation, Moment, NodeId, NodeName, Text};
 
 use crate::device::DeviceId;
+use crate::device_task::{Attempt, AttemptId, AttemptLog, DeviceTask, JobContext};
 use crate::fencer::Effect;
 use crate::history::Outcome;
-use crate::leg::{Attempt, AttemptId, Ledger, Leg, Surroundings};
+use crate::level_order;
 use crate::limits::{RETRY_FIRST, RETRY_MAX};
-use crate::merge::Requests;
-use crate::plan;
+use crate::pending_requests::PendingRequests;
 use crate::proof::{DeviceProof, Proof, Reply};
-use crate::request::{Action, Chance, Request};
+use crate::request::{Action, RandomFraction, Request};
 
-use doubt::Doubt;
+use disputed_power_off::DisputedLevel;
 pub use phase::Phase;
 
 /// An input to a job.
 #[derive(Clone, Debug)]
 pub enum JobEvent {
     /// One more request for this target.
-    Asked(Request, Chance),
+    Asked(Request, RandomFraction),
     /// A device answered.
     Replied(AttemptId, Reply),
     /// Time has passed.
@@ -51,53 +51,53 @@ enum State {
     /// Waiting for the delay that keeps two survivors from fencing each other.
     Delaying { level: usize, until: Moment },
     /// Trying `levels[level]`. The target may be off, but that is not confirmed.
-    Trying { level: usize, legs: Vec<Leg> },
+    Trying { level: usize, tasks: Vec<DeviceTask> },
     /// Every level failed. The target stays unclean; the next round begins at `retry_at`.
     Exhausted { retry_at: Moment },
     /// Powering on, best effort, after the confirmation or for an "on" request.
-    TurningOn { legs: Vec<Leg> },
+    TurningOn { tasks: Vec<DeviceTask> },
     /// Nothing left to do.
     Ended,
 }
 
-struct Found {
-    by: DeviceProof,
-    seen: u64,
+struct DeviceConfirmation {
+    proof: DeviceProof,
+    request_number: u64,
 }
 
 /// The job for one target. All requests for it are merged here.
 pub struct FencingJob {
-    began: Moment,
-    chance: Chance,
-    requests: Requests,
+    started_at: Moment,
+    jitter: RandomFraction,
+    requests: PendingRequests,
     levels: Vec<Vec<DeviceId>>,
-    proofs: BTreeMap<DeviceId, Found>,
+    proofs: BTreeMap<DeviceId, DeviceConfirmation>,
     /// The devices that have powered the target off and not on again, with their executors.
-    off: BTreeMap<DeviceId, NodeId>,
-    doubt: Option<Doubt>,
+    powered_off_by: BTreeMap<DeviceId, NodeId>,
+    disputed_level: Option<DisputedLevel>,
     /// The level whose power supplies are in their second pass in this round.
-    asked_twice: Option<usize>,
-    ledger: Ledger,
+    second_pass_level: Option<usize>,
+    attempt_log: AttemptLog,
     state: State,
 }
 
 impl FencingJob {
     /// A job without requests; give it [`JobEvent::Asked`] next.
     pub fn new(target: NodeName, now: Moment, stays_off: bool) -> Self {
-        let mut requests = Requests::default();
+        let mut requests = PendingRequests::default();
         if stays_off {
-            requests.leave_off();
+            requests.suppress_power_on();
         }
         Self {
-            began: now,
-            chance: Chance::default(),
+            started_at: now,
+            jitter: RandomFraction::default(),
             requests,
             levels: Vec::new(),
             proofs: BTreeMap::new(),
-            off: BTreeMap::new(),
-            doubt: None,
-            asked_twice: None,
-            ledger: Ledger::new(target),
+            powered_off_by: BTreeMap::new(),
+            disputed_level: None,
+            second_pass_level: None,
+            attempt_log: AttemptLog::new(target),
             state: State::Exhausted { retry_at: now },
         }
     }
@@ -107,50 +107,50 @@ impl FencingJob {
         &mut self,
         now: Moment,
         event: JobEvent,
-        around: &mut Surroundings<'_>,
-        todo: &mut Vec<Effect>,
+        context: &mut JobContext<'_>,
+        effects: &mut Vec<Effect>,
     ) {
         use JobEvent::{Asked, Changed, Confirmed, Reborn, Replied, Waited, Withdrawn, Woken};
         use State::{Delaying, Ended, Exhausted, Trying, TurningOn};
         match (&self.state, event) {
             // Duplicate requests are merged. A new one ends the backoff of an exhausted job.
             (Delaying { .. } | Trying { .. }, Asked(request, _)) => {
-                self.join(request);
+                self.add_request(request);
             }
-            (Exhausted { .. }, Asked(request, chance)) => {
-                self.chance = chance;
-                if self.join(request) {
-                    self.enter_round(now, around, todo);
+            (Exhausted { .. }, Asked(request, jitter)) => {
+                self.jitter = jitter;
+                if self.add_request(request) {
+                    self.start_round(now, context, effects);
                 }
             }
             (TurningOn { .. }, Asked(request, _)) => {
-                if self.join(request) {
-                    self.drive_turning_on(now, around, todo);
+                if self.add_request(request) {
+                    self.drive_power_on(now, context, effects);
                 }
             }
 
             // A late confirmation counts, whichever attempt it comes from.
             (
                 Delaying { .. } | Trying { .. } | Exhausted { .. },
-                Replied(id, Reply::ProvenOff { how }),
-            ) => self.proof_arrived(id, how, now, around, todo),
+                Replied(id, Reply::ProvenOff { how: verification }),
+            ) => self.handle_verified_off(id, verification, now, context, effects),
             (Trying { .. } | TurningOn { .. }, Replied(id, reply)) => {
-                self.reply_arrived(id, &reply, now, around, todo);
+                self.handle_reply(id, &reply, now, context, effects);
             }
             (Delaying { .. } | Exhausted { .. }, Replied(id, _)) => {
-                self.ledger.outstanding.remove(&id);
+                self.attempt_log.outstanding.remove(&id);
             }
 
             (Delaying { level, until }, Woken) if now >= *until => {
-                self.enter_trying(*level, now, around, todo);
+                self.enter_trying(*level, now, context, effects);
             }
             (Exhausted { retry_at }, Woken) if now >= *retry_at => {
-                self.enter_round(now, around, todo);
+                self.start_round(now, context, effects);
             }
-            (Trying { .. }, Woken | Changed) => self.drive_trying(now, around, todo),
-            (TurningOn { .. }, Woken | Changed) => self.drive_turning_on(now, around, todo),
+            (Trying { .. }, Woken | Changed) => self.drive_power_off(now, context, effects),
+            (TurningOn { .. }, Woken | Changed) => self.drive_power_on(now, context, effects),
             // What failed may work with other devices or from other nodes.
-            (Exhausted { .. }, Changed) => self.enter_round(now, around, todo),
+            (Exhausted { .. }, Changed) => self.start_round(now, context, effects),
             // Ignore early wake-ups. A delayed job reads the devices when its delay ends.
             (Delaying { .. } | Exhausted { .. }, Woken) | (Delaying { .. }, Changed) => {}
 
@@ -158,27 +158,34 @@ impl FencingJob {
             (Ended, Confirmed(..) | Reborn(..) | Waited(..) | Withdrawn) => {}
 
             // These apply in all other states.
-            (_, Confirmed(life, who)) => self.vouched_for(life, who, now, around, todo),
-            (_, Reborn(seen)) => self.reborn(seen, now, around, todo),
-            (_, Waited(proof)) => self.waited(&proof, now, around, todo),
-            (_, Withdrawn) => self.call_off(now, around, todo),
+            (_, Confirmed(incarnation, confirmed_by)) => {
+                self.handle_manual_confirmation(incarnation, confirmed_by, now, context, effects)
+            }
+            (_, Reborn(seen)) => self.handle_new_boot(seen, now, context, effects),
+            (_, Waited(proof)) => self.handle_watchdog_expiry(&proof, now, context, effects),
+            (_, Withdrawn) => self.cancel(now, context, effects),
         }
     }
 
     // ---- entering states -------------------------------------------------------------------
 
     /// Starts a round at the first level, with the current devices and nodes.
-    fn enter_round(&mut self, now: Moment, around: &mut Surroundings<'_>, todo: &mut Vec<Effect>) {
-        self.ledger.round = self.ledger.round.saturating_add(1);
-        self.ledger.reasons.clear();
+    fn start_round(
+        &mut self,
+        now: Moment,
+        context: &mut JobContext<'_>,
+        effects: &mut Vec<Effect>,
+    ) {
+        self.attempt_log.round = self.attempt_log.round.saturating_add(1);
+        self.attempt_log.failure_reasons.clear();
         self.proofs.clear();
-        (self.doubt, self.asked_twice) = (None, None);
-        self.levels = plan::levels(&self.ledger.target, around);
-        self.leave_out_strangers(around);
-        if self.requests.off_wanted() {
-            self.enter_delaying(0, now, around, todo);
+        (self.disputed_level, self.second_pass_level) = (None, None);
+        self.levels = level_order::levels_for_target(&self.attempt_log.target, context);
+        self.drop_wrong_target_levels(context);
+        if self.requests.needs_power_off() {
+            self.enter_delaying(0, now, context, effects);
         } else {
-            self.switch_on(now, around, todo);
+            self.power_on_all(now, context, effects);
         }
     }
 
@@ -186,78 +193,83 @@ impl FencingJob {
         &mut self,
         level: usize,
         now: Moment,
-        around: &mut Surroundings<'_>,
-        todo: &mut Vec<Effect>,
+        context: &mut JobContext<'_>,
+        effects: &mut Vec<Effect>,
     ) {
-        let delay = self.delay_before(level, around);
+        let delay = self.level_delay(level, context);
         if delay.is_zero() {
-            return self.enter_trying(level, now, around, todo);
+            return self.enter_trying(level, now, context, effects);
         }
         let until = now + delay;
         self.state = State::Delaying { level, until };
-        todo.push(Effect::WakeAt(until));
+        effects.push(Effect::WakeAt(until));
     }
 
     fn enter_trying(
         &mut self,
         level: usize,
         now: Moment,
-        around: &mut Surroundings<'_>,
-        todo: &mut Vec<Effect>,
+        context: &mut JobContext<'_>,
+        effects: &mut Vec<Effect>,
     ) {
         let Some(devices) = self.levels.get(level) else {
-            return self.enter_exhausted(now, around, todo);
+            return self.enter_exhausted(now, context, effects);
         };
-        let legs = devices.iter().map(|d| Leg::new(d.clone(), Action::Off)).collect();
-        self.state = State::Trying { level, legs };
-        self.drive_trying(now, around, todo);
+        let tasks = devices.iter().map(|d| DeviceTask::new(d.clone(), Action::Off)).collect();
+        self.state = State::Trying { level, tasks };
+        self.drive_power_off(now, context, effects);
     }
 
-    fn enter_exhausted(&mut self, now: Moment, around: &Surroundings<'_>, todo: &mut Vec<Effect>) {
-        if self.levels.is_empty() && self.ledger.reasons.is_empty() {
-            self.ledger.note(
+    fn enter_exhausted(
+        &mut self,
+        now: Moment,
+        context: &JobContext<'_>,
+        effects: &mut Vec<Effect>,
+    ) {
+        if self.levels.is_empty() && self.attempt_log.failure_reasons.is_empty() {
+            self.attempt_log.add_failure(
                 "no fence device is configured for this node, or its device is disabled".into(),
             );
         }
-        let doublings = self.ledger.failures.min(16);
-        self.ledger.failures = self.ledger.failures.saturating_add(1);
+        let doublings = self.attempt_log.failed_rounds.min(16);
+        self.attempt_log.failed_rounds = self.attempt_log.failed_rounds.saturating_add(1);
         let usual = RETRY_FIRST.saturating_mul(1 << doublings).min(RETRY_MAX);
-        let longer = around.pause.filter(|pause| self.ledger.failures >= pause.after);
+        let longer = context.pause.filter(|pause| self.attempt_log.failed_rounds >= pause.after);
         let retry_at = now + longer.map_or(usual, |pause| pause.lasts.max(usual));
-        let why = self.ledger.summary();
+        let why = self.attempt_log.summary();
         self.state = State::Exhausted { retry_at };
-        let target = self.ledger.target.clone();
-        todo.push(Effect::Exhausted { target, why: why.clone(), retry_at });
-        todo.push(self.note(now, Outcome::Exhausted { why }));
-        todo.push(Effect::WakeAt(retry_at));
+        let target = self.attempt_log.target.clone();
+        effects.push(Effect::Exhausted { target, why: why.clone(), retry_at });
+        effects.push(self.history_effect(now, Outcome::Exhausted { why }));
+        effects.push(Effect::WakeAt(retry_at));
     }
 
     /// Handles a level that has confirmed the power-off.
-    fn enter_proven(
+    fn enter_confirmed(
         &mut self,
         level: usize,
         now: Moment,
-        around: &mut Surroundings<'_>,
-        todo: &mut Vec<Effect>,
+        context: &mut JobContext<'_>,
+        effects: &mut Vec<Effect>,
     ) {
-        let found: Vec<&Found> =
+        let found: Vec<&DeviceConfirmation> =
             self.levels[level].iter().filter_map(|d| self.proofs.get(d)).collect();
-        let seen = found.iter().map(|f| f.seen).min().unwrap_or(0);
-        let devices = found.iter().map(|f| f.by.clone()).collect();
-        if around.stays_off_after(&self.levels[level]) {
-            self.requests.leave_off();
+        let seen = found.iter().map(|f| f.request_number).min().unwrap_or(0);
+        let devices = found.iter().map(|f| f.proof.clone()).collect();
+        if context.stays_off_after(&self.levels[level]) {
+            self.requests.suppress_power_on();
         }
-        let covered = self.requests.boots_until(seen);
-        let ends = |asked: Option<Incarnation>| covered.contains(&asked.map(|i| i.boot));
-        self.ledger.cancel(Action::Off, todo);
-        self.settle(now, &Proof::PoweredOff { devices }, ends, todo);
-        if self.requests.off_wanted() {
-            self.enter_round(now, around, todo);
-        } else if self.requests.stay_off() {
+        let covered = self.requests.boots_requested_up_to(seen);
+        let covers = |requested: Option<Incarnation>| covered.contains(&requested.map(|i| i.boot));
+        self.attempt_log.cancel(Action::Off, effects);
+        self.emit_verdicts(now, &Proof::PoweredOff { devices }, covers, effects);
+        if self.requests.needs_power_off() {
+            self.start_round(now, context, effects);
+        } else if self.requests.must_stay_off() {
             // "Off" overrides a concurrent "on" request.
-            self.withdraw(now, around, todo);
+            self.withdraw(now, context, effects);
         } else {
-            self.switch_on_again(level, now, around, todo);
+            self.power_on_after_fencing(level, now, context, effects);
         }
     }
 
@@ -268,26 +280,31 @@ impl FencingJob {
 
     // ---- working -----------------------------------------------------------------------------
 
-    fn drive_trying(&mut self, now: Moment, around: &mut Surroundings<'_>, todo: &mut Vec<Effect>) {
-        let in_doubt =
-            matches!(self.state, State::Trying { .. }) && self.is_in_doubt(now, around, todo);
-        if in_doubt {
+    fn drive_power_off(
+        &mut self,
+        now: Moment,
+        context: &mut JobContext<'_>,
+        effects: &mut Vec<Effect>,
+    ) {
+        let is_disputed = matches!(self.state, State::Trying { .. })
+            && self.recheck_disputed_level(now, context, effects);
+        if is_disputed {
             return;
         }
-        let State::Trying { level, legs } = &mut self.state else { return };
+        let State::Trying { level, tasks } = &mut self.state else { return };
         // Run heuristics first, then all other devices at once, because power supplies must be off together.
-        let (gates, others): (Vec<&mut Leg>, Vec<&mut Leg>) =
-            legs.iter_mut().partition(|leg| around.only_permits(&leg.device));
-        let is_permitted = gates.iter().all(|leg| leg.is_done());
-        for leg in gates.into_iter().chain(others.into_iter().filter(|_| is_permitted)) {
-            if self.proofs.contains_key(&leg.device) {
-                leg.done(around);
+        let (heuristics, others): (Vec<&mut DeviceTask>, Vec<&mut DeviceTask>) =
+            tasks.iter_mut().partition(|task| context.is_heuristic(&task.device));
+        let is_permitted = heuristics.iter().all(|task| task.is_done());
+        for task in heuristics.into_iter().chain(others.into_iter().filter(|_| is_permitted)) {
+            if self.proofs.contains_key(&task.device) {
+                task.mark_done(context);
             }
-            leg.advance(now, &mut self.ledger, around, todo);
+            task.advance(now, &mut self.attempt_log, context, effects);
         }
-        if legs.iter().any(Leg::has_failed) {
+        if tasks.iter().any(DeviceTask::has_failed) {
             let next = *level + 1;
-            self.enter_next_level(next, now, around, todo);
+            self.enter_next_level(next, now, context, effects);
         }
     }
 
@@ -296,109 +313,109 @@ impl FencingJob {
         &mut self,
         level: usize,
         now: Moment,
-        around: &mut Surroundings<'_>,
-        todo: &mut Vec<Effect>,
+        context: &mut JobContext<'_>,
+        effects: &mut Vec<Effect>,
     ) {
         if level < self.levels.len() {
-            self.enter_delaying(level, now, around, todo);
+            self.enter_delaying(level, now, context, effects);
         } else {
-            self.enter_exhausted(now, around, todo);
+            self.enter_exhausted(now, context, effects);
         }
     }
 
-    fn proof_arrived(
+    fn handle_verified_off(
         &mut self,
         id: AttemptId,
-        how: Text,
+        verification: Text,
         now: Moment,
-        around: &mut Surroundings<'_>,
-        todo: &mut Vec<Effect>,
+        context: &mut JobContext<'_>,
+        effects: &mut Vec<Effect>,
     ) {
-        let Some(attempt) = self.ledger.outstanding.get(&id).cloned() else { return };
-        let Attempt { device, agent, executor, round, seen, action } = attempt;
-        if around.only_permits(&device) {
+        let Some(attempt) = self.attempt_log.outstanding.get(&id).cloned() else { return };
+        let Attempt { device, agent, executor, round, request_number, action } = attempt;
+        if context.is_heuristic(&device) {
             // An older release on the executor reports a heuristic's success as a confirmed power-off.
-            return self.reply_arrived(id, &Reply::Works, now, around, todo);
+            return self.handle_reply(id, &Reply::Works, now, context, effects);
         }
-        self.ledger.outstanding.remove(&id);
-        let proves = |device: &&DeviceId| !around.only_permits(device);
+        self.attempt_log.outstanding.remove(&id);
+        let proves = |device: &&DeviceId| !context.is_heuristic(device);
         // The supplies of a level must be off together, so their results count only in their own round. The result of a
         // single-device level counts in any round.
         let alone = self.levels.iter().any(|level| level.iter().filter(proves).eq([&device]));
-        if action != Action::Off || !(alone || round == self.ledger.round) {
+        if action != Action::Off || !(alone || round == self.attempt_log.round) {
             return;
         }
-        let by = DeviceProof { device: device.clone(), agent, executor, how };
-        self.off.insert(device.clone(), executor);
-        self.proofs.insert(device, Found { by, seen });
+        let proof = DeviceProof { device: device.clone(), agent, executor, how: verification };
+        self.powered_off_by.insert(device.clone(), executor);
+        self.proofs.insert(device, DeviceConfirmation { proof, request_number });
         let proven = |level: &Vec<DeviceId>| {
             let mut proving = level.iter().filter(proves).peekable();
             proving.peek().is_some() && proving.all(|device| self.proofs.contains_key(device))
         };
         match self.levels.iter().position(proven) {
             Some(level) => {
-                self.release_legs(around);
-                self.all_have_answered(level, now, around, todo);
+                self.release_tasks(context);
+                self.handle_level_confirmed(level, now, context, effects);
             }
-            None => self.drive_trying(now, around, todo),
+            None => self.drive_power_off(now, context, effects),
         }
     }
 
-    fn reply_arrived(
+    fn handle_reply(
         &mut self,
         id: AttemptId,
         reply: &Reply,
         now: Moment,
-        around: &mut Surroundings<'_>,
-        todo: &mut Vec<Effect>,
+        context: &mut JobContext<'_>,
+        effects: &mut Vec<Effect>,
     ) {
-        self.ledger.outstanding.remove(&id);
-        let (State::Trying { legs, .. } | State::TurningOn { legs }) = &mut self.state else {
+        self.attempt_log.outstanding.remove(&id);
+        let (State::Trying { tasks, .. } | State::TurningOn { tasks }) = &mut self.state else {
             return;
         };
-        let on_is_goal = legs.first().is_some_and(|leg| leg.wants(Action::On));
-        let Some(leg) = legs.iter_mut().find(|leg| leg.waits_for(id)) else { return };
-        let is_permission = *reply == Reply::Works && around.only_permits(&leg.device);
+        let on_is_goal = tasks.first().is_some_and(|task| task.has_action(Action::On));
+        let Some(task) = tasks.iter_mut().find(|task| task.awaits_attempt(id)) else { return };
+        let is_permission = *reply == Reply::Works && context.is_heuristic(&task.device);
         if is_permission || (on_is_goal && *reply == Reply::On) {
-            leg.done(around);
+            task.mark_done(context);
         } else {
-            leg.failed_once(reply, &mut self.ledger, around);
+            task.handle_failed_attempt(reply, &mut self.attempt_log, context);
         }
-        self.drive_trying(now, around, todo);
-        self.drive_turning_on(now, around, todo);
+        self.drive_power_off(now, context, effects);
+        self.drive_power_on(now, context, effects);
     }
 
-    fn release_legs(&mut self, around: &mut Surroundings<'_>) {
-        if let State::Trying { legs, .. } | State::TurningOn { legs } = &mut self.state {
-            legs.iter_mut().for_each(|leg| leg.done(around));
+    fn release_tasks(&mut self, context: &mut JobContext<'_>) {
+        if let State::Trying { tasks, .. } | State::TurningOn { tasks } = &mut self.state {
+            tasks.iter_mut().for_each(|task| task.mark_done(context));
         }
     }
 
     // ---- requests ----------------------------------------------------------------------------
 
     /// Adds a request. Returns `false` for a duplicate.
-    fn join(&mut self, request: Request) -> bool {
-        let new = self.requests.join(request);
-        self.ledger.seen = self.requests.newest();
+    fn add_request(&mut self, request: Request) -> bool {
+        let new = self.requests.insert(request);
+        self.attempt_log.request_number = self.requests.latest_number();
         new
     }
 
-    fn delay_before(&self, level: usize, around: &Surroundings<'_>) -> Duration {
+    fn level_delay(&self, level: usize, context: &JobContext<'_>) -> Duration {
         // Later rounds have no delay, because any fence race is already decided.
-        let Some(extra) = self.requests.delay().filter(|_| self.ledger.round <= 1) else {
+        let Some(extra) = self.requests.delay().filter(|_| self.attempt_log.round <= 1) else {
             return Duration::ZERO;
         };
         let devices = self.levels.get(level).into_iter().flatten();
         let own = devices
-            .filter_map(|id| around.device(id))
-            .map(|device| device.delay.before(&self.ledger.target, self.chance))
+            .filter_map(|id| context.device(id))
+            .map(|device| device.delay.for_target(&self.attempt_log.target, self.jitter))
             .max()
             .unwrap_or_default();
         if level == 0 { own + extra } else { own }
     }
 
-    fn note(&self, now: Moment, outcome: Outcome) -> Effect {
-        let took = now.since(self.began);
-        Effect::Note(self.requests.entry(&self.ledger.target, outcome, took))
+    fn history_effect(&self, now: Moment, outcome: Outcome) -> Effect {
+        let took = now.since(self.started_at);
+        Effect::Note(self.requests.history_entry(&self.attempt_log.target, outcome, took))
     }
 }

@@ -6,7 +6,9 @@
 use rota_ids::{Incarnation, Text, WallTime};
 use serde::{Deserialize, Serialize};
 
-use crate::{HistoryEntry, Outcome, Proof, Verdict, Wish};
+use crate::{FenceGoal, HistoryEntry, Outcome, Proof, Verdict};
+
+pub use crate::compat::lifecycle_aliases::*;
 
 /// The state of a node's latest incarnation.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -60,9 +62,9 @@ pub enum PowerState {
 
 /// A manual fencing request.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct FenceAsked {
+pub struct ManualFenceRequest {
     /// Off, reboot or on.
-    pub wish: Wish,
+    pub wish: FenceGoal,
     /// The user or node that made it.
     pub by: Text,
     /// The incarnation at the time of the request. A later boot is not fenced for it.
@@ -83,7 +85,7 @@ pub enum NodeEvent<'a> {
     /// Its fencing is confirmed.
     Fenced(Incarnation),
     /// A manual request.
-    Requested(&'a FenceAsked),
+    Requested(&'a ManualFenceRequest),
     /// The manual request is withdrawn.
     Cancelled,
     /// A verdict that may complete the manual request.
@@ -102,7 +104,7 @@ pub struct NodeRecord {
     /// Its power.
     pub power: PowerState,
     /// The pending manual request.
-    pub request: Option<FenceAsked>,
+    pub request: Option<ManualFenceRequest>,
 }
 
 impl NodeRecord {
@@ -131,12 +133,12 @@ impl NodeRecord {
         use PowerState::{Booting, HeldOff, On, OnOwed};
         match (self.power, event) {
             (_, NodeEvent::Joined(_)) => On,
-            (HeldOff, NodeEvent::Requested(request)) if request.wish != Wish::Off => On,
+            (HeldOff, NodeEvent::Requested(request)) if request.wish != FenceGoal::Off => On,
             (power, NodeEvent::Reported(job)) => match (power, &job.outcome, job.wish) {
                 // The end of a reboot that began before the request to stay off.
-                (HeldOff, _, Wish::Reboot) => HeldOff,
-                (_, Outcome::Proven(Proof::PoweredOff { .. }), Wish::Reboot) => OnOwed,
-                (_, Outcome::Proven(Proof::PoweredOff { .. }), Wish::Off) => HeldOff,
+                (HeldOff, _, FenceGoal::Reboot) => HeldOff,
+                (_, Outcome::Proven(Proof::PoweredOff { .. }), FenceGoal::Reboot) => OnOwed,
+                (_, Outcome::Proven(Proof::PoweredOff { .. }), FenceGoal::Off) => HeldOff,
                 // The first power-on starts the period in which it is repeated.
                 (On | OnOwed | HeldOff, Outcome::TurnedOn, _) => Booting(at),
                 _ => power,
@@ -144,9 +146,11 @@ impl NodeRecord {
             (power, NodeEvent::Answered(verdict)) if self.ends_request(event) => {
                 let is_member = matches!(self.state, NodeState::Member(_));
                 match (power, &verdict.proof, self.request.as_ref().map(|it| it.wish)) {
-                    (_, Proof::PoweredOff { .. }, Some(Wish::Off)) => HeldOff,
+                    (_, Proof::PoweredOff { .. }, Some(FenceGoal::Off)) => HeldOff,
                     // The previous DC may just have powered off the new boot.
-                    (On | Booting(_), Proof::NewBoot { .. }, Some(Wish::Reboot)) if !is_member => {
+                    (On | Booting(_), Proof::NewBoot { .. }, Some(FenceGoal::Reboot))
+                        if !is_member =>
+                    {
                         Booting(at)
                     }
                     _ => power,
@@ -160,17 +164,19 @@ impl NodeRecord {
         let Some(request) = &self.request else { return false };
         match event {
             NodeEvent::Cancelled => true,
-            NodeEvent::Joined(new) => request.life.is_none_or(|meant| meant.boot != new.boot),
+            NodeEvent::Joined(new) => {
+                request.life.is_none_or(|requested| requested.boot != new.boot)
+            }
             // Manual and watchdog confirmations apply to the host in any boot.
             NodeEvent::Answered(verdict) => {
                 let boots = request.life.zip(verdict.incarnation);
                 !(request.wish.needs_off()
                     && matches!(verdict.proof, Proof::PoweredOff { .. } | Proof::NewBoot { .. })
-                    && boots.is_some_and(|(meant, ended)| meant.boot != ended.boot))
+                    && boots.is_some_and(|(requested, ended)| requested.boot != ended.boot))
             }
             // A power-on has no verdict, so one attempt completes it.
             NodeEvent::Reported(job) => {
-                request.wish == Wish::On
+                request.wish == FenceGoal::On
                     && !matches!(job.outcome, Outcome::Proven(_) | Outcome::Exhausted { .. })
             }
             _ => false,

@@ -36,14 +36,14 @@ pub(crate) const CHECK_AFTER_CHANGE: i64 = 10;
 
 /// Seconds until a successful test is repeated. The monitor covers the device itself, network paths rarely change, and
 /// each test uses a BMC session.
-pub(crate) const CHECK_GOOD: i64 = 4 * 3600;
+pub(crate) const RECHECK_AFTER_SUCCESS: i64 = 4 * 3600;
 
 /// Seconds until an unanswered test is repeated. A BMC or switch may have been restarting.
-pub(crate) const CHECK_SILENT: i64 = 10 * 60;
+pub(crate) const RECHECK_AFTER_TIMEOUT: i64 = 10 * 60;
 
 /// Seconds until a refused test is repeated. Frequent tries with a wrong password lock the account.
-pub(crate) const CHECK_REFUSED: i64 = 3600;
+pub(crate) const RECHECK_AFTER_REFUSAL: i64 = 3600;
 
 /// The number of checks, one second apart, for which a node may still appear alive after a confirmed power-off. Silence
 /// is detected within half a second, but a daemon that announced a restart counts as alive for five.
-pub(crate) const LOOKS_AFTER_OFF: u32 = 8;
+pub(crate) const POST_FENCE_CHECKS: u32 = 8;

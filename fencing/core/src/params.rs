@@ -41,14 +41,14 @@ enum ParameterError {
 /// An invalid device parameter. The device is built without it.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{parameter}: {problem}")]
-pub struct Finding {
+pub struct InvalidParameter {
     /// The parameter.
     pub parameter: Text,
     /// What is wrong with it.
     pub problem: Text,
 }
 
-impl Finding {
+impl InvalidParameter {
     fn new(parameter: &str, error: &ParameterError) -> Self {
         Self { parameter: parameter.into(), problem: error.to_string().into() }
     }
@@ -56,7 +56,7 @@ impl Finding {
 
 /// Parameters that the executing node interprets. So are `pcmk_<action>_action`, except for reboot, and
 /// `pcmk_host_check=status`.
-const FOR_THE_SHELL: [&str; 4] =
+const EXECUTOR_PARAMS: [&str; 4] =
     ["pcmk_host_argument", "pcmk_status_retries", "pcmk_list_retries", "pcmk_monitor_retries"];
 
 /// The timeout of actions without a `pcmk_<action>_timeout`. It is a device parameter or a cluster property. Pass the
@@ -72,7 +72,7 @@ impl Device {
         id: DeviceId,
         agent: impl Into<Text>,
         params: impl IntoIterator<Item = (&'a str, &'a str)>,
-    ) -> (Self, Vec<Finding>) {
+    ) -> (Self, Vec<InvalidParameter>) {
         Self::for_nodes(id, agent, params, &[])
     }
 
@@ -83,118 +83,121 @@ impl Device {
         agent: impl Into<Text>,
         params: impl IntoIterator<Item = (&'a str, &'a str)>,
         nodes: &[&str],
-    ) -> (Self, Vec<Finding>) {
+    ) -> (Self, Vec<InvalidParameter>) {
         let mut device = Self::new(id, agent);
-        let mut hosts = Hosts { nodes, ..Hosts::default() };
+        let mut hosts = HostParams { nodes, ..HostParams::default() };
         let mut findings = Vec::new();
         let params: Vec<(&str, &str)> = params.into_iter().collect();
         for (_, value) in params.iter().filter(|(name, _)| *name == TIMEOUT) {
             if let Err(problem) = device.timeouts.set_all(value) {
-                findings.push(Finding::new(TIMEOUT, &problem));
+                findings.push(InvalidParameter::new(TIMEOUT, &problem));
             }
         }
         let mut rest: Vec<_> = params.into_iter().filter(|(name, _)| *name != TIMEOUT).collect();
         // A reboot is an off and an on. Apply its settings first, so that their own override them.
         rest.sort_by_key(|(name, _)| !name.starts_with("pcmk_reboot_"));
         for (name, value) in rest {
-            if agents::is_deceived_by(&device.agent, name) {
-                findings.push(Finding::new(name, &ParameterError::FalseConfirmation));
+            if agents::is_unsafe_parameter(&device.agent, name) {
+                findings.push(InvalidParameter::new(name, &ParameterError::FalseConfirmation));
             } else if name == "provides" {
                 device.unfences |= value == "unfencing";
-            } else if !name.starts_with("pcmk_") || is_for_the_shell(name) {
+            } else if !name.starts_with("pcmk_") || is_executor_param(name) {
                 if name.ends_with("_retries") && value.trim().parse::<u32>().is_err() {
-                    findings.push(Finding::new(name, &NotANumber));
+                    findings.push(InvalidParameter::new(name, &NotANumber));
                     continue;
                 }
                 device.params.push((name.into(), value.into()));
-            } else if let Err(problem) = take(&mut device, &mut hosts, name, value) {
-                findings.push(Finding::new(name, &problem));
+            } else if let Err(problem) = apply_param(&mut device, &mut hosts, name, value) {
+                findings.push(InvalidParameter::new(name, &problem));
             }
         }
-        if hosts.check.as_deref() == Some("dynamic-list") {
-            device.aliases.clone_from(&hosts.named);
+        if hosts.host_check.as_deref() == Some("dynamic-list") {
+            device.aliases.clone_from(&hosts.plugs);
         }
-        if device.only_permits() && hosts.check.is_none() && hosts.named.is_empty() {
+        if device.is_heuristic() && hosts.host_check.is_none() && hosts.plugs.is_empty() {
             // A heuristic applies to every node whose level includes it.
-            hosts.check = Some("none".into());
+            hosts.host_check = Some("none".into());
         }
-        match hosts.targets() {
+        match hosts.into_targets() {
             Ok(targets) => {
                 if matches!(targets, Targets::Asked(_)) {
                     device.params.push(("pcmk_host_check".into(), "status".into()));
                 }
                 device.targets = targets;
             }
-            Err(problem) => findings.push(Finding::new("pcmk_host_check", &problem)),
+            Err(problem) => findings.push(InvalidParameter::new("pcmk_host_check", &problem)),
         }
         (device, findings)
     }
 }
 
-fn is_for_the_shell(name: &str) -> bool {
-    FOR_THE_SHELL.contains(&name) || (name.ends_with("_action") && name != "pcmk_reboot_action")
+fn is_executor_param(name: &str) -> bool {
+    EXECUTOR_PARAMS.contains(&name) || (name.ends_with("_action") && name != "pcmk_reboot_action")
 }
 
 #[derive(Default)]
-struct Hosts<'a> {
+struct HostParams<'a> {
     nodes: &'a [&'a str],
-    named: BTreeMap<NodeName, Text>,
-    check: Option<Text>,
+    plugs: BTreeMap<NodeName, Text>,
+    host_check: Option<Text>,
 }
 
-impl Hosts<'_> {
-    fn node(&self, written: &str) -> NodeName {
-        match self.nodes.binary_search(&written) {
-            Ok(_) => written.into(),
-            Err(_) => NodeName::canonical(written, self.nodes.iter().copied()),
+impl HostParams<'_> {
+    fn resolve_node(&self, name: &str) -> NodeName {
+        match self.nodes.binary_search(&name) {
+            Ok(_) => name.into(),
+            Err(_) => NodeName::canonical(name, self.nodes.iter().copied()),
         }
     }
 
     /// The entries of a map. Exact spellings come last, so they override others.
-    fn map(&self, value: &str) -> Result<Vec<(NodeName, Text)>, ParameterError> {
-        let mut entries = host_map(value)?;
+    fn resolve_map(&self, value: &str) -> Result<Vec<(NodeName, Text)>, ParameterError> {
+        let mut entries = parse_host_map(value)?;
         entries.sort_by_cached_key(|(host, _)| self.nodes.contains(&host.as_str()));
-        Ok(entries.into_iter().map(|(host, text)| (self.node(host.as_str()), text)).collect())
+        Ok(entries
+            .into_iter()
+            .map(|(host, text)| (self.resolve_node(host.as_str()), text))
+            .collect())
     }
 
-    fn targets(self) -> Result<Targets, ParameterError> {
-        match self.check.as_deref() {
-            None if self.named.is_empty() => Ok(Targets::Listed(None)),
-            None | Some("static-list") => Ok(Targets::Static(self.named)),
+    fn into_targets(self) -> Result<Targets, ParameterError> {
+        match self.host_check.as_deref() {
+            None if self.plugs.is_empty() => Ok(Targets::Listed(None)),
+            None | Some("static-list") => Ok(Targets::Static(self.plugs)),
             Some("dynamic-list") => Ok(Targets::Listed(None)),
-            Some("none") => Ok(Targets::Any(self.named)),
-            Some("status") => Ok(Targets::Asked(self.named)),
+            Some("none") => Ok(Targets::Any(self.plugs)),
+            Some("status") => Ok(Targets::Asked(self.plugs)),
             Some(other) => Err(ParameterError::InvalidHostCheck(other.into())),
         }
     }
 }
 
-fn take(
+fn apply_param(
     device: &mut Device,
-    hosts: &mut Hosts<'_>,
+    hosts: &mut HostParams<'_>,
     name: &str,
     value: &str,
 ) -> Result<(), ParameterError> {
     match name {
         "pcmk_host_list" => {
             for host in value.split([' ', ',', ';', '\t']).filter(|h| !h.is_empty()) {
-                let node = hosts.node(host);
-                hosts.named.entry(node.clone()).or_insert(node.0);
+                let node = hosts.resolve_node(host);
+                hosts.plugs.entry(node.clone()).or_insert(node.0);
             }
         }
         "pcmk_host_map" => {
-            let map = hosts.map(value)?;
+            let map = hosts.resolve_map(value)?;
             if device.agent == "fence_rota_redfish"
                 && map.iter().any(|(node, plug)| node.0 == *plug)
             {
                 // Marks the plug as chosen although it is the node's name. A configured value comes later and wins.
-                device.params.insert(0, (crate::several::NODE_NAME.into(), Text::default()));
+                device.params.insert(0, (crate::multi_host::NODE_NAME.into(), Text::default()));
             }
-            hosts.named.extend(map);
+            hosts.plugs.extend(map);
         }
-        "pcmk_host_check" => hosts.check = Some(value.into()),
+        "pcmk_host_check" => hosts.host_check = Some(value.into()),
         "pcmk_delay_base" if value.contains(':') => {
-            for (node, delay) in hosts.map(value)? {
+            for (node, delay) in hosts.resolve_map(value)? {
                 device.delay.base_by_node.insert(node, duration(&delay).ok_or(NotADuration)?);
             }
         }
@@ -211,15 +214,15 @@ fn take(
                 return Err(ParameterError::InvalidRebootAction);
             }
         },
-        "pcmk_off_timeout" => limit(&mut device.timeouts.off, value)?,
-        "pcmk_on_timeout" => limit(&mut device.timeouts.on, value)?,
-        "pcmk_status_timeout" => limit(&mut device.timeouts.status, value)?,
+        "pcmk_off_timeout" => set_timeout(&mut device.timeouts.off, value)?,
+        "pcmk_on_timeout" => set_timeout(&mut device.timeouts.on, value)?,
+        "pcmk_status_timeout" => set_timeout(&mut device.timeouts.status, value)?,
         "pcmk_monitor_timeout" | "pcmk_list_timeout" => {
-            limit(&mut device.timeouts.monitor, value)?;
+            set_timeout(&mut device.timeouts.monitor, value)?;
         }
         "pcmk_reboot_timeout" => {
-            limit(&mut device.timeouts.off, value)?;
-            limit(&mut device.timeouts.on, value)?;
+            set_timeout(&mut device.timeouts.off, value)?;
+            set_timeout(&mut device.timeouts.on, value)?;
         }
         "pcmk_reboot_retries" => {
             let tries = Some(value.trim().parse().map_err(|_| NotANumber)?);
@@ -239,21 +242,21 @@ fn take(
 impl Timeouts {
     fn set_all(&mut self, text: &str) -> Result<(), ParameterError> {
         let Self { off, on, status, monitor } = self;
-        [off, on, status, monitor].into_iter().try_for_each(|one| limit(one, text))
+        [off, on, status, monitor].into_iter().try_for_each(|timeout| set_timeout(timeout, text))
     }
 }
 
 /// Sets a timeout. A value of 0 keeps the default.
-fn limit(of: &mut Duration, text: &str) -> Result<(), ParameterError> {
-    let given = duration(text).ok_or(NotADuration)?;
-    if !given.is_zero() {
-        *of = given;
+fn set_timeout(timeout: &mut Duration, text: &str) -> Result<(), ParameterError> {
+    let parsed = duration(text).ok_or(NotADuration)?;
+    if !parsed.is_zero() {
+        *timeout = parsed;
     }
     Ok(())
 }
 
 /// Parses `n1:1;n2:2,3`. Entries are separated by `;` or whitespace, and a backslash escapes the next character.
-fn host_map(value: &str) -> Result<Vec<(NodeName, Text)>, ParameterError> {
+fn parse_host_map(value: &str) -> Result<Vec<(NodeName, Text)>, ParameterError> {
     let mut entries = Vec::new();
     let (mut node, mut text) = (None, String::new());
     let mut chars = value.chars().chain([';']);

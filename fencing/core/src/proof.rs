@@ -98,9 +98,9 @@ impl std::fmt::Display for Proof {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
             Self::PoweredOff { devices } => {
-                for (i, one) in devices.iter().enumerate() {
+                for (i, device_proof) in devices.iter().enumerate() {
                     let gap = if i == 0 { "" } else { "; " };
-                    let DeviceProof { device, agent, executor, how } = one;
+                    let DeviceProof { device, agent, executor, how } = device_proof;
                     write!(f, "{gap}{device} ({agent}) by node {executor}: {how}")?;
                 }
                 Ok(())

@@ -13,7 +13,7 @@ pub struct Request {
     /// The incarnation to fence, or `None` for a node that was never seen. A newer boot is not fenced.
     pub incarnation: Option<Incarnation>,
     /// The requested action.
-    pub wish: Wish,
+    pub wish: FenceGoal,
     /// A delay in addition to the devices' own.
     pub delay: RequestDelay,
     /// Use the devices even if an earlier verdict covers the request. An operator who repeats a request has seen that
@@ -28,7 +28,7 @@ pub struct Request {
 /// The action of a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Wish {
+pub enum FenceGoal {
     /// Power off and stay off.
     Off,
     /// Off, verified, then on again.
@@ -37,7 +37,7 @@ pub enum Wish {
     On,
 }
 
-impl Wish {
+impl FenceGoal {
     /// Whether the action needs a confirmed power-off.
     pub fn needs_off(self) -> bool {
         matches!(self, Self::Off | Self::Reboot)
@@ -56,7 +56,7 @@ pub enum RequestDelay {
 /// An extended backoff for devices that keep failing, because constant retries may lock a BMC account. A manual
 /// request, a device change or a membership change ends it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Pause {
+pub struct ExtendedBackoff {
     /// The number of failed rounds after which it applies.
     pub after: u32,
     /// The time between further rounds.
@@ -92,11 +92,11 @@ impl Action {
 
 /// A random fraction, passed in to keep the state machine deterministic. 0 is 0.0 and `u32::MAX` is 1.0.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Chance(pub u32);
+pub struct RandomFraction(pub u32);
 
-impl Chance {
+impl RandomFraction {
     /// This fraction of a duration.
-    pub fn of(self, span: Duration) -> Duration {
+    pub fn scale(self, span: Duration) -> Duration {
         span.mul_f64(f64::from(self.0) / f64::from(u32::MAX))
     }
 }

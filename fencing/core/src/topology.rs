@@ -23,7 +23,7 @@ impl Topology {
     }
 
     /// Whether the device is alone in each of its levels, as opposed to controlling one of several power supplies.
-    pub fn stands_alone(&self, target: &NodeName, device: &DeviceId) -> bool {
+    pub fn is_sole_device(&self, target: &NodeName, device: &DeviceId) -> bool {
         let levels = self.levels.get(target).into_iter().flat_map(BTreeMap::values);
         levels.filter(|level| level.contains(device)).all(|level| level.len() == 1)
     }

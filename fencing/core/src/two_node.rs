@@ -7,6 +7,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::lifecycle::NodeState;
 
+pub use crate::compat::two_node_aliases::*;
+
 /// The time before the first slot, so that a short interruption costs no node.
 pub const GRACE: Duration = Duration::from_millis(1_500);
 
@@ -26,37 +28,40 @@ pub const WINDOW: Duration = Duration::from_secs(2);
 /// ones, by a fact that cannot change. The configuration only selects a node's first slot, so the
 /// nodes never fence at once even if they disagree about it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub struct Turn {
-    first: u32,
-    slot: Duration,
+pub struct FenceSlotSchedule {
+    first_slot: u32,
+    slot_length: Duration,
 }
 
-impl Turn {
+impl FenceSlotSchedule {
     /// The turn of the preferred node: the earliest slot that it owns.
-    pub fn preferred(owns_even_slots: bool, slot: Duration) -> Self {
-        Self { first: u32::from(!owns_even_slots), slot }
+    pub fn preferred(owns_even_slots: bool, slot_length: Duration) -> Self {
+        Self { first_slot: u32::from(!owns_even_slots), slot_length }
     }
 
     /// The turn of the other node: after the preferred node's, and no sooner than `delay`.
-    pub fn second(owns_even_slots: bool, slot: Duration, delay: Duration) -> Self {
-        let delayed = delay.as_millis().div_ceil(slot.as_millis().max(1));
+    pub fn non_preferred(owns_even_slots: bool, slot_length: Duration, delay: Duration) -> Self {
+        let delayed = delay.as_millis().div_ceil(slot_length.as_millis().max(1));
         let least = u32::try_from(delayed).unwrap_or(u32::MAX - 1).max(1);
-        Self { first: least.saturating_add(u32::from((least % 2 == 0) != owns_even_slots)), slot }
+        Self {
+            first_slot: least.saturating_add(u32::from((least % 2 == 0) != owns_even_slots)),
+            slot_length,
+        }
     }
 
     /// How long the node waits after the fence device has first responded.
     pub fn delay(self) -> Duration {
-        self.slot.saturating_mul(self.first)
+        self.slot_length.saturating_mul(self.first_slot)
     }
 
     /// Whether the node may send a power-off. Counting the delay from the device's first response keeps
     /// the preference when the devices become reachable only after the split.
     pub fn is_due(self, since_split: Duration, since_response: Duration) -> bool {
         let Some(time) = since_split.checked_sub(GRACE) else { return false };
-        let (time, slot) = (time.as_millis(), self.slot.as_millis().max(1));
+        let (time, slot) = (time.as_millis(), self.slot_length.as_millis().max(1));
         since_response >= self.delay()
-            && time / slot >= u128::from(self.first)
-            && time / slot % 2 == u128::from(self.first % 2)
+            && time / slot >= u128::from(self.first_slot)
+            && time / slot % 2 == u128::from(self.first_slot % 2)
             && time % slot < WINDOW.as_millis()
     }
 }
@@ -65,14 +70,14 @@ impl Turn {
 ///
 /// Only a node that has been a member in its current incarnation has every committed entry. After a
 /// restart, its peer may have continued alone in the meantime.
-pub fn may_take_over(own: NodeState, incarnation: Incarnation) -> bool {
-    own == NodeState::Member(incarnation)
+pub fn may_take_over(own_state: NodeState, incarnation: Incarnation) -> bool {
+    own_state == NodeState::Member(incarnation)
 }
 
 /// Whether a log with this state of the node was written by its previous daemon. Any other log may have
 /// been restored from a backup.
-pub fn is_own_latest_log(own: NodeState, incarnation: Incarnation) -> bool {
-    match own {
+pub fn is_own_latest_log(own_state: NodeState, incarnation: Incarnation) -> bool {
+    match own_state {
         NodeState::Member(it) => it.boot == incarnation.boot,
         NodeState::Left(it) => {
             it.boot == incarnation.boot && it.start.0.saturating_add(1) == incarnation.start.0

@@ -3,11 +3,11 @@
 // Tells clippy that helper functions are test code too.
 #![cfg(test)]
 
-mod agents;
 mod common;
-mod picture;
-mod proof;
-mod reach;
-mod several;
-mod stories;
-mod strangers;
+mod coverage;
+mod job_scenarios;
+mod multi_host;
+mod special_agents;
+mod state_graph;
+mod verdict_properties;
+mod wrong_target;

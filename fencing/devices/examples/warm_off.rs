@@ -15,6 +15,6 @@ async fn main() {
             params.set(name, value);
         }
     }
-    ipmi::keep_warm(std::slice::from_ref(&params)).await;
+    ipmi::refresh_sessions(std::slice::from_ref(&params)).await;
     println!("{}", ipmi::run(&params, Action::Off, Duration::from_secs(20)).await);
 }

@@ -5,7 +5,7 @@
 
 use std::path::Path;
 
-use rota_calling::metadata::Metadata;
+use rota_agent_process::metadata::Metadata;
 use rota_cib::secret::is_secret;
 use rota_cib::validate::corosync;
 use rota_fencing::{Action, Reply, agents};
@@ -13,14 +13,14 @@ use rota_ids::Text;
 use tokio::time::Instant;
 use zeroize::Zeroizing;
 
-use crate::child::{self, End, Ended};
+use crate::child::{self, ExitKind, ProcessResult};
 use crate::device::DeviceCall;
-use crate::helped;
-use crate::limits::ASKED_AGAIN_UNTIL;
-use crate::listing::Listing;
-use crate::looked::{MISSING, is_no};
-use crate::registry::Tools;
-use crate::words::for_a_line;
+use crate::host_list::HostList;
+use crate::implied_parameters;
+use crate::limits::RETRY_CUTOFF_FRACTION;
+use crate::preflight::{MISSING_AS_OFF, is_falsy};
+use crate::registry::ClusterToolPaths;
+use crate::sanitize::sanitize_line;
 use crate::{Error, Params};
 
 /// The exit code of "status" for a host that is off.
@@ -32,7 +32,7 @@ pub(crate) const NO_STATUS: &str = "has no 'status' action, and pcmk_status_acti
 
 /// Hypervisor agents that report a suspended VM as off. "on" would resume the VM with its services still running, after
 /// they were recovered elsewhere.
-const KEEP_MEMORY: [&str; 7] = [
+const SUSPENDABLE_VM_AGENTS: [&str; 7] = [
     "fence_pve",
     "fence_rhevm",
     "fence_vbox",
@@ -43,34 +43,34 @@ const KEEP_MEMORY: [&str; 7] = [
 ];
 
 /// What upstream agents print for "off" when they sent no power command.
-const NO_ORDER_GIVEN: &str = "Already OFF";
+const ALREADY_OFF_OUTPUT: &str = "Already OFF";
 
 /// An upstream agent bound to one device call.
-pub(crate) struct Agent<'a> {
+pub(crate) struct ExternalAgent<'a> {
     pub path: &'a Path,
     pub metadata: &'a Metadata,
     pub call: &'a DeviceCall,
-    pub tools: Option<&'a Tools>,
+    pub tools: Option<&'a ClusterToolPaths>,
     pub deadline: Instant,
 }
 
-impl Agent<'_> {
+impl ExternalAgent<'_> {
     /// Runs the action. "reboot" is never passed to an agent.
     ///
     /// Each outlet is switched and queried separately, because SNMP PDU agents report the state of the first outlet for
     /// all. A host still powered by its second outlet would count as off.
     pub async fn run(&self, action: Action) -> Reply {
         let outlets = match action {
-            Action::Off | Action::On | Action::Status => self.outlets(),
+            Action::Off | Action::On | Action::Status => self.calls_per_outlet(),
             Action::Monitor => Vec::new(),
         };
         if outlets.len() < 2 {
-            return self.run_at_once(action).await;
+            return self.run_on_outlet(action).await;
         }
         let mut last = None;
         for call in outlets {
-            let one = Agent { call: &call, ..*self };
-            match (action, one.run_at_once(action).await) {
+            let single = ExternalAgent { call: &call, ..*self };
+            match (action, single.run_on_outlet(action).await) {
                 (Action::Off, reply @ Reply::ProvenOff { .. })
                 | (Action::On, reply @ Reply::On)
                 | (Action::Status, reply @ Reply::Off) => last = Some(reply),
@@ -82,7 +82,7 @@ impl Agent<'_> {
     }
 
     /// A call for each outlet of the host, where it has several (`pcmk_host_map="n1:3,4"`, or `port=3,4`).
-    fn outlets(&self) -> Vec<DeviceCall> {
+    fn calls_per_outlet(&self) -> Vec<DeviceCall> {
         let call = self.call;
         let fixed = ["port", "plug"].into_iter().find(|name| call.params.get(name).is_some());
         let all = match (host_argument(&call.params, self.metadata), fixed) {
@@ -91,34 +91,34 @@ impl Agent<'_> {
             (None, None) => return Vec::new(),
         };
         let named = all.split(',').map(str::trim).filter(|outlet| !outlet.is_empty());
-        let one = |outlet: &str| {
-            let mut one = DeviceCall { plug: outlet.into(), ..call.clone() };
+        let single = |outlet: &str| {
+            let mut single = DeviceCall { plug: outlet.into(), ..call.clone() };
             if let Some(name) = fixed {
-                one.params.set(name, outlet);
+                single.params.set(name, outlet);
             }
-            one
+            single
         };
-        named.map(one).collect()
+        named.map(single).collect()
     }
 
-    async fn run_at_once(&self, action: Action) -> Reply {
+    async fn run_on_outlet(&self, action: Action) -> Reply {
         match action {
-            Action::Off => self.off().await,
-            Action::On => self.judged("on", |_| Reply::On).await,
+            Action::Off => self.power_off().await,
+            Action::On => self.run_expecting_success("on", |_| Reply::On).await,
             Action::Status => self.status().await,
             // A single-host device exits with 2 while its host is off, which is not a failure.
-            Action::Monitor => match self.ask("monitor").await {
-                Ok(Ended { end: End::Exited(0 | STATUS_OFF), .. }) => Reply::Works,
-                Ok(ended) => self.failed("monitor", &ended),
+            Action::Monitor => match self.invoke_with_retries("monitor").await {
+                Ok(ProcessResult { end: ExitKind::Exited(0 | STATUS_OFF), .. }) => Reply::Works,
+                Ok(output) => self.failure_reply("monitor", &output),
                 Err(reply) => reply,
             },
         }
     }
 
     /// The nodes that the device lists, with their plug names.
-    pub async fn list(&self) -> Result<Listing, Error> {
-        match self.ask("list").await {
-            Ok(Ended { end: End::Exited(0), stdout: text, .. }) => {
+    pub async fn list(&self) -> Result<HostList, Error> {
+        match self.invoke_with_retries("list").await {
+            Ok(ProcessResult { end: ExitKind::Exited(0), stdout: text, .. }) => {
                 let plug = |line: &str| {
                     // Some agents print a space-separated table of name, number and state.
                     let name = || line.split_whitespace().next().unwrap_or_default().to_owned();
@@ -129,48 +129,50 @@ impl Agent<'_> {
                     (Text::from(port), Text::from(alias))
                 };
                 let usable = |line: &&str| !line.trim().is_empty() && *line != "N/A";
-                Ok(Listing::of_ports(text.lines().filter(usable).map(plug)))
+                Ok(HostList::from_ports(text.lines().filter(usable).map(plug)))
             }
-            Ok(ended) => Err(self.error(&self.failed("list", &ended))),
-            Err(reply) => Err(self.error(&reply)),
+            Ok(output) => Err(self.reply_to_error(&self.failure_reply("list", &output))),
+            Err(reply) => Err(self.reply_to_error(&reply)),
         }
     }
 
-    fn error(&self, reply: &Reply) -> Error {
+    fn reply_to_error(&self, reply: &Reply) -> Error {
         Error::Agent { agent: self.call.agent.clone(), problem: reply.to_string().into() }
     }
 
     /// Powers off and confirms with a status query, unless the agent needs no confirmation.
-    async fn off(&self) -> Reply {
+    async fn power_off(&self) -> Reply {
         let agent = &self.call.agent;
-        if agents::buries(agent) {
+        if agents::is_evacuation_agent(agent) {
             let why = format!(
                 "{agent} powers nothing off, and evacuates a host's instances even if it is still running: call it \
                  from a fencing alert instead"
             );
             return Reply::Refused { why: why.into() };
         }
-        if let Some(refused) = without_corosync(agent) {
+        if let Some(refused) = refuse_if_needs_corosync(agent) {
             return refused;
         }
-        let ended = match self.ask("off").await {
-            Ok(ended @ Ended { end: End::Exited(0), .. }) => ended,
-            Ok(ended) => return self.failed("off", &ended),
+        let output = match self.invoke_with_retries("off").await {
+            Ok(output @ ProcessResult { end: ExitKind::Exited(0), .. }) => output,
+            Ok(output) => return self.failure_reply("off", &output),
             Err(reply) => return reply,
         };
-        if self.may_sleep(&ended)
-            && let Some(failed) = self.wake_and_end().await
+        if self.may_be_suspended(&output)
+            && let Some(failed) = self.resume_and_power_off().await
         {
             return failed;
         }
-        if agents::only_permits(agent) {
+        if agents::is_heuristic(agent) {
             return Reply::Works;
         }
-        if agents::hears_a_crash(agent) {
+        if agents::is_kdump_agent(agent) {
             let how = format!("{agent}: the host has crashed and is writing a crash dump");
             return Reply::ProvenOff { how: how.into() };
         }
-        if !self.metadata.can("status") && self.call.params.get("pcmk_status_action").is_none() {
+        if !self.metadata.supports_action("status")
+            && self.call.params.get("pcmk_status_action").is_none()
+        {
             let why = format!("the power-off succeeded, but {agent} {NO_STATUS}");
             return Reply::Refused { why: why.into() };
         }
@@ -190,18 +192,18 @@ impl Agent<'_> {
 
     /// Whether a VM that was reported as already off may only be suspended. False with `missing_as_off`, because a
     /// missing VM could not be resumed.
-    fn may_sleep(&self, told: &Ended) -> bool {
-        let (call, words) = (self.call, &told.stdout);
-        words.contains(NO_ORDER_GIVEN)
-            && KEEP_MEMORY.contains(&call.agent.as_str())
-            && call.params.get(MISSING).is_none_or(is_no)
+    fn may_be_suspended(&self, output: &ProcessResult) -> bool {
+        let (call, message) = (self.call, &output.stdout);
+        message.contains(ALREADY_OFF_OUTPUT)
+            && SUSPENDABLE_VM_AGENTS.contains(&call.agent.as_str())
+            && call.params.get(MISSING_AS_OFF).is_none_or(is_falsy)
     }
 
     /// Powers a possibly suspended VM on and off again to discard its saved memory. This is safe because its resources
     /// are not recovered until fencing is confirmed. Returns the failure, if any.
-    async fn wake_and_end(&self) -> Option<Reply> {
+    async fn resume_and_power_off(&self) -> Option<Reply> {
         for action in ["on", "off"] {
-            match self.judged(action, |_| Reply::Works).await {
+            match self.run_expecting_success(action, |_| Reply::Works).await {
                 Reply::Works => {}
                 failed => {
                     let why = format!(
@@ -216,40 +218,44 @@ impl Agent<'_> {
     }
 
     async fn status(&self) -> Reply {
-        match self.ask("status").await {
-            Ok(Ended { end: End::Exited(STATUS_OFF), .. }) => Reply::Off,
-            Ok(Ended { end: End::Exited(0), .. }) => Reply::On,
-            Ok(ended) => self.failed("status", &ended),
+        match self.invoke_with_retries("status").await {
+            Ok(ProcessResult { end: ExitKind::Exited(STATUS_OFF), .. }) => Reply::Off,
+            Ok(ProcessResult { end: ExitKind::Exited(0), .. }) => Reply::On,
+            Ok(output) => self.failure_reply("status", &output),
             Err(reply) => reply,
         }
     }
 
-    async fn judged(&self, action: &str, good: impl Fn(&Ended) -> Reply) -> Reply {
-        match self.ask(action).await {
-            Ok(ended @ Ended { end: End::Exited(0), .. }) => good(&ended),
-            Ok(ended) => self.failed(action, &ended),
+    async fn run_expecting_success(
+        &self,
+        action: &str,
+        on_success: impl Fn(&ProcessResult) -> Reply,
+    ) -> Reply {
+        match self.invoke_with_retries(action).await {
+            Ok(output @ ProcessResult { end: ExitKind::Exited(0), .. }) => on_success(&output),
+            Ok(output) => self.failure_reply(action, &output),
             Err(reply) => reply,
         }
     }
 
     /// Runs the agent with retries. `pcmk_<action>_retries` is the total number of attempts.
-    async fn ask(&self, action: &str) -> Result<Ended, Reply> {
-        let began = Instant::now();
-        let last = began + (self.deadline - began).mul_f64(ASKED_AGAIN_UNTIL);
-        let mut left = self.attempts(action);
+    async fn invoke_with_retries(&self, action: &str) -> Result<ProcessResult, Reply> {
+        let started_at = Instant::now();
+        let last = started_at + (self.deadline - started_at).mul_f64(RETRY_CUTOFF_FRACTION);
+        let mut left = self.max_attempts(action);
         loop {
-            let ended = self.ask_once(action).await?;
+            let output = self.invoke_once(action).await?;
             left = left.saturating_sub(1);
-            let is_answer = matches!(ended.end, End::Exited(0 | STATUS_OFF));
+            let is_answer = matches!(output.end, ExitKind::Exited(0 | STATUS_OFF));
             if is_answer || left == 0 || Instant::now() >= last {
-                return Ok(ended);
+                return Ok(output);
             }
         }
     }
 
     /// Power commands get one attempt, because the fencer tries another node first. So does "status" by default,
     /// because recovery waits for it.
-    fn attempts(&self, action: &str) -> u32 {
+    fn max_attempts(&self, action: &str) -> u32 {
         let usual = match action {
             "monitor" | "list" => 2,
             "status" => 1,
@@ -260,25 +266,28 @@ impl Agent<'_> {
     }
 
     /// Runs the agent once. A failure outside the agent is returned as the final reply.
-    async fn ask_once(&self, action: &str) -> Result<Ended, Reply> {
-        let input =
-            self.input(action).map_err(|error| Reply::Refused { why: error.to_string().into() })?;
+    async fn invoke_once(&self, action: &str) -> Result<ProcessResult, Reply> {
+        let input = self
+            .build_stdin(action)
+            .map_err(|error| Reply::Refused { why: error.to_string().into() })?;
         let socket = self.tools.map(|tools| tools.socket.as_path());
-        let ended = child::run(self.path, &[], &input, socket, self.deadline).await;
-        match &ended.end {
-            End::TimedOut => {
+        let output = child::run(self.path, &[], &input, socket, self.deadline).await;
+        match &output.end {
+            ExitKind::TimedOut => {
                 let why = format!("{action}: the agent timed out and was killed");
                 Err(Reply::TimedOut { why: why.into() })
             }
-            End::Failed(why) => {
+            ExitKind::Failed(why) => {
                 Err(Reply::Unreachable { why: format!("{}: {why}", self.path.display()).into() })
             }
-            End::Exited(_) | End::Signaled(_) | End::Cancelled | End::Lost => Ok(ended),
+            ExitKind::Exited(_) | ExitKind::Signaled(_) | ExitKind::Cancelled | ExitKind::Lost => {
+                Ok(output)
+            }
         }
     }
 
     /// The agent's standard input.
-    fn input(&self, action: &str) -> Result<Zeroizing<String>, Error> {
+    fn build_stdin(&self, action: &str) -> Result<Zeroizing<String>, Error> {
         let (call, left) = (self.call, self.deadline - Instant::now());
         let alias = format!("pcmk_{action}_action");
         let mut lines = Zeroizing::new(String::new());
@@ -294,12 +303,14 @@ impl Agent<'_> {
             // An `action` device parameter is a legacy misconfiguration and would override the requested action.
             if !name.starts_with("pcmk_")
                 && name != "action"
-                && !agents::is_deceived_by(&call.agent, name)
+                && !agents::is_unsafe_parameter(&call.agent, name)
             {
                 add(name, value)?;
             }
         }
-        for (name, value) in helped::with(&call.params, self.metadata, self.tools, left) {
+        for (name, value) in
+            implied_parameters::implied_values(&call.params, self.metadata, self.tools, left)
+        {
             add(name, &value)?;
         }
         add("action", call.params.get(&alias).unwrap_or(action))?;
@@ -313,36 +324,36 @@ impl Agent<'_> {
     }
 
     /// Exit code 1 can mean refused or unreachable. It is reported as unreachable, because another node may succeed.
-    fn failed(&self, action: &str, ended: &Ended) -> Reply {
-        let code = match ended.end {
-            End::Exited(code) => format!("code {code}"),
+    fn failure_reply(&self, action: &str, output: &ProcessResult) -> Reply {
+        let code = match output.end {
+            ExitKind::Exited(code) => format!("code {code}"),
             _ => "a signal".into(),
         };
-        let words = last_words(ended, &self.call.params);
-        Reply::Unreachable { why: format!("{action} failed with {code}: {words}").into() }
+        let message = last_error_line(output, &self.call.params);
+        Reply::Unreachable { why: format!("{action} failed with {code}: {message}").into() }
     }
 }
 
 /// The refusal for an agent that cannot confirm fencing without Corosync.
-pub(crate) fn without_corosync(agent: &str) -> Option<Reply> {
-    let what = corosync::needed_by(None, agent)?;
-    Some(Reply::Refused { why: format!("{agent} needs {what}").into() })
+pub(crate) fn refuse_if_needs_corosync(agent: &str) -> Option<Reply> {
+    let dependency = corosync::dependency_warning(None, agent)?;
+    Some(Reply::Refused { why: format!("{agent} needs {dependency}").into() })
 }
 
 /// The last meaningful line of the agent's output, with secrets redacted.
-fn last_words(ended: &Ended, params: &Params) -> String {
-    let text = if ended.stderr.is_empty() { &ended.stdout } else { &ended.stderr };
+fn last_error_line(output: &ProcessResult, params: &Params) -> String {
+    let text = if output.stderr.is_empty() { &output.stdout } else { &output.stderr };
     // Upstream agents end every error with a usage hint.
-    let says_something = |line: &&str| !line.is_empty() && !line.ends_with("'-h' for usage");
-    let last = text.lines().map(str::trim).rfind(says_something).unwrap_or("no output");
+    let is_meaningful = |line: &&str| !line.is_empty() && !line.ends_with("'-h' for usage");
+    let last = text.lines().map(str::trim).rfind(is_meaningful).unwrap_or("no output");
     // Strip the timestamp, so that identical errors compare equal.
-    let mut words = last.split_once(" ERROR: ").map_or(last, |(_, why)| why).to_owned();
+    let mut message = last.split_once(" ERROR: ").map_or(last, |(_, why)| why).to_owned();
     for (name, value) in params.iter() {
         if is_secret(name) && !value.is_empty() {
-            words = words.replace(value, "***");
+            message = message.replace(value, "***");
         }
     }
-    for_a_line(&words)
+    sanitize_line(&message)
 }
 
 /// The parameter that carries the target: `pcmk_host_argument`, else `port` where the agent has

@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use rota_calling::metadata::Metadata;
+use rota_agent_process::metadata::Metadata;
 use rota_fencing::{Action, Reply};
 use rota_ids::{NodeName, Text};
 
 use crate::device::Params;
-use crate::looked::Looked;
+use crate::preflight::PreflightReport;
 use crate::{Error, ipmi, redfish};
 
 /// A fence device that needs no external agent.
@@ -25,7 +25,7 @@ impl BuiltIn {
     pub const ALL: [Self; 2] = [Self::Ipmi, Self::Redfish];
 
     /// The device with this agent name.
-    pub fn named(agent: &str) -> Option<Self> {
+    pub fn from_name(agent: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|device| device.name() == agent)
     }
 
@@ -49,10 +49,10 @@ impl BuiltIn {
     ///
     /// # Errors
     /// The first missing or invalid parameter.
-    pub fn check(self, params: &Params) -> Result<(), Error> {
+    pub fn validate_params(self, params: &Params) -> Result<(), Error> {
         match self {
-            Self::Ipmi => ipmi::check(params),
-            Self::Redfish => redfish::check(params),
+            Self::Ipmi => ipmi::validate_params(params),
+            Self::Redfish => redfish::validate_params(params),
         }
     }
 
@@ -65,10 +65,10 @@ impl BuiltIn {
     }
 
     /// Tests the device within the deadline, without changing the power state.
-    pub(crate) async fn look(self, params: &Params, deadline: Duration) -> Looked {
+    pub(crate) async fn preflight(self, params: &Params, deadline: Duration) -> PreflightReport {
         match self {
-            Self::Ipmi => ipmi::look(params, deadline).await,
-            Self::Redfish => redfish::look(params, deadline).await,
+            Self::Ipmi => ipmi::preflight(params, deadline).await,
+            Self::Redfish => redfish::preflight(params, deadline).await,
         }
     }
 

@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
-pub(crate) use rota_calling::child::{End, Ended};
-use rota_calling::child::{Invocation, run_with_input};
+pub(crate) use rota_agent_process::child::{ExitKind, ProcessResult};
+use rota_agent_process::child::{Invocation, run_with_input};
 use tokio::time::Instant;
 use zeroize::Zeroizing;
 
@@ -17,7 +17,7 @@ pub(crate) async fn run(
     input: &Zeroizing<String>,
     socket: Option<&Path>,
     deadline: Instant,
-) -> Ended {
+) -> ProcessResult {
     let plain = [("PATH", "/usr/sbin:/usr/bin:/sbin:/bin"), ("LC_ALL", "C.UTF-8")];
     let socket = socket.map(|socket| ("ROTA_SOCKET".into(), socket.display().to_string()));
     let invocation = Invocation {

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use rota_calling::metadata as shared;
+use rota_agent_process::metadata as shared;
 use rota_ids::Text;
 
-use crate::metadata::{self, Kind};
+use crate::metadata::{self, ParameterType};
 use crate::{BuiltIn, Error, Registry};
 
 /// An agent's description.
@@ -35,7 +35,7 @@ pub struct Parameter {
     /// The older name that it replaces.
     pub obsoletes: Option<Text>,
     /// What values it takes.
-    pub kind: Kind,
+    pub kind: ParameterType,
     /// Its value when it is not given.
     pub default: Option<Text>,
     /// The one-line description.
@@ -63,7 +63,7 @@ impl ActionInfo {
 impl From<shared::Parameter> for Parameter {
     fn from(parameter: shared::Parameter) -> Self {
         Self {
-            kind: Kind::from_parameter(&parameter),
+            kind: ParameterType::from_parameter(&parameter),
             name: parameter.name.into(),
             required: parameter.required,
             deprecated: parameter.deprecated.is_some(),
@@ -77,11 +77,13 @@ impl From<shared::Parameter> for Parameter {
 impl Parameter {
     fn to_shared(&self) -> shared::Parameter {
         let (kind, choices) = match &self.kind {
-            Kind::String => ("string", Vec::new()),
-            Kind::Boolean => ("boolean", Vec::new()),
-            Kind::Integer => ("integer", Vec::new()),
-            Kind::Second => ("second", Vec::new()),
-            Kind::Select(choices) => ("select", choices.iter().map(Text::to_string).collect()),
+            ParameterType::String => ("string", Vec::new()),
+            ParameterType::Boolean => ("boolean", Vec::new()),
+            ParameterType::Integer => ("integer", Vec::new()),
+            ParameterType::Second => ("second", Vec::new()),
+            ParameterType::Select(choices) => {
+                ("select", choices.iter().map(Text::to_string).collect())
+            }
         };
         shared::Parameter {
             name: self.name.to_string(),
@@ -184,4 +186,111 @@ pub fn ipmi_metadata() -> Metadata {
 /// The metadata of the Redfish agent.
 pub fn redfish_metadata() -> Metadata {
     BuiltIn::Redfish.metadata()
+}
+
+pub(crate) mod root_aliases {
+    pub use crate::{
+        ClusterToolPaths as Tools, HostList as Listing, ParameterProblem as Finding,
+        ParameterType as Kind, PreflightReport as Looked, disable_core_dumps as write_no_core,
+    };
+}
+
+pub(crate) mod ipmi_aliases {
+    pub use crate::ipmi::{
+        CipherSuite as Suite, SESSION_REFRESH_INTERVAL as KEEP_WARM_EVERY, preflight as look,
+        refresh_sessions as keep_warm, validate_params as check,
+    };
+}
+
+pub(crate) mod ipmi_server_aliases {
+    pub use crate::ipmi::server::{
+        Direction as Way, FaultInjector as Weather, PacketFault as Fate, PowerBackend as Power,
+        RequestLog as Log,
+    };
+}
+
+pub(crate) mod redfish_aliases {
+    pub use crate::redfish::{preflight as look, validate_params as check};
+}
+
+pub(crate) mod redfish_server_aliases {
+    pub use crate::redfish::server::{
+        FaultInjector as Whims, PowerBackend as Power, RequestFault as Fate, RequestLog as Log,
+        tls_acceptor as identity,
+    };
+}
+
+/// The released names of renamed methods. Clippy rejects their use in this workspace.
+mod renamed_methods {
+    use std::time::Duration;
+
+    use rota_fencing::Reply;
+
+    use crate::ipmi::server::{Behaviour, Bmc};
+    use crate::{
+        BuiltIn, DeviceCall, Error, HostList, ParameterType, Params, PreflightReport, Registry,
+    };
+
+    #[doc(hidden)]
+    #[cfg_attr(clippy, deprecated)]
+    impl Bmc {
+        pub fn behave(&self, change: impl FnOnce(&mut Behaviour)) {
+            self.with_behaviour(change)
+        }
+    }
+
+    #[doc(hidden)]
+    #[cfg_attr(clippy, deprecated)]
+    impl BuiltIn {
+        pub fn named(agent: &str) -> Option<Self> {
+            Self::from_name(agent)
+        }
+
+        pub fn check(self, params: &Params) -> Result<(), Error> {
+            self.validate_params(params)
+        }
+    }
+
+    #[doc(hidden)]
+    #[cfg_attr(clippy, deprecated)]
+    impl HostList {
+        pub fn concern(&self) -> Option<String> {
+            self.duplicate_warning()
+        }
+    }
+
+    #[doc(hidden)]
+    #[cfg_attr(clippy, deprecated)]
+    impl ParameterType {
+        pub fn problem_with(&self, value: &str) -> Option<String> {
+            self.validation_error(value)
+        }
+    }
+
+    #[doc(hidden)]
+    #[cfg_attr(clippy, deprecated)]
+    impl Registry {
+        pub async fn knows(&self, call: &DeviceCall, deadline: Duration) -> Result<(), Reply> {
+            self.check_target_known(call, deadline).await
+        }
+
+        pub async fn look(&self, call: &DeviceCall, deadline: Duration) -> PreflightReport {
+            self.preflight(call, deadline).await
+        }
+    }
+
+    #[doc(hidden)]
+    #[cfg_attr(clippy, deprecated)]
+    impl crate::redfish::server::Bmc {
+        pub fn behave<T>(
+            &self,
+            change: impl FnOnce(&mut crate::redfish::server::Behaviour) -> T,
+        ) -> T {
+            self.with_behaviour(change)
+        }
+
+        pub fn forget_sessions(&self) {
+            self.clear_sessions()
+        }
+    }
 }

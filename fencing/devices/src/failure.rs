@@ -4,21 +4,21 @@ use rota_fencing::Reply;
 
 /// Each variant carries a message for the operator, without secrets.
 #[derive(Debug)]
-pub(crate) enum Failure {
+pub(crate) enum DeviceFailure {
     /// The device refused. Retrying will not help.
     Refused(String),
     /// The device sent no valid response.
-    Silent(String),
+    Unreachable(String),
     /// The deadline expired.
-    TimeUp(String),
+    TimedOut(String),
 }
 
-impl From<Failure> for Reply {
-    fn from(failure: Failure) -> Self {
+impl From<DeviceFailure> for Reply {
+    fn from(failure: DeviceFailure) -> Self {
         match failure {
-            Failure::Refused(why) => Self::Refused { why: why.into() },
-            Failure::Silent(why) => Self::Unreachable { why: why.into() },
-            Failure::TimeUp(why) => Self::TimedOut { why: why.into() },
+            DeviceFailure::Refused(why) => Self::Refused { why: why.into() },
+            DeviceFailure::Unreachable(why) => Self::Unreachable { why: why.into() },
+            DeviceFailure::TimedOut(why) => Self::TimedOut { why: why.into() },
         }
     }
 }

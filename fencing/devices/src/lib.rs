@@ -7,35 +7,36 @@ mod address;
 mod agent;
 mod builtin;
 mod child;
+mod cluster_glue;
 mod compat;
+mod core_dumps;
 mod device;
 mod failure;
-mod glue;
-mod helped;
+mod host_check;
+mod host_list;
+mod implied_parameters;
 pub mod ipmi;
-mod known;
 mod limits;
-mod listing;
-mod looked;
 pub mod metadata;
+mod preflight;
 pub mod redfish;
 mod registry;
-mod secrecy;
-mod simulated;
+mod sanitize;
+mod simulated_bmc;
 pub mod standalone;
-mod words;
 
 use rota_ids::Text;
 
+pub use crate::compat::root_aliases::*;
 pub use builtin::BuiltIn;
 pub use compat::{ActionInfo, Metadata, Parameter};
+pub use core_dumps::disable_core_dumps;
 pub use device::{DeviceCall, Params};
-pub use listing::Listing;
-pub use looked::Looked;
-pub use metadata::Kind;
-pub use registry::{Finding, Registry, Tools};
+pub use host_list::HostList;
+pub use metadata::ParameterType;
+pub use preflight::PreflightReport;
+pub use registry::{ClusterToolPaths, ParameterProblem, Registry};
 pub use rota_fencing::{Action, Reply};
-pub use secrecy::write_no_core;
 
 /// Why a device cannot be used as configured. Nothing was done to any host.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

@@ -9,7 +9,7 @@ pub(crate) const OUTPUT_BYTES_MAX: usize = 256 * 1024;
 pub(crate) const METADATA_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The maximum length of an agent's message in a reply.
-pub(crate) const WORDS_BYTES_MAX: usize = 300;
+pub(crate) const MESSAGE_BYTES_MAX: usize = 300;
 
 /// A name within this edit distance of a known one is treated as a typo.
 pub(crate) const MISSPELT_DISTANCE_MAX: usize = 2;
@@ -31,36 +31,36 @@ pub(crate) const COMMAND_SENDS: u32 = 4;
 pub(crate) const COMMANDS_MAX: u8 = 60;
 
 /// How long to wait before retransmitting a power command. Some BMCs answer nothing until they have switched the power.
-pub(crate) const ORDER_WAIT: Duration = Duration::from_secs(2);
+pub(crate) const POWER_COMMAND_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// How long to wait for a response in a persistent session before opening a new one. The BMC may have restarted.
-pub(crate) const KEPT_WAIT: Duration = Duration::from_millis(500);
+pub(crate) const REUSED_SESSION_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// The pause before a handshake that the BMC asked to repeat.
-pub(crate) const AGAIN_PAUSE: Duration = Duration::from_millis(100);
+pub(crate) const RETRY_DELAY: Duration = Duration::from_millis(100);
 
 /// Handshakes without a correctly signed response before the password is reported as wrong.
-pub(crate) const MISTRUST_MAX: u32 = 2;
+pub(crate) const MAC_MISMATCHES_MAX: u32 = 2;
 
 /// Handshakes that may fail because RAKP 3 raced with a duplicate RAKP 1, before the login is abandoned.
-pub(crate) const CROSSED_MAX: u32 = 12;
+pub(crate) const RAKP_RACES_MAX: u32 = 12;
 
 /// Added to the wait for a further RAKP 2 after each such race. Network duplicates arrive promptly.
-pub(crate) const LATER_WAIT: Duration = Duration::from_millis(50);
+pub(crate) const RAKP2_WAIT_STEP: Duration = Duration::from_millis(50);
 
 /// How many BMCs' suites are remembered.
-pub(crate) const REMEMBERED_MAX: usize = 1024;
+pub(crate) const CACHED_SUITES_MAX: usize = 1024;
 
 /// The first status queries are frequent, because recovery waits for them.
-pub(crate) const LOOK_FAST: Duration = Duration::from_millis(50);
-pub(crate) const LOOKS_FAST: u32 = 20;
-pub(crate) const LOOK_SLOW: Duration = Duration::from_millis(500);
+pub(crate) const FAST_POLL_INTERVAL: Duration = Duration::from_millis(50);
+pub(crate) const FAST_POLLS: u32 = 20;
+pub(crate) const SLOW_POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// "Off" must be seen this often in a row.
-pub(crate) const OFF_SEEN: u32 = 2;
+pub(crate) const OFF_CONFIRMATIONS: u32 = 2;
 
 /// An accepted "off" is sent again if it has had no effect for this long.
-pub(crate) const OFF_AGAIN: Duration = Duration::from_secs(5);
+pub(crate) const POWER_RESEND_DELAY: Duration = Duration::from_secs(5);
 
 /// Concurrent sessions of the simulated BMC. The oldest is evicted. Real BMCs have 4 to 36.
 pub(crate) const SESSIONS_MAX: usize = 32;
@@ -75,21 +75,21 @@ pub(crate) const BODY_BYTES_MAX: usize = 1024 * 1024;
 pub(crate) const REDIRECTS_MAX: u32 = 3;
 
 /// Transmissions and timeout of the cipher suite 0 check. Most BMCs refuse at once, and some never respond.
-pub(crate) const ZERO_SENDS: u32 = 2;
-pub(crate) const ZERO_WAIT: Duration = Duration::from_millis(500);
+pub(crate) const CIPHER_ZERO_SENDS: u32 = 2;
+pub(crate) const CIPHER_ZERO_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// The delay before a reset is retried on a busy BMC.
-pub(crate) const ORDER_AGAIN: Duration = Duration::from_millis(500);
+pub(crate) const BUSY_RETRY_DELAY: Duration = Duration::from_millis(500);
 
 /// The part of a call's timeout reserved for logging out.
 pub(crate) const LOGOUT_TIME: Duration = Duration::from_secs(1);
 
 /// How often the target and the nonexistent host are each queried. Agents use the same exit code for an unknown host
 /// and for a connection failure, so a single query could mistake one for the other.
-pub(crate) const KNOWN_ASKED: u32 = 2;
+pub(crate) const HOST_CHECK_ROUNDS: u32 = 2;
 
 /// The fraction of the timeout after which a failed agent is not retried, because it would be killed midway.
-pub(crate) const ASKED_AGAIN_UNTIL: f64 = 0.7;
+pub(crate) const RETRY_CUTOFF_FRACTION: f64 = 0.7;
 
 /// Pages of one Redfish collection; bounds links that form a loop.
 pub(crate) const PAGES_MAX: u32 = 64;

@@ -2,14 +2,14 @@
 //!
 //! The format is the fence-agent API's XML (`lib/metadata.rng` of fence-agents).
 
-use rota_calling::metadata::{ActionSpec, Metadata, Parameter, Unreadable};
+use rota_agent_process::metadata::{ActionSpec, Metadata, MetadataParseError, Parameter};
 use rota_fencing::agents;
 use rota_ids::Text;
 use rota_ids::xml::Escaping::AnyQuoted;
 
 /// The type of a parameter.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Kind {
+pub enum ParameterType {
     /// Any text.
     String,
     /// A boolean in any of the usual spellings.
@@ -43,7 +43,7 @@ pub(crate) trait ParameterBuilder: Sized {
         Self::with_type("integer", name, shortdesc)
     }
 
-    fn second(name: &str, shortdesc: &str) -> Self {
+    fn seconds(name: &str, shortdesc: &str) -> Self {
         Self::with_type("second", name, shortdesc)
     }
 }
@@ -87,7 +87,7 @@ pub(crate) fn built_in_actions() -> Vec<ActionSpec> {
         .into()
 }
 
-impl Kind {
+impl ParameterType {
     /// The type of a parameter. An unknown type accepts any text.
     pub fn from_parameter(parameter: &Parameter) -> Self {
         match parameter.kind.as_str() {
@@ -100,7 +100,7 @@ impl Kind {
     }
 
     /// What is wrong with this value, if anything, as the end of a sentence.
-    pub fn problem_with(&self, value: &str) -> Option<String> {
+    pub fn validation_error(&self, value: &str) -> Option<String> {
         match self {
             Self::String => None,
             Self::Boolean => {
@@ -126,7 +126,7 @@ impl Kind {
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum MetadataError {
     #[error(transparent)]
-    Malformed(#[from] Unreadable),
+    Malformed(#[from] MetadataParseError),
     #[error("the fence agent's metadata has no <resource-agent name=...> element")]
     Unnamed,
 }
@@ -139,9 +139,9 @@ pub(crate) fn parse(xml: &str) -> Result<Metadata, MetadataError> {
 
 /// Whether the agent can confirm fencing, or is a helper that is not expected to.
 pub fn is_trusted(metadata: &Metadata) -> bool {
-    metadata.can("status")
-        || agents::hears_a_crash(&metadata.name)
-        || agents::only_permits(&metadata.name)
+    metadata.supports_action("status")
+        || agents::is_kdump_agent(&metadata.name)
+        || agents::is_heuristic(&metadata.name)
 }
 
 /// Whether "on" is unfencing, done when a node joins.
@@ -173,12 +173,12 @@ pub fn render_xml(metadata: &Metadata) -> String {
 }
 
 fn render_parameter(parameter: &Parameter) -> String {
-    let (kind, options) = match Kind::from_parameter(parameter) {
-        Kind::String => ("string", String::new()),
-        Kind::Boolean => ("boolean", String::new()),
-        Kind::Integer => ("integer", String::new()),
-        Kind::Second => ("second", String::new()),
-        Kind::Select(values) => {
+    let (kind, options) = match ParameterType::from_parameter(parameter) {
+        ParameterType::String => ("string", String::new()),
+        ParameterType::Boolean => ("boolean", String::new()),
+        ParameterType::Integer => ("integer", String::new()),
+        ParameterType::Second => ("second", String::new()),
+        ParameterType::Select(values) => {
             let option = |v: &Text| format!("<option value=\"{}\" />", AnyQuoted.escape(v));
             ("select", values.iter().map(option).collect())
         }

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, SystemTime};
 
-use rota_calling::metadata::{Metadata, Parameter};
+use rota_agent_process::metadata::{Metadata, Parameter};
 use rota_fencing::{Action, Reply};
 use rota_ids::Text;
 use strsim::levenshtein;
@@ -13,21 +13,21 @@ use tokio::task::spawn_blocking;
 use tokio::time::{Instant, timeout_at};
 
 use crate::Error;
-use crate::agent::{self, Agent};
+use crate::agent::{self, ExternalAgent};
 use crate::builtin::BuiltIn;
-use crate::child::{self, End};
+use crate::child::{self, ExitKind};
+use crate::cluster_glue;
 use crate::device::{DeviceCall, Params};
-use crate::glue;
+use crate::host_list::HostList;
 use crate::limits::{METADATA_TIMEOUT, MISSPELT_DISTANCE_MAX};
-use crate::listing::Listing;
-use crate::metadata::{self, Kind};
+use crate::metadata::{self, ParameterType};
 
 /// Where distributions install fence agents.
 const DIRECTORY: &str = "/usr/sbin";
 
 /// A problem found when validating a device's parameters.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Finding {
+pub struct ParameterProblem {
     /// The parameter.
     pub parameter: Text,
     /// What is wrong with it, as the end of a sentence that begins with its name.
@@ -43,13 +43,13 @@ pub struct Finding {
 #[derive(Clone, Debug)]
 pub struct Registry {
     directory: PathBuf,
-    tools: Option<Tools>,
-    known: Arc<Mutex<Known>>,
+    tools: Option<ClusterToolPaths>,
+    metadata_cache: Arc<Mutex<MetadataCache>>,
 }
 
 /// How agents reach the cluster on this host.
 #[derive(Clone, Debug)]
-pub struct Tools {
+pub struct ClusterToolPaths {
     /// The directory of the compatibility tools.
     pub directory: PathBuf,
     /// The daemon's socket.
@@ -57,7 +57,7 @@ pub struct Tools {
 }
 
 /// Each agent's file modification time and metadata.
-type Known = BTreeMap<Text, (Option<SystemTime>, Arc<Metadata>)>;
+type MetadataCache = BTreeMap<Text, (Option<SystemTime>, Arc<Metadata>)>;
 
 impl Default for Registry {
     fn default() -> Self {
@@ -68,35 +68,42 @@ impl Default for Registry {
 impl Registry {
     /// A registry that looks for agents in another directory than `/usr/sbin`.
     pub fn with_directory(directory: impl Into<PathBuf>) -> Self {
-        Self { directory: directory.into(), tools: None, known: Arc::default() }
+        Self { directory: directory.into(), tools: None, metadata_cache: Arc::default() }
     }
 
     /// The same registry, with tools for the agents that ask the cluster something.
-    pub fn with_tools(self, tools: Tools) -> Self {
+    pub fn with_tools(self, tools: ClusterToolPaths) -> Self {
         Self { tools: Some(tools), ..self }
     }
 
     /// Runs one action on a device. Always returns by the deadline. Dropping the future kills the agent.
     pub async fn run(&self, call: &DeviceCall, action: Action, deadline: Duration) -> Reply {
-        let end = Instant::now() + deadline;
-        match self.fits(call, action, deadline).await {
-            Ok(()) => self.act(call, action, end - Instant::now()).await,
+        let expires_at = Instant::now() + deadline;
+        match self.run_host_checks(call, action, deadline).await {
+            Ok(()) => self.run_unchecked(call, action, expires_at - Instant::now()).await,
             Err(reply) => reply,
         }
     }
 
     /// Like `run`, but without the host checks.
-    pub(crate) async fn act(&self, call: &DeviceCall, action: Action, deadline: Duration) -> Reply {
-        let end = Instant::now() + deadline;
-        let call = &match glue::translate(call, end).await {
+    pub(crate) async fn run_unchecked(
+        &self,
+        call: &DeviceCall,
+        action: Action,
+        deadline: Duration,
+    ) -> Reply {
+        let expires_at = Instant::now() + deadline;
+        let call = &match cluster_glue::translate_call(call, expires_at).await {
             Ok(call) => call,
             Err(reply) => return reply,
         };
-        if let Some(device) = BuiltIn::named(&call.agent) {
-            return device.run(&call.with_plug(), action, end - Instant::now()).await;
+        if let Some(device) = BuiltIn::from_name(&call.agent) {
+            return device.run(&call.params_with_plug(), action, expires_at - Instant::now()).await;
         }
-        match self.metadata_until(&call.agent, end).await {
-            Ok((path, metadata)) => self.agent(&path, &metadata, call, end).run(action).await,
+        match self.load_metadata(&call.agent, expires_at).await {
+            Ok((path, metadata)) => {
+                self.agent(&path, &metadata, call, expires_at).run(action).await
+            }
             Err(error) => Reply::Unreachable { why: error.to_string().into() },
         }
     }
@@ -106,16 +113,16 @@ impl Registry {
         &self,
         call: &DeviceCall,
         deadline: Duration,
-    ) -> Result<Listing, Error> {
-        if call.agent == glue::IPMI {
-            return Ok(glue::list(&call.params));
+    ) -> Result<HostList, Error> {
+        if call.agent == cluster_glue::IPMI {
+            return Ok(cluster_glue::list_hosts(&call.params));
         }
-        if let Some(device) = BuiltIn::named(&call.agent) {
-            return Ok(Listing::of(device.list(&call.params, deadline).await?));
+        if let Some(device) = BuiltIn::from_name(&call.agent) {
+            return Ok(HostList::from_pairs(device.list(&call.params, deadline).await?));
         }
-        let end = Instant::now() + deadline;
-        let (path, metadata) = self.metadata_until(&call.agent, end).await?;
-        self.agent(&path, &metadata, call, end).list().await
+        let expires_at = Instant::now() + deadline;
+        let (path, metadata) = self.load_metadata(&call.agent, expires_at).await?;
+        self.agent(&path, &metadata, call, expires_at).list().await
     }
 
     fn agent<'a>(
@@ -124,8 +131,8 @@ impl Registry {
         metadata: &'a Metadata,
         call: &'a DeviceCall,
         deadline: Instant,
-    ) -> Agent<'a> {
-        Agent { path, metadata, call, tools: self.tools.as_ref(), deadline }
+    ) -> ExternalAgent<'a> {
+        ExternalAgent { path, metadata, call, tools: self.tools.as_ref(), deadline }
     }
 
     /// The names of all agents, sorted.
@@ -146,58 +153,62 @@ impl Registry {
 
     /// An agent's metadata.
     pub async fn agent_metadata(&self, agent: &str) -> Result<Arc<Metadata>, Error> {
-        if agent == glue::IPMI {
-            return Ok(Arc::new(glue::agent_metadata()));
+        if agent == cluster_glue::IPMI {
+            return Ok(Arc::new(cluster_glue::agent_metadata()));
         }
-        if let Some(device) = BuiltIn::named(agent) {
+        if let Some(device) = BuiltIn::from_name(agent) {
             return Ok(Arc::new(device.agent_metadata()));
         }
-        let end = Instant::now() + METADATA_TIMEOUT;
-        self.metadata_until(agent, end).await.map(|(_, metadata)| metadata)
+        let expires_at = Instant::now() + METADATA_TIMEOUT;
+        self.load_metadata(agent, expires_at).await.map(|(_, metadata)| metadata)
     }
 
     /// Validates parameters against the agent's metadata, without running an action.
-    pub async fn validate(&self, agent: &str, params: &Params) -> Result<Vec<Finding>, Error> {
+    pub async fn validate(
+        &self,
+        agent: &str,
+        params: &Params,
+    ) -> Result<Vec<ParameterProblem>, Error> {
         let metadata = self.agent_metadata(agent).await?;
-        let mut findings = compare(&metadata, params);
-        if let Some(device) = BuiltIn::named(agent)
-            && let Err(Error::Parameter { name, problem }) = device.check(params)
+        let mut findings = validate_against_metadata(&metadata, params);
+        if let Some(device) = BuiltIn::from_name(agent)
+            && let Err(Error::Parameter { name, problem }) = device.validate_params(params)
             && !findings.iter().any(|f| f.parameter == name)
         {
-            findings.push(Finding { parameter: name, problem, fatal: true });
+            findings.push(ParameterProblem { parameter: name, problem, fatal: true });
         }
         Ok(findings)
     }
 
-    async fn metadata_until(
+    async fn load_metadata(
         &self,
         agent: &str,
-        end: Instant,
+        expires_at: Instant,
     ) -> Result<(PathBuf, Arc<Metadata>), Error> {
         let (registry, name) = (self.clone(), agent.to_owned());
         // Use a blocking thread, because the disk may be slow.
-        let looking = spawn_blocking(move || registry.file(&name));
-        let Ok(Ok(found)) = timeout_at(end, looking).await else {
+        let lookup = spawn_blocking(move || registry.locate_agent(&name));
+        let Ok(Ok(found)) = timeout_at(expires_at, lookup).await else {
             let problem = "timed out while checking the fence agent's file".into();
             return Err(Error::Agent { agent: agent.into(), problem });
         };
         let (path, changed) = found?;
-        if let Some((when, metadata)) = self.known().get(agent)
+        if let Some((when, metadata)) = self.lock_cache().get(agent)
             && *when == changed
         {
             return Ok((path, Arc::clone(metadata)));
         }
-        let metadata = Arc::new(describe(agent, &path, end).await?);
-        self.known().insert(agent.into(), (changed, Arc::clone(&metadata)));
+        let metadata = Arc::new(query_metadata(agent, &path, expires_at).await?);
+        self.lock_cache().insert(agent.into(), (changed, Arc::clone(&metadata)));
         Ok((path, metadata))
     }
 
-    fn known(&self) -> MutexGuard<'_, Known> {
-        self.known.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock_cache(&self) -> MutexGuard<'_, MetadataCache> {
+        self.metadata_cache.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// An agent's file, and when it has last changed.
-    fn file(&self, agent: &str) -> Result<(PathBuf, Option<SystemTime>), Error> {
+    fn locate_agent(&self, agent: &str) -> Result<(PathBuf, Option<SystemTime>), Error> {
         let path = self.directory.join(agent);
         let found = path.metadata().ok().filter(|found| found.is_file() && is_agent_name(agent));
         match found {
@@ -215,53 +226,61 @@ fn is_agent_name(name: &str) -> bool {
     })
 }
 
-async fn describe(agent: &str, path: &Path, end: Instant) -> Result<Metadata, Error> {
+async fn query_metadata(agent: &str, path: &Path, expires_at: Instant) -> Result<Metadata, Error> {
     let failed = |problem: String| Error::Agent { agent: agent.into(), problem: problem.into() };
     // Pass the action as an argument and on standard input. Simple agents read only standard input, and some default to
     // "reboot" if it is empty.
     let input = String::from("action=metadata\n").into();
-    let ended = child::run(path, &["-o", "metadata"], &input, None, end).await;
-    match ended.end {
-        End::Exited(0) => metadata::parse(&ended.stdout).map_err(|error| failed(error.to_string())),
-        End::TimedOut => Err(failed("timed out and was killed".into())),
-        End::Failed(why) => Err(failed(format!("could not be run: {why}"))),
+    let output = child::run(path, &["-o", "metadata"], &input, None, expires_at).await;
+    match output.end {
+        ExitKind::Exited(0) => {
+            metadata::parse(&output.stdout).map_err(|error| failed(error.to_string()))
+        }
+        ExitKind::TimedOut => Err(failed("timed out and was killed".into())),
+        ExitKind::Failed(why) => Err(failed(format!("could not be run: {why}"))),
         _ => Err(failed("printed no metadata".into())),
     }
 }
 
 /// Parameters that every device may have, whatever its agent.
-fn is_common(name: &str) -> bool {
+fn is_common_param(name: &str) -> bool {
     name.starts_with("pcmk_") || ["provides", rota_fencing::TIMEOUT].contains(&name)
 }
 
-fn compare(metadata: &Metadata, params: &Params) -> Vec<Finding> {
+fn validate_against_metadata(metadata: &Metadata, params: &Params) -> Vec<ParameterProblem> {
     let mut findings = Vec::new();
-    let mut say = |parameter: &str, problem: String, fatal: bool| {
-        findings.push(Finding { parameter: parameter.into(), problem: problem.into(), fatal });
+    let mut report = |parameter: &str, problem: String, fatal: bool| {
+        findings.push(ParameterProblem {
+            parameter: parameter.into(),
+            problem: problem.into(),
+            fatal,
+        });
     };
     for (name, value) in params.iter() {
         if let Err(Error::Parameter { problem, .. }) = agent::check_value(name, value) {
-            say(name, problem.to_string(), true);
+            report(name, problem.to_string(), true);
         }
-        if is_common(name) {
+        if is_common_param(name) {
             continue;
         }
         if name == "action" {
-            say(name, "is set by the cluster, not by the configuration".into(), false);
+            report(name, "is set by the cluster, not by the configuration".into(), false);
             continue;
         }
         let renamed = metadata.parameters.iter().find(|p| p.obsoletes.as_deref() == Some(name));
         match (metadata.parameter(name), renamed) {
             (Some(parameter), _) => {
-                if let Some(problem) = Kind::from_parameter(parameter).problem_with(value) {
-                    say(name, problem, true);
+                if let Some(problem) =
+                    ParameterType::from_parameter(parameter).validation_error(value)
+                {
+                    report(name, problem, true);
                 }
             }
-            (None, Some(newer)) => say(name, format!("is now called {}", newer.name), false),
-            (None, None) => say(name, unknown(metadata, name), true),
+            (None, Some(newer)) => report(name, format!("is now called {}", newer.name), false),
+            (None, None) => report(name, unknown_param_message(metadata, name), true),
         }
     }
-    for required in metadata.parameters.iter().filter(|p| p.required && !is_the_clusters(p)) {
+    for required in metadata.parameters.iter().filter(|p| p.required && !is_cluster_supplied(p)) {
         let older = required.obsoletes.as_deref().and_then(|older| params.get(older));
         let newer = metadata
             .parameters
@@ -269,18 +288,18 @@ fn compare(metadata: &Metadata, params: &Params) -> Vec<Finding> {
             .filter(|p| p.obsoletes.as_deref() == Some(required.name.as_str()))
             .find_map(|p| params.get(&p.name));
         if params.get(&required.name).or(older).or(newer).is_none() {
-            say(&required.name, "is required".into(), true);
+            report(&required.name, "is required".into(), true);
         }
     }
     findings
 }
 
 /// Whether the cluster supplies this parameter with each call.
-fn is_the_clusters(parameter: &Parameter) -> bool {
+fn is_cluster_supplied(parameter: &Parameter) -> bool {
     ["action", "port", "plug", "nodename"].contains(&parameter.name.as_str())
 }
 
-fn unknown(metadata: &Metadata, name: &str) -> String {
+fn unknown_param_message(metadata: &Metadata, name: &str) -> String {
     let nearest = metadata.parameters.iter().min_by_key(|p| levenshtein(&p.name, name));
     match nearest.filter(|p| levenshtein(&p.name, name) <= MISSPELT_DISTANCE_MAX) {
         Some(near) => format!("is unknown to the agent; did you mean {}?", near.name),

@@ -45,20 +45,20 @@ const POWER_TIMEOUT: Duration = Duration::from_secs(20);
 /// The agent's entry point: reads the parameters, runs the action and returns the exit code.
 pub fn main(device: BuiltIn) -> ExitCode {
     // A core dump would contain the password.
-    crate::write_no_core();
-    let code = match parameters() {
-        Ok(params) => act(device, &params),
-        Err(problem) => failed(device, &problem),
+    crate::disable_core_dumps();
+    let code = match read_params() {
+        Ok(params) => run_action(device, &params),
+        Err(problem) => report_failure(device, &problem),
     };
     ExitCode::from(code)
 }
 
-fn failed(device: BuiltIn, problem: &dyn std::fmt::Display) -> u8 {
+fn report_failure(device: BuiltIn, problem: &dyn std::fmt::Display) -> u8 {
     eprintln!("{}: {problem}", device.name());
     FAILED
 }
 
-fn act(device: BuiltIn, params: &Params) -> u8 {
+fn run_action(device: BuiltIn, params: &Params) -> u8 {
     let action = params.get("action").unwrap_or("reboot");
     match action {
         "metadata" | "meta-data" => {
@@ -66,24 +66,28 @@ fn act(device: BuiltIn, params: &Params) -> u8 {
             return OK;
         }
         "validate-all" => {
-            return device.check(params).map_or_else(|problem| failed(device, &problem), |()| OK);
+            return device
+                .validate_params(params)
+                .map_or_else(|problem| report_failure(device, &problem), |()| OK);
         }
         _ => {}
     }
     let runtime = match tokio::runtime::Builder::new_current_thread().enable_all().build() {
         Ok(runtime) => runtime,
-        Err(error) => return failed(device, &error),
+        Err(error) => return report_failure(device, &error),
     };
-    let given = |name| params.get(name).and_then(rota_ids::duration::parse_limit);
+    let given = |name| params.get(name).and_then(rota_ids::duration::parse_timeout);
     // `power_timeout` covers only the change of the power state. Redfish needs several requests before that.
     let login = match device {
         BuiltIn::Ipmi => given("login_timeout").unwrap_or(crate::ipmi::DEFAULT_LOGIN_TIMEOUT),
-        BuiltIn::Redfish => given("login_timeout").unwrap_or(crate::redfish::PATIENCE) * 2,
+        BuiltIn::Redfish => {
+            given("login_timeout").unwrap_or(crate::redfish::DEFAULT_LOGIN_TIMEOUT) * 2
+        }
     };
     let time = login + given("power_timeout").unwrap_or(POWER_TIMEOUT);
     let run = |action| {
         let delay = given("delay").filter(|_| action == Action::Off).unwrap_or_default();
-        code(device, &runtime.block_on(device.run(params, action, time + delay)))
+        report_reply(device, &runtime.block_on(device.run(params, action, time + delay)))
     };
     match action {
         "off" => run(Action::Off),
@@ -109,13 +113,13 @@ fn act(device: BuiltIn, params: &Params) -> u8 {
                 hosts.iter().for_each(|(name, plug)| println!("{plug},{name}"));
                 OK
             }
-            Err(error) => failed(device, &error),
+            Err(error) => report_failure(device, &error),
         },
-        other => failed(device, &format!("the fence agent has no action {other}")),
+        other => report_failure(device, &format!("the fence agent has no action {other}")),
     }
 }
 
-fn code(device: BuiltIn, reply: &Reply) -> u8 {
+fn report_reply(device: BuiltIn, reply: &Reply) -> u8 {
     match reply {
         Reply::ProvenOff { .. } | Reply::On | Reply::Works => {
             println!("Success: {reply}");
@@ -126,16 +130,16 @@ fn code(device: BuiltIn, reply: &Reply) -> u8 {
             OFF
         }
         Reply::Refused { .. } | Reply::Unreachable { .. } | Reply::TimedOut { .. } => {
-            failed(device, reply)
+            report_failure(device, reply)
         }
     }
 }
 
 /// Options if there are any, standard input otherwise.
-fn parameters() -> Result<Params, InputError> {
+fn read_params() -> Result<Params, InputError> {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     if !arguments.is_empty() {
-        return options(&arguments);
+        return parse_arguments(&arguments);
     }
     let mut params = Params::default();
     let mut text = Zeroizing::new(String::new());
@@ -148,7 +152,7 @@ fn parameters() -> Result<Params, InputError> {
 }
 
 /// Parses command-line options. They support only the metadata action, because all others need a password.
-fn options(arguments: &[String]) -> Result<Params, InputError> {
+fn parse_arguments(arguments: &[String]) -> Result<Params, InputError> {
     let mut params = Params::default();
     let mut rest = arguments.iter();
     while let Some(argument) = rest.next() {

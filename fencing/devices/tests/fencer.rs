@@ -5,10 +5,10 @@ use std::collections::BTreeSet;
 use std::time::Instant;
 
 use rota_fencing::{
-    AttemptId, Chance, Device, Effect, Event, Executor, Fencer, Outcome, Proof, Request,
-    RequestDelay, Topology, Wish,
+    AttemptId, Device, Effect, Event, Executor, FenceGoal, Fencer, Outcome, Proof, RandomFraction,
+    Request, RequestDelay, Topology,
 };
-use rota_fencing_devices::ipmi::server::{Behaviour, Fate};
+use rota_fencing_devices::ipmi::server::{Behaviour, PacketFault};
 use rota_fencing_devices::{DeviceCall, Params, Registry};
 use rota_ids::{Moment, NodeId};
 
@@ -22,7 +22,7 @@ fn device(id: &str, params: &Params) -> Device {
 }
 
 /// Executes `Run` effects until no attempt is in progress, and returns the other effects.
-async fn fence(devices: Vec<Device>, topology: Topology, wish: Wish) -> Vec<Effect> {
+async fn fence(devices: Vec<Device>, topology: Topology, goal: FenceGoal) -> Vec<Effect> {
     let registry = Registry::default();
     let began = Instant::now();
     let now = || Moment::since_origin(began.elapsed());
@@ -36,40 +36,42 @@ async fn fence(devices: Vec<Device>, topology: Topology, wish: Wish) -> Vec<Effe
     let request = Request {
         target: "n3".into(),
         incarnation: None,
-        wish,
+        wish: goal,
         delay: RequestDelay::Skip,
         anew: false,
         requested_by: "test".into(),
         why: "lost".into(),
     };
-    let mut todo = Vec::new();
-    fencer.step(now(), Event::Nodes(vec![n1]), &mut todo);
-    fencer.step(now(), Event::Devices { devices: devices.clone(), topology }, &mut todo);
-    fencer.step(now(), Event::Asked { request, chance: Chance(0) }, &mut todo);
-    let mut said = Vec::new();
-    while !todo.is_empty() {
-        for effect in std::mem::take(&mut todo) {
+    let mut pending = Vec::new();
+    fencer.step(now(), Event::Nodes(vec![n1]), &mut pending);
+    fencer.step(now(), Event::Devices { devices: devices.clone(), topology }, &mut pending);
+    fencer.step(now(), Event::Asked { request, chance: RandomFraction(0) }, &mut pending);
+    let mut effects = Vec::new();
+    while !pending.is_empty() {
+        for effect in std::mem::take(&mut pending) {
             let Effect::Run { attempt, device, action, target, plug, timeout, .. } = effect else {
-                said.push(effect);
+                effects.push(effect);
                 continue;
             };
             let Device { agent, params, .. } =
                 devices.iter().find(|d| d.id == device).unwrap().clone();
             let call = DeviceCall { agent, params: params.into(), target: Some(target), plug };
             let reply = registry.run(&call, action, timeout).await;
-            fencer.step(now(), Event::Replied { attempt, reply }, &mut todo);
+            fencer.step(now(), Event::Replied { attempt, reply }, &mut pending);
         }
     }
-    said.retain(|effect| !matches!(effect, Effect::WakeAt(_)));
-    said
+    effects.retain(|effect| !matches!(effect, Effect::WakeAt(_)));
+    effects
 }
 
 #[tokio::test]
 async fn reboot_is_a_confirmed_off_followed_by_on() {
-    let (bmc, address) = bmc(Behaviour::default()).await;
-    let said = fence(vec![device("bmc", &login(address))], Topology::new(), Wish::Reboot).await;
-    let [Effect::Proven(verdict), Effect::Note(_), Effect::Note(end)] = &said[..] else {
-        panic!("{said:?}");
+    let (bmc, address) = spawn_bmc(Behaviour::default()).await;
+    let effects =
+        fence(vec![device("bmc", &login_params(address))], Topology::new(), FenceGoal::Reboot)
+            .await;
+    let [Effect::Proven(verdict), Effect::Note(_), Effect::Note(end)] = &effects[..] else {
+        panic!("{effects:?}");
     };
     assert!(matches!(verdict.proof, Proof::PoweredOff { .. }));
     assert_eq!(end.outcome, Outcome::TurnedOn);
@@ -78,24 +80,27 @@ async fn reboot_is_a_confirmed_off_followed_by_on() {
 
 #[tokio::test]
 async fn a_dead_bmc_leads_to_the_next_level() {
-    let (dead, dead_address) = bmc(Behaviour::default()).await;
-    dead.behave(|b| b.weather = Box::new(|_, _| Fate::Lost));
-    let (_bmc, address) = bmc(Behaviour::default()).await;
+    let (dead, dead_address) = spawn_bmc(Behaviour::default()).await;
+    dead.with_behaviour(|b| b.weather = Box::new(|_, _| PacketFault::Lost));
+    let (_bmc, address) = spawn_bmc(Behaviour::default()).await;
     let mut topology = Topology::new();
     topology.add("n3".into(), 1, ["dead".into()]);
     topology.add("n3".into(), 2, ["pdu".into()]);
-    let devices = vec![device("dead", &login(dead_address)), device("pdu", &login(address))];
-    let said = fence(devices, topology, Wish::Off).await;
-    let [Effect::Proven(verdict), Effect::Note(_)] = &said[..] else { panic!("{said:?}") };
+    let devices =
+        vec![device("dead", &login_params(dead_address)), device("pdu", &login_params(address))];
+    let effects = fence(devices, topology, FenceGoal::Off).await;
+    let [Effect::Proven(verdict), Effect::Note(_)] = &effects[..] else { panic!("{effects:?}") };
     assert!(verdict.proof.to_string().starts_with("pdu (fence_rota_ipmi) by node 1"));
 }
 
 #[tokio::test]
 async fn a_bmc_that_stays_on_ends_in_exhaustion_and_no_proof() {
-    let (_bmc, address) = bmc(Behaviour { stuck: true, ..Behaviour::default() }).await;
-    let mut stuck = device("bmc", &login(address));
+    let (_bmc, address) = spawn_bmc(Behaviour { stuck: true, ..Behaviour::default() }).await;
+    let mut stuck = device("bmc", &login_params(address));
     stuck.timeouts.off = std::time::Duration::from_secs(1);
-    let said = fence(vec![stuck], Topology::new(), Wish::Off).await;
-    let [Effect::Exhausted { why, .. }, Effect::Note(_)] = &said[..] else { panic!("{said:?}") };
+    let effects = fence(vec![stuck], Topology::new(), FenceGoal::Off).await;
+    let [Effect::Exhausted { why, .. }, Effect::Note(_)] = &effects[..] else {
+        panic!("{effects:?}")
+    };
     assert!(why.contains("the power stays on"), "{why}");
 }

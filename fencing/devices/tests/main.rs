@@ -3,16 +3,16 @@
 // Tells clippy that helper functions are test code too.
 #![cfg(test)]
 
-mod agents;
-mod bad_network;
-mod bounds;
+mod cluster_glue;
 mod common;
+mod external_agents;
 mod fencer;
-mod glue;
-mod ipmi_rules;
-mod look;
+mod interoperability;
+mod ipmi_client;
+mod network_faults;
+mod persistent_sessions;
+mod preflight;
+mod redfish_client;
 mod redfish_quirks;
-mod redfish_rules;
 mod redfish_trust;
-mod strangers;
-mod warm;
+mod safety_limits;

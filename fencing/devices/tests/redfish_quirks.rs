@@ -4,8 +4,8 @@ use std::path::Path;
 use std::process::Stdio;
 use std::sync::{Arc, Mutex};
 
-use crate::common::redfish::{at, certificate_files, run};
-use crate::common::{LONG, refused, with};
+use crate::common::redfish::{certificate_files, params_for_port, run};
+use crate::common::{LONG_TIMEOUT, expect_refused, with_params};
 use rota_fencing_devices::{Action, Params, Reply, redfish};
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
@@ -104,7 +104,13 @@ async fn serve_with(
             stream.flush().await.unwrap();
         }
     });
-    (with(at(address.port()), &[("ip", &address.to_string()), ("tls_fingerprint", pin)]), requests)
+    (
+        with_params(
+            params_for_port(address.port()),
+            &[("ip", &address.to_string()), ("tls_fingerprint", pin)],
+        ),
+        requests,
+    )
 }
 
 #[tokio::test]
@@ -130,7 +136,10 @@ async fn a_truncated_401_is_not_repeated() {
     // Only a password that has worked gets a second attempt.
     for (start, attempts) in [("GET /systems", 1), ("GET /one", 2)] {
         let (params, requests) = serve((start, ALWAYS, cut), Value::Null).await;
-        assert!(refused(&run(&params, Action::Off).await).contains("wrong user name or password"));
+        assert!(
+            expect_refused(&run(&params, Action::Off).await)
+                .contains("wrong user name or password")
+        );
         assert_eq!(
             requests.lock().unwrap().iter().filter(|one| one.starts_with(start)).count(),
             attempts
@@ -151,7 +160,7 @@ async fn the_check_verifies_the_privilege_or_says_that_it_could_not() {
     ] {
         account["UserName"] = "oper".into();
         let (params, requests) = serve(NONE, account.clone()).await;
-        let found = redfish::look(&params, LONG).await;
+        let found = redfish::preflight(&params, LONG_TIMEOUT).await;
         assert_eq!(
             (found.reply == Reply::On, found.concerns.len()),
             (passes, concerns),
@@ -218,9 +227,11 @@ async fn legacy_tls_is_named_with_the_alternative() {
                 break port.parse().unwrap();
             }
         };
-        let reply = run(&with(at(port), &[("tls_insecure", "1")]), Action::Off).await;
+        let reply =
+            run(&with_params(params_for_port(port), &[("tls_insecure", "1")]), Action::Off).await;
         assert!(
-            refused(&reply).contains(cause) && refused(&reply).contains("use fence_redfish"),
+            expect_refused(&reply).contains(cause)
+                && expect_refused(&reply).contains("use fence_redfish"),
             "{reply}"
         );
     }

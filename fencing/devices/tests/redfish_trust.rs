@@ -3,150 +3,173 @@
 
 use std::time::{Duration, Instant};
 
-use rota_fencing_devices::redfish::server::{Behaviour, Fate, Power};
+use rota_fencing_devices::redfish::server::{Behaviour, PowerBackend, RequestFault};
 use rota_fencing_devices::{Action, Params, Registry, Reply, redfish};
 use rota_test_programs::skip;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpListener;
 
 use crate::common::redfish::{
-    always, at, fated, run, run_for, serve, serve_as, serve_plain, serve_self_signed,
+    params_for_port, run, run_with_timeout, serve, serve_plain, serve_self_signed, serve_with_name,
+    with_fault_sequence, with_permanent_fault,
 };
-use crate::common::{proven, refused, with};
+use crate::common::{expect_refused, expect_verified_off, with_params};
 
 #[tokio::test]
 async fn untrusted_certificate_is_refused_before_the_password_is_sent() {
     let idrac = serve(Behaviour::default()).await;
-    let print = idrac.params.get("tls_fingerprint").unwrap().to_owned();
-    let pinned = |print: &str| with(idrac.strict.clone(), &[("tls_fingerprint", print)]);
+    let fingerprint = idrac.params.get("tls_fingerprint").unwrap().to_owned();
+    let pinned = |fingerprint: &str| {
+        with_params(idrac.unpinned_params.clone(), &[("tls_fingerprint", fingerprint)])
+    };
     let another = pinned(&"0".repeat(64));
-    for (params, why) in
-        [(&idrac.strict, "its issuer is unknown on this host"), (&another, "fingerprint differs")]
-    {
+    for (params, why) in [
+        (&idrac.unpinned_params, "its issuer is unknown on this host"),
+        (&another, "fingerprint differs"),
+    ] {
         let reply = run(params, Action::Off).await;
-        assert!(refused(&reply).contains(why), "{reply}");
+        assert!(expect_refused(&reply).contains(why), "{reply}");
         // The message contains the fingerprint to pin.
-        let (_, shown) = refused(&reply).split_once("fingerprint is ").unwrap();
+        let (_, shown) = expect_refused(&reply).split_once("fingerprint is ").unwrap();
         let shown = shown.split_once(": ").unwrap().0;
-        assert_eq!(shown.replace(':', "").to_lowercase(), print);
+        assert_eq!(shown.replace(':', "").to_lowercase(), fingerprint);
         assert_eq!(run(&pinned(shown), Action::Status).await, Reply::On);
     }
     assert_eq!(idrac.bmc.log().strangers, 0);
-    assert_eq!(run(&with(idrac.strict, &[("ssl_insecure", "1")]), Action::Status).await, Reply::On);
+    assert_eq!(
+        run(&with_params(idrac.unpinned_params, &[("ssl_insecure", "1")]), Action::Status).await,
+        Reply::On
+    );
 }
 
 #[tokio::test]
 async fn ca_file_checks_the_host_name_and_a_pin_does_not() {
     let directory = tempfile::tempdir().unwrap();
     let file = directory.path().join("ca.pem");
-    let by = |params: Params| with(params, &[("tls_ca_file", file.to_str().unwrap())]);
+    let with_ca = |params: Params| with_params(params, &[("tls_ca_file", file.to_str().unwrap())]);
     for name in ["127.0.0.1", "idrac-17.example"] {
-        let signed = serve_as(name, Power::Memory(true), Behaviour::default()).await;
+        let signed = serve_with_name(name, PowerBackend::Memory(true), Behaviour::default()).await;
         for idrac in [signed, serve_self_signed(name).await] {
-            std::fs::write(&file, &idrac.authority).unwrap();
-            let reply = run(&by(idrac.strict.clone()), Action::Status).await;
+            std::fs::write(&file, &idrac.ca_pem).unwrap();
+            let reply = run(&with_ca(idrac.unpinned_params.clone()), Action::Status).await;
             match name {
                 "127.0.0.1" => assert_eq!(reply, Reply::On),
-                other => assert!(refused(&reply).contains(other), "{reply}"),
+                other => assert!(expect_refused(&reply).contains(other), "{reply}"),
             }
             assert_eq!(run(&idrac.params, Action::Status).await, Reply::On);
         }
     }
-    let reply = run(&with(at(9), &[("tls_ca_file", "/nowhere.pem")]), Action::Status).await;
-    assert!(refused(&reply).contains("tls_ca_file /nowhere.pem"), "{reply}");
+    let reply =
+        run(&with_params(params_for_port(9), &[("tls_ca_file", "/nowhere.pem")]), Action::Status)
+            .await;
+    assert!(expect_refused(&reply).contains("tls_ca_file /nowhere.pem"), "{reply}");
 }
 
 #[tokio::test]
 async fn plain_http_must_be_enabled_explicitly() {
     let (_bmc, params) = serve_plain(Behaviour::default()).await;
     for other in [("ssl", "0"), ("ssl_insecure", "1")] {
-        let unasked = with(params.clone(), &[("plain_http", "0"), other]);
+        let unasked = with_params(params.clone(), &[("plain_http", "0"), other]);
         let reply = run(&unasked, Action::Status).await;
-        assert!(refused(&reply).ends_with("does not speak TLS on this port"), "{reply}");
+        assert!(expect_refused(&reply).ends_with("does not speak TLS on this port"), "{reply}");
     }
     assert_eq!(run(&params, Action::Status).await, Reply::On);
 }
 
 #[tokio::test]
 async fn a_redirect_is_followed_within_the_bmc_and_nowhere_else() {
-    let inside = serve(fated("GET", [Fate::SentTo("/redfish/v1/".into())])).await;
+    let inside =
+        serve(with_fault_sequence("GET", [RequestFault::SentTo("/redfish/v1/".into())])).await;
     assert_eq!(run(&inside.params, Action::Status).await, Reply::On);
-    let circle = serve(always("GET", Fate::SentTo("/redfish/v1/".into()))).await;
+    let circle =
+        serve(with_permanent_fault("GET", RequestFault::SentTo("/redfish/v1/".into()))).await;
     assert!(
-        refused(&run(&circle.params, Action::Status).await).ends_with("sent too many redirects")
+        expect_refused(&run(&circle.params, Action::Status).await)
+            .ends_with("sent too many redirects")
     );
-    let thief = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let place = format!("https://{}/redfish/v1/", thief.local_addr().unwrap());
-    let outside = serve(always("GET", Fate::SentTo(place.clone()))).await;
+    let other_server = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let location = format!("https://{}/redfish/v1/", other_server.local_addr().unwrap());
+    let outside = serve(with_permanent_fault("GET", RequestFault::SentTo(location.clone()))).await;
     let reply = run(&outside.params, Action::Off).await;
     assert!(
-        refused(&reply).contains(&format!("redirects to {place}, which is not followed")),
+        expect_refused(&reply).contains(&format!("redirects to {location}, which is not followed")),
         "{reply}"
     );
-    let visit = std::future::poll_fn(|context| thief.poll_accept(context).map(drop));
-    let nobody = tokio::time::timeout(Duration::ZERO, visit).await;
-    assert!(nobody.is_err(), "somebody came");
+    let visit = std::future::poll_fn(|context| other_server.poll_accept(context).map(drop));
+    let accepted = tokio::time::timeout(Duration::ZERO, visit).await;
+    assert!(accepted.is_err(), "somebody came");
 }
 
-async fn bad_answer(fate: Fate, why: &str) {
-    let idrac = serve(fated("GET", [fate.clone()])).await;
-    proven(&run(&idrac.params, Action::Off).await);
-    let idrac = serve(always("GET", fate)).await;
-    let reply = run(&with(idrac.params, &[("login_timeout", "1")]), Action::Off).await;
+async fn assert_bad_response_handled(fault: RequestFault, why: &str) {
+    let idrac = serve(with_fault_sequence("GET", [fault.clone()])).await;
+    expect_verified_off(&run(&idrac.params, Action::Off).await);
+    let idrac = serve(with_permanent_fault("GET", fault)).await;
+    let reply = run(&with_params(idrac.params, &[("login_timeout", "1")]), Action::Off).await;
     assert!(matches!(&reply, Reply::Unreachable { why: w } if w.ends_with(why)), "{reply}");
 }
 
 #[tokio::test]
 async fn bad_response_is_retried_and_reported_if_it_persists() {
     tokio::join!(
-        bad_answer(Fate::BrokenOff, "closed the connection during its response"),
-        bad_answer(Fate::Endless, "sent a response that exceeds the size limit"),
-        bad_answer(Fate::Says("{\"Power"), "sent a response that is not JSON"),
+        assert_bad_response_handled(
+            RequestFault::BrokenOff,
+            "closed the connection during its response"
+        ),
+        assert_bad_response_handled(
+            RequestFault::Endless,
+            "sent a response that exceeds the size limit"
+        ),
+        assert_bad_response_handled(
+            RequestFault::Says("{\"Power"),
+            "sent a response that is not JSON"
+        ),
     );
 }
 
 /// A server that answers every connection with these bytes and keeps it open.
-async fn says(words: &'static [u8]) -> Params {
+async fn spawn_fixed_reply_server(response: &'static [u8]) -> Params {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let params = at(listener.local_addr().unwrap().port());
+    let params = params_for_port(listener.local_addr().unwrap().port());
     tokio::spawn(async move {
         let mut open = Vec::new();
         while let Ok((mut stream, _)) = listener.accept().await {
             let _ = stream.read(&mut [0; 4096]).await;
-            let _ = stream.write_all(words).await;
+            let _ = stream.write_all(response).await;
             open.push(stream);
         }
     });
     params
 }
 
-async fn never_answers(params: Params, what: &str) {
+async fn assert_times_out(params: Params, stage: &str) {
     let began = Instant::now();
-    let reply = run_for(1000, &params, Action::Off).await;
-    assert!(matches!(&reply, Reply::TimedOut { why } if why.ends_with(what)), "{reply}");
+    let reply = run_with_timeout(1000, &params, Action::Off).await;
+    assert!(matches!(&reply, Reply::TimedOut { why } if why.ends_with(stage)), "{reply}");
     // Fail well before the deadline, so that another node can try.
-    let hasty = with(params, &[("login_timeout", "1")]);
-    let reply = run_for(600_000, &hasty, Action::Off).await;
-    assert!(matches!(&reply, Reply::Unreachable { why } if why.ends_with(what)), "{reply}");
+    let short_timeout = with_params(params, &[("login_timeout", "1")]);
+    let reply = run_with_timeout(600_000, &short_timeout, Action::Off).await;
+    assert!(matches!(&reply, Reply::Unreachable { why } if why.ends_with(stage)), "{reply}");
     assert!(began.elapsed() < Duration::from_secs(60), "{:?}", began.elapsed());
 }
 
 #[tokio::test]
 async fn a_server_that_accepts_and_never_answers_costs_no_more_than_the_deadline() {
-    let plain = with(says(b"").await, &[("plain_http", "1")]);
+    let plain = with_params(spawn_fixed_reply_server(b"").await, &[("plain_http", "1")]);
     tokio::join!(
-        never_answers(says(b"").await, "a TLS handshake"),
-        never_answers(plain, "an answer")
+        assert_times_out(spawn_fixed_reply_server(b"").await, "a TLS handshake"),
+        assert_times_out(plain, "an answer")
     );
 }
 
 #[tokio::test]
 async fn non_http_server_is_unreachable() {
-    for words in
+    for response in
         [b"SSH-2.0-OpenSSH_9.2\r\n".as_slice(), b"HTTP/1.1 200 OK\r\nContent-Length: x\r\n\r\n"]
     {
         let params = [("plain_http", "1"), ("login_timeout", "1")];
-        let reply = run(&with(says(words).await, &params), Action::Status).await;
+        let reply =
+            run(&with_params(spawn_fixed_reply_server(response).await, &params), Action::Status)
+                .await;
         assert!(
             matches!(&reply, Reply::Unreachable { why } if why.contains("not HTTP")),
             "{reply}"
@@ -156,18 +179,19 @@ async fn non_http_server_is_unreachable() {
 
 #[tokio::test]
 async fn echoed_password_is_redacted() {
-    let parrot = Fate::Refused(400, "Bad", "operpass (b3BlcjpvcGVycGFzcw==) is\na bad password");
-    let idrac = serve(always("POST", parrot)).await;
+    let echo =
+        RequestFault::Refused(400, "Bad", "operpass (b3BlcjpvcGVycGFzcw==) is\na bad password");
+    let idrac = serve(with_permanent_fault("POST", echo)).await;
     let reply = run(&idrac.params, Action::Off).await;
-    assert!(refused(&reply).contains("400 (Bad: *** (***) is a bad password)"), "{reply}");
+    assert!(expect_refused(&reply).contains("400 (Bad: *** (***) is a bad password)"), "{reply}");
     assert!(!format!("{:?}", idrac.params).contains("operpass"));
 }
 
 #[tokio::test]
 async fn invalid_redfish_parameters_are_rejected() {
     let good = [("ip", "bmc"), ("username", "u"), ("password", "p")];
-    assert_eq!(redfish::check(&Params::from(good)), Ok(()));
-    let print = "0".repeat(64);
+    assert_eq!(redfish::validate_params(&Params::from(good)), Ok(()));
+    let fingerprint = "0".repeat(64);
     let bad: [&[(&str, &str)]; 13] = [
         &[("ip", "")],
         &[("ip", "https://bmc/")],
@@ -179,12 +203,15 @@ async fn invalid_redfish_parameters_are_rejected() {
         &[("auth", "digest")],
         &[("systems_uri", "System.Embedded.1")],
         &[("tls_fingerprint", "12:34")],
-        &[("tls_fingerprint", &print), ("ssl_insecure", "1")],
-        &[("plain_http", "1"), ("tls_fingerprint", &print)],
+        &[("tls_fingerprint", &fingerprint), ("ssl_insecure", "1")],
+        &[("plain_http", "1"), ("tls_fingerprint", &fingerprint)],
         &[("pasword", "x")],
     ];
     for pairs in bad {
-        assert!(redfish::check(&with(Params::from(good), pairs)).is_err(), "{pairs:?}");
+        assert!(
+            redfish::validate_params(&with_params(Params::from(good), pairs)).is_err(),
+            "{pairs:?}"
+        );
     }
 }
 

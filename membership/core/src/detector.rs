@@ -5,392 +5,433 @@ use std::time::Duration;
 
 use rota_ids::{BootId, Incarnation, LinkId, Moment, NodeId};
 
-use crate::events::{Birth, LostReason};
+use crate::duplicate_boots::DuplicateBoots;
+use crate::events::{JoinKind, LostReason};
 use crate::limits::{
-    FLAPPING_WINDOW, LOSSES_FORGIVEN, LOSSES_REMEMBERED, PAUSES_FORGIVEN_MAX, RESTARTS_TOLERATED,
-    RESTARTS_WINDOW, RETIRED_BOOTS_MAX,
+    FLAPPING_WINDOW, LOSS_HISTORY_LEN, LOSSES_TOLERATED, RESTARTS_TOLERATED, RESTARTS_WINDOW,
+    RETIRED_BOOTS_MAX, TIMEOUT_EXTENSIONS_MAX,
 };
-use crate::links::{Best, Link};
+use crate::links::{Link, LinkSelector};
+use crate::liveness::Liveness;
 use crate::message::Heartbeat;
 use crate::options::Options;
-use crate::status::{PeerStatus, Standing};
-use crate::twins::Twins;
-use crate::vitals::Vitals;
+use crate::status::{PeerLiveness, PeerStatus};
 
 /// One configured peer.
 pub(crate) struct Peer {
     pub(crate) links: BTreeMap<LinkId, Link>,
-    pub(crate) best: Best,
-    life: Life,
-    retired: VecDeque<BootId>,
-    twins: Twins,
-    pauses_forgiven: u32,
+    pub(crate) link_selector: LinkSelector,
+    state: PeerState,
+    retired_boots: VecDeque<BootId>,
+    duplicate_boots: DuplicateBoots,
+    timeout_extensions: u32,
     /// The times of its recent losses, across incarnations.
-    losses: VecDeque<Moment>,
+    loss_times: VecDeque<Moment>,
     /// The times of its recent daemon restarts within one boot.
-    restarts: VecDeque<Moment>,
+    restart_times: VecDeque<Moment>,
 }
 
 /// The peer's state as seen from this node.
-enum Life {
-    Unheard {
+enum PeerState {
+    NeverSeen {
         since: Moment,
-        told: bool,
+        absence_reported: bool,
     },
-    Heard(Vitals),
+    Reachable(Liveness),
     /// `steady_from` is the start of its current run of regular heartbeats. `birth` is reported when it returns.
     Lost {
-        vitals: Vitals,
+        liveness: Liveness,
         reason: LostReason,
-        birth: Birth,
-        steady_from: Moment,
+        join_kind: JoinKind,
+        stable_since: Moment,
     },
     Left(Incarnation),
 }
 
 /// The nodes that a peer reports as reachable, and those that it has on probation.
-pub(crate) type Heard<'a> = (&'a [(NodeId, Incarnation)], &'a [(NodeId, Incarnation)]);
+pub(crate) type ReportedPeers<'a> = (&'a [(NodeId, Incarnation)], &'a [(NodeId, Incarnation)]);
 
 /// A change in a peer's state, caused by a heartbeat or a timeout.
-pub(crate) enum Turn {
-    Heard(Incarnation, Birth),
+pub(crate) enum PeerChange {
+    Reachable(Incarnation, JoinKind),
     Left(Incarnation),
     Lost(Incarnation, Duration, LostReason),
     Absent,
     /// Only its row of the reachability matrix has changed.
-    Row,
+    RowChanged,
 }
 
 impl Peer {
     pub(crate) fn new(now: Moment) -> Self {
         Self {
             links: BTreeMap::new(),
-            best: Best::default(),
-            life: Life::Unheard { since: now, told: false },
-            retired: VecDeque::new(),
-            twins: Twins::default(),
-            pauses_forgiven: 0,
-            losses: VecDeque::new(),
-            restarts: VecDeque::new(),
+            link_selector: LinkSelector::default(),
+            state: PeerState::NeverSeen { since: now, absence_reported: false },
+            retired_boots: VecDeque::new(),
+            duplicate_boots: DuplicateBoots::default(),
+            timeout_extensions: 0,
+            loss_times: VecDeque::new(),
+            restart_times: VecDeque::new(),
         }
     }
 
     /// The peer's last known incarnation, in any state.
     pub(crate) const fn incarnation(&self) -> Option<Incarnation> {
-        match &self.life {
-            Life::Unheard { .. } => None,
-            Life::Heard(vitals) | Life::Lost { vitals, .. } => Some(vitals.incarnation),
-            Life::Left(incarnation) => Some(*incarnation),
+        match &self.state {
+            PeerState::NeverSeen { .. } => None,
+            PeerState::Reachable(liveness) | PeerState::Lost { liveness, .. } => {
+                Some(liveness.incarnation)
+            }
+            PeerState::Left(incarnation) => Some(*incarnation),
         }
     }
 
     /// The incarnation and matrix row of a reachable peer.
-    pub(crate) fn row(&self) -> Option<(Incarnation, Heard<'_>)> {
-        match &self.life {
-            Life::Heard(vitals) => Some((vitals.incarnation, (&vitals.hears, &vitals.wary))),
-            Life::Unheard { .. } | Life::Lost { .. } | Life::Left(_) => None,
+    pub(crate) fn matrix_row(&self) -> Option<(Incarnation, ReportedPeers<'_>)> {
+        match &self.state {
+            PeerState::Reachable(liveness) => {
+                Some((liveness.incarnation, (&liveness.reachable_peers, &liveness.probation_peers)))
+            }
+            PeerState::NeverSeen { .. } | PeerState::Lost { .. } | PeerState::Left(_) => None,
         }
     }
 
     /// The incarnation and matrix row of a peer on probation.
-    pub(crate) fn wary_row(
+    pub(crate) fn probation_row(
         &self,
         now: Moment,
         options: &Options,
-    ) -> Option<(Incarnation, Heard<'_>)> {
-        let Life::Lost { vitals, .. } = &self.life else { return None };
-        let incarnation = self.wary(now, options)?;
-        Some((incarnation, (&vitals.hears, &vitals.wary)))
+    ) -> Option<(Incarnation, ReportedPeers<'_>)> {
+        let PeerState::Lost { liveness, .. } = &self.state else { return None };
+        let incarnation = self.incarnation_on_probation(now, options)?;
+        Some((incarnation, (&liveness.reachable_peers, &liveness.probation_peers)))
     }
 
     /// Resets the peer's stall timer, once, after our own main loop resumes. It may have waited for the same disk.
-    pub(crate) fn count_progress_anew(&mut self, now: Moment) {
-        if let Life::Heard(vitals) = &mut self.life
-            && !std::mem::replace(&mut vitals.was_spared, true)
+    pub(crate) fn reset_stall_timer(&mut self, now: Moment) {
+        if let PeerState::Reachable(liveness) = &mut self.state
+            && !std::mem::replace(&mut liveness.stall_timer_was_reset, true)
         {
-            vitals.progressed_at = now;
+            liveness.progressed_at = now;
         }
     }
 
     /// The peer's incarnation, if it is healthy and excluded only by its probation.
-    pub(crate) fn wary(&self, now: Moment, options: &Options) -> Option<Incarnation> {
-        let Life::Lost { vitals, reason, birth, steady_from } = &self.life else { return None };
+    pub(crate) fn incarnation_on_probation(
+        &self,
+        now: Moment,
+        options: &Options,
+    ) -> Option<Incarnation> {
+        let PeerState::Lost { liveness, reason, join_kind, stable_since } = &self.state else {
+            return None;
+        };
         // A crash-looping daemon does no work, so it stays lost. A peer that recovered from a stall is only on
         // probation, or the last host to recover from a shared disk stall would be fenced.
-        let is_for_its_record = match reason {
-            LostReason::Silent => self.recent_losses(now) > LOSSES_FORGIVEN,
+        let probation_applies = match reason {
+            LostReason::Silent => self.recent_losses(now) > LOSSES_TOLERATED,
             LostReason::Stalled => true,
             LostReason::Restarting => false,
         };
-        if !is_for_its_record {
+        if !probation_applies {
             return None;
         }
-        let is_well =
-            now.since(vitals.counted_from) < options.late() && !vitals.is_stalled(now, options);
-        let ordinary = match birth {
-            Birth::Returned => options.timing().steady,
-            Birth::First | Birth::DaemonRestarted | Birth::HostRestarted => Duration::ZERO,
+        let is_healthy = now.since(liveness.timeout_start) < options.late_threshold()
+            && !liveness.is_stalled(now, options);
+        let ordinary = match join_kind {
+            JoinKind::Returned => options.timing().steady,
+            JoinKind::First | JoinKind::DaemonRestarted | JoinKind::HostRestarted => Duration::ZERO,
         };
-        (is_well && now.since(*steady_from) >= ordinary).then_some(vitals.incarnation)
+        (is_healthy && now.since(*stable_since) >= ordinary).then_some(liveness.incarnation)
     }
 
     /// The incarnation of a peer that is lost or on probation but still sends heartbeats.
-    pub(crate) fn still_talks(&self, now: Moment, options: &Options) -> Option<Incarnation> {
-        let Life::Lost { vitals, .. } = &self.life else { return None };
-        (now.since(vitals.counted_from) < options.quiet()).then_some(vitals.incarnation)
+    pub(crate) fn lost_but_sending(&self, now: Moment, options: &Options) -> Option<Incarnation> {
+        let PeerState::Lost { liveness, .. } = &self.state else { return None };
+        (now.since(liveness.timeout_start) < options.link_timeout()).then_some(liveness.incarnation)
     }
 
     /// Whether the peer is silent and counts as reachable only because the detection time is long.
-    pub(crate) fn is_quiet(&self, now: Moment, options: &Options) -> bool {
-        let is_long = options.quiet() < options.timing().silence;
-        is_long && self.expected_since().is_some_and(|at| now.since(at) >= options.quiet())
+    pub(crate) fn is_silent(&self, now: Moment, options: &Options) -> bool {
+        let is_long = options.link_timeout() < options.timing().silence;
+        is_long
+            && self
+                .awaiting_heartbeat_since()
+                .is_some_and(|at| now.since(at) >= options.link_timeout())
     }
 
     /// Whether `incarnation` has been superseded, so that its heartbeats can only be replays.
-    pub(crate) fn is_over(&self, incarnation: Incarnation) -> bool {
+    pub(crate) fn is_superseded(&self, incarnation: Incarnation) -> bool {
         let older = self
             .incarnation()
             .is_some_and(|known| known.boot == incarnation.boot && incarnation.start < known.start);
-        older || self.retired.contains(&incarnation.boot)
+        older || self.retired_boots.contains(&incarnation.boot)
     }
 
     /// Processes a heartbeat whose freshness was verified.
-    pub(crate) fn hear(
+    pub(crate) fn on_heartbeat(
         &mut self,
         now: Moment,
         heartbeat: &Heartbeat,
         options: &Options,
-    ) -> Option<Turn> {
-        self.pauses_forgiven = 0;
+    ) -> Option<PeerChange> {
+        self.timeout_extensions = 0;
         let losses = self.recent_losses(now);
         if self.incarnation() != Some(heartbeat.incarnation) {
-            if self.is_another_machine(now, heartbeat.incarnation, options) {
+            if self.is_duplicate_boot(now, heartbeat.incarnation, options) {
                 return None;
             }
-            return self.adopt(now, heartbeat, losses);
+            return self.accept_incarnation(now, heartbeat, losses);
         }
-        self.twins.hear_known(now, options);
-        match &mut self.life {
+        self.duplicate_boots.on_original_heartbeat(now, options);
+        match &mut self.state {
             // Delayed heartbeats do not bring back a peer that has left.
-            Life::Left(_) | Life::Unheard { .. } => None,
-            Life::Heard(_) | Life::Lost { .. } if heartbeat.leaving => {
-                self.life = Life::Left(heartbeat.incarnation);
-                Some(Turn::Left(heartbeat.incarnation))
+            PeerState::Left(_) | PeerState::NeverSeen { .. } => None,
+            PeerState::Reachable(_) | PeerState::Lost { .. } if heartbeat.leaving => {
+                self.state = PeerState::Left(heartbeat.incarnation);
+                Some(PeerChange::Left(heartbeat.incarnation))
             }
-            Life::Heard(vitals) => vitals.take(now, heartbeat).then_some(Turn::Row),
-            Life::Lost { vitals, reason, birth, steady_from } => {
-                let gap = now.since(vitals.counted_from) > options.late();
-                let has_new_row = vitals.take(now, heartbeat);
-                if gap || vitals.is_stalled(now, options) {
-                    *steady_from = now;
+            PeerState::Reachable(liveness) => {
+                liveness.record_heartbeat(now, heartbeat).then_some(PeerChange::RowChanged)
+            }
+            PeerState::Lost { liveness, reason, join_kind, stable_since } => {
+                let gap = now.since(liveness.timeout_start) > options.late_threshold();
+                let has_new_row = liveness.record_heartbeat(now, heartbeat);
+                if gap || liveness.is_stalled(now, options) {
+                    *stable_since = now;
                 }
-                if now.since(*steady_from) < reason.probation(losses, options) {
-                    return has_new_row.then_some(Turn::Row);
+                if now.since(*stable_since) < reason.probation(losses, options) {
+                    return has_new_row.then_some(PeerChange::RowChanged);
                 }
-                let (vitals, birth) = (Vitals { counts_since: now, ..vitals.clone() }, *birth);
-                Some(self.enter_heard(vitals, birth))
+                let (liveness, join_kind) =
+                    (Liveness { reachable_since: now, ..liveness.clone() }, *join_kind);
+                Some(self.enter_reachable(liveness, join_kind))
             }
         }
     }
 
     /// Whether this comes from a copy of the host.
-    fn is_another_machine(&mut self, now: Moment, other: Incarnation, options: &Options) -> bool {
-        let talks = match &self.life {
-            Life::Heard(vitals) | Life::Lost { vitals, .. } => {
-                now.since(vitals.counted_from) < options.timing().silence
+    fn is_duplicate_boot(&mut self, now: Moment, other: Incarnation, options: &Options) -> bool {
+        let is_sending = match &self.state {
+            PeerState::Reachable(liveness) | PeerState::Lost { liveness, .. } => {
+                now.since(liveness.timeout_start) < options.timing().silence
             }
-            Life::Unheard { .. } | Life::Left(_) => false,
+            PeerState::NeverSeen { .. } | PeerState::Left(_) => false,
         };
         self.incarnation().is_some_and(|known| known.boot != other.boot)
-            && self.twins.refuses(now, other.boot, talks)
+            && self.duplicate_boots.should_reject(now, other.boot, is_sending)
     }
 
     /// The number of losses within the flapping window.
     fn recent_losses(&self, now: Moment) -> usize {
-        self.losses.iter().filter(|at| now.since(**at) < FLAPPING_WINDOW).count()
+        self.loss_times.iter().filter(|at| now.since(**at) < FLAPPING_WINDOW).count()
     }
 
     /// Accepts a new incarnation. It counts at once unless its host is flapping, since each return would end in another
     /// fencing.
-    fn adopt(&mut self, now: Moment, heartbeat: &Heartbeat, losses: usize) -> Option<Turn> {
+    fn accept_incarnation(
+        &mut self,
+        now: Moment,
+        heartbeat: &Heartbeat,
+        losses: usize,
+    ) -> Option<PeerChange> {
         let incarnation = heartbeat.incarnation;
-        let birth = match self.incarnation() {
-            None => Birth::First,
-            Some(known) if known.boot == incarnation.boot => Birth::DaemonRestarted,
+        let join_kind = match self.incarnation() {
+            None => JoinKind::First,
+            Some(known) if known.boot == incarnation.boot => JoinKind::DaemonRestarted,
             Some(known) => {
-                self.retire(known.boot);
-                Birth::HostRestarted
+                self.retire_boot(known.boot);
+                JoinKind::HostRestarted
             }
         };
         for link in self.links.values_mut() {
-            link.believe(incarnation);
+            link.accept_incarnation(incarnation);
         }
         if heartbeat.leaving {
-            self.life = Life::Left(incarnation);
-            return Some(Turn::Left(incarnation));
+            self.state = PeerState::Left(incarnation);
+            return Some(PeerChange::Left(incarnation));
         }
-        let vitals = Vitals::new(now, heartbeat);
-        if birth != Birth::DaemonRestarted {
-            self.restarts.clear();
-        } else if self.keeps_dying(now) {
-            return self.enter_restarting(now, vitals);
+        let liveness = Liveness::new(now, heartbeat);
+        if join_kind != JoinKind::DaemonRestarted {
+            self.restart_times.clear();
+        } else if self.detect_crash_loop(now) {
+            return self.enter_restarting(now, liveness);
         }
-        if let Life::Lost { reason, .. } = self.life
-            && losses > LOSSES_FORGIVEN
+        if let PeerState::Lost { reason, .. } = self.state
+            && losses > LOSSES_TOLERATED
         {
-            self.life = Life::Lost { vitals, reason, birth, steady_from: now };
+            self.state = PeerState::Lost { liveness, reason, join_kind, stable_since: now };
             return None;
         }
-        Some(self.enter_heard(vitals, birth))
+        Some(self.enter_reachable(liveness, join_kind))
     }
 
     /// Records a restart of the peer's daemon and returns whether it is crash-looping.
-    fn keeps_dying(&mut self, now: Moment) -> bool {
-        self.restarts.push_back(now);
-        self.restarts.retain(|at| now.since(*at) < RESTARTS_WINDOW);
-        self.restarts.len() > RESTARTS_TOLERATED
+    fn detect_crash_loop(&mut self, now: Moment) -> bool {
+        self.restart_times.push_back(now);
+        self.restart_times.retain(|at| now.since(*at) < RESTARTS_WINDOW);
+        self.restart_times.len() > RESTARTS_TOLERATED
     }
 
-    fn enter_restarting(&mut self, now: Moment, vitals: Vitals) -> Option<Turn> {
-        let (reason, birth) = (LostReason::Restarting, Birth::DaemonRestarted);
-        let turn = match &self.life {
-            Life::Lost { .. } => None,
-            Life::Unheard { .. } | Life::Heard(_) | Life::Left(_) => {
-                Some(self.enter_lost(now, vitals.clone(), reason))
+    fn enter_restarting(&mut self, now: Moment, liveness: Liveness) -> Option<PeerChange> {
+        let (reason, join_kind) = (LostReason::Restarting, JoinKind::DaemonRestarted);
+        let change = match &self.state {
+            PeerState::Lost { .. } => None,
+            PeerState::NeverSeen { .. } | PeerState::Reachable(_) | PeerState::Left(_) => {
+                Some(self.enter_lost(now, liveness.clone(), reason))
             }
         };
-        self.life = Life::Lost { vitals, reason, birth, steady_from: now };
-        turn
+        self.state = PeerState::Lost { liveness, reason, join_kind, stable_since: now };
+        change
     }
 
-    fn retire(&mut self, boot: BootId) {
-        if self.retired.len() == RETIRED_BOOTS_MAX {
-            self.retired.pop_front();
+    fn retire_boot(&mut self, boot: BootId) {
+        if self.retired_boots.len() == RETIRED_BOOTS_MAX {
+            self.retired_boots.pop_front();
         }
-        self.retired.push_back(boot);
+        self.retired_boots.push_back(boot);
     }
 
-    fn enter_heard(&mut self, vitals: Vitals, birth: Birth) -> Turn {
-        let incarnation = vitals.incarnation;
-        self.life = Life::Heard(vitals);
-        Turn::Heard(incarnation, birth)
+    fn enter_reachable(&mut self, liveness: Liveness, join_kind: JoinKind) -> PeerChange {
+        let incarnation = liveness.incarnation;
+        self.state = PeerState::Reachable(liveness);
+        PeerChange::Reachable(incarnation, join_kind)
     }
 
     /// Checks the peer's timeouts.
     ///
-    /// A stall is excused once while our own main loop also stalls (`we_stall`). It is not excused again without
+    /// A stall is excused once while our own main loop also stalls (`is_locally_stalled`). It is not excused again without
     /// progress, because our disk may stay slow while the peer's loop hangs.
-    pub(crate) fn check(&mut self, now: Moment, options: &Options, we_stall: bool) -> Option<Turn> {
-        match &mut self.life {
-            Life::Unheard { since, told } => {
-                let due = !*told && now.since(*since) >= options.timing().absent;
-                *told |= due;
-                due.then_some(Turn::Absent)
+    pub(crate) fn check_timeouts(
+        &mut self,
+        now: Moment,
+        options: &Options,
+        is_locally_stalled: bool,
+    ) -> Option<PeerChange> {
+        match &mut self.state {
+            PeerState::NeverSeen { since, absence_reported } => {
+                let due = !*absence_reported && now.since(*since) >= options.timing().absent;
+                *absence_reported |= due;
+                due.then_some(PeerChange::Absent)
             }
-            Life::Heard(vitals) => {
-                let reason = vitals.verdict(now, options)?;
-                if we_stall && !vitals.was_spared && reason == LostReason::Stalled {
+            PeerState::Reachable(liveness) => {
+                let reason = liveness.lost_reason(now, options)?;
+                if is_locally_stalled
+                    && !liveness.stall_timer_was_reset
+                    && reason == LostReason::Stalled
+                {
                     return None;
                 }
-                let vitals = vitals.clone();
-                Some(self.enter_lost(now, vitals, reason))
+                let liveness = liveness.clone();
+                Some(self.enter_lost(now, liveness, reason))
             }
-            Life::Lost { .. } | Life::Left(_) => None,
+            PeerState::Lost { .. } | PeerState::Left(_) => None,
         }
     }
 
-    fn enter_lost(&mut self, now: Moment, vitals: Vitals, reason: LostReason) -> Turn {
-        let turn = Turn::Lost(vitals.incarnation, now.since(vitals.heard_at), reason);
-        self.life = Life::Lost { vitals, reason, birth: Birth::Returned, steady_from: now };
-        if self.losses.len() == LOSSES_REMEMBERED {
-            self.losses.pop_front();
+    fn enter_lost(&mut self, now: Moment, liveness: Liveness, reason: LostReason) -> PeerChange {
+        let change =
+            PeerChange::Lost(liveness.incarnation, now.since(liveness.last_heartbeat_at), reason);
+        self.state =
+            PeerState::Lost { liveness, reason, join_kind: JoinKind::Returned, stable_since: now };
+        if self.loss_times.len() == LOSS_HISTORY_LEN {
+            self.loss_times.pop_front();
         }
-        self.losses.push_back(now);
-        turn
+        self.loss_times.push_back(now);
+        change
     }
 
     /// When the peer will be lost if no further heartbeat arrives.
     pub(crate) fn deadline(&self, options: &Options) -> Option<Moment> {
-        match &self.life {
-            Life::Heard(vitals) => Some(vitals.counted_from + vitals.silence(options)),
-            Life::Unheard { .. } | Life::Lost { .. } | Life::Left(_) => None,
+        match &self.state {
+            PeerState::Reachable(liveness) => {
+                Some(liveness.timeout_start + liveness.detection_time(options))
+            }
+            PeerState::NeverSeen { .. } | PeerState::Lost { .. } | PeerState::Left(_) => None,
         }
     }
 
     /// The time of the last heartbeat of a peer that is expected to keep sending them.
-    pub(crate) fn expected_since(&self) -> Option<Moment> {
-        match &self.life {
-            Life::Heard(vitals) => (!vitals.back_soon).then_some(vitals.counted_from),
-            Life::Unheard { .. } | Life::Lost { .. } | Life::Left(_) => None,
+    pub(crate) fn awaiting_heartbeat_since(&self) -> Option<Moment> {
+        match &self.state {
+            PeerState::Reachable(liveness) => {
+                (!liveness.is_reexecuting).then_some(liveness.timeout_start)
+            }
+            PeerState::NeverSeen { .. } | PeerState::Lost { .. } | PeerState::Left(_) => None,
         }
     }
 
     /// Whether no heartbeat of the peer was ever accepted.
-    pub(crate) const fn is_unheard(&self) -> bool {
-        matches!(self.life, Life::Unheard { .. })
+    pub(crate) const fn is_never_seen(&self) -> bool {
+        matches!(self.state, PeerState::NeverSeen { .. })
     }
 
     /// Whether the peer counts as reachable but its heartbeats are overdue.
     pub(crate) fn is_late(&self, now: Moment, options: &Options) -> bool {
-        match &self.life {
-            Life::Heard(vitals) => now.since(vitals.counted_from) >= options.late(),
-            Life::Unheard { .. } | Life::Lost { .. } | Life::Left(_) => false,
+        match &self.state {
+            PeerState::Reachable(liveness) => {
+                now.since(liveness.timeout_start) >= options.late_threshold()
+            }
+            PeerState::NeverSeen { .. } | PeerState::Lost { .. } | PeerState::Left(_) => false,
         }
     }
 
     /// Whether the peer is late, or so new that other nodes may not have seen it yet.
-    pub(crate) fn is_doubtful(&self, now: Moment, options: &Options) -> bool {
-        let is_new = match &self.life {
-            Life::Heard(vitals) => now.since(vitals.counts_since) < options.late(),
-            Life::Unheard { .. } | Life::Lost { .. } | Life::Left(_) => false,
+    pub(crate) fn is_late_or_new(&self, now: Moment, options: &Options) -> bool {
+        let is_new = match &self.state {
+            PeerState::Reachable(liveness) => {
+                now.since(liveness.reachable_since) < options.late_threshold()
+            }
+            PeerState::NeverSeen { .. } | PeerState::Lost { .. } | PeerState::Left(_) => false,
         };
         is_new || self.is_late(now, options)
     }
 
     /// Extends the peer's timeouts by `pause`, during which this node was not listening.
-    pub(crate) fn forgive(&mut self, now: Moment, pause: Duration) {
-        if self.pauses_forgiven == PAUSES_FORGIVEN_MAX {
+    pub(crate) fn extend_timeouts(&mut self, now: Moment, pause: Duration) {
+        if self.timeout_extensions == TIMEOUT_EXTENSIONS_MAX {
             return;
         }
-        self.pauses_forgiven += 1;
+        self.timeout_extensions += 1;
         for link in self.links.values_mut() {
-            link.forgive(now, pause);
+            link.extend_timeout(now, pause);
         }
-        match &mut self.life {
-            Life::Heard(vitals) | Life::Lost { vitals, .. } => {
-                vitals.counted_from = (vitals.counted_from + pause).min(now);
-                vitals.progressed_at = (vitals.progressed_at + pause).min(now);
+        match &mut self.state {
+            PeerState::Reachable(liveness) | PeerState::Lost { liveness, .. } => {
+                liveness.timeout_start = (liveness.timeout_start + pause).min(now);
+                liveness.progressed_at = (liveness.progressed_at + pause).min(now);
             }
-            Life::Unheard { since, .. } => *since = (*since + pause).min(now),
-            Life::Left(_) => {}
+            PeerState::NeverSeen { since, .. } => *since = (*since + pause).min(now),
+            PeerState::Left(_) => {}
         }
     }
 
     /// The peer's entry in the status table.
     pub(crate) fn status(&self, peer: NodeId, now: Moment, options: &Options) -> PeerStatus {
-        let standing = match &self.life {
-            Life::Unheard { .. } => Standing::Unheard,
-            Life::Heard(_) => Standing::Heard,
-            Life::Lost { vitals, reason, steady_from, .. }
-                if now.since(vitals.counted_from) < options.late() =>
+        let standing = match &self.state {
+            PeerState::NeverSeen { .. } => PeerLiveness::Unheard,
+            PeerState::Reachable(_) => PeerLiveness::Heard,
+            PeerState::Lost { liveness, reason, stable_since, .. }
+                if now.since(liveness.timeout_start) < options.late_threshold() =>
             {
                 let probation = reason.probation(self.recent_losses(now), options);
-                Standing::Returning(probation.saturating_sub(now.since(*steady_from)))
+                PeerLiveness::Returning(probation.saturating_sub(now.since(*stable_since)))
             }
-            Life::Lost { reason, .. } => Standing::Lost(*reason),
-            Life::Left(_) => Standing::Left,
+            PeerState::Lost { reason, .. } => PeerLiveness::Lost(*reason),
+            PeerState::Left(_) => PeerLiveness::Left,
         };
         let lines = self.links.iter().map(|(&id, link)| link.status(id, now, options));
         PeerStatus {
             peer,
             standing,
             incarnation: self.incarnation(),
-            has_twin: self.twins.are_heard(now),
-            longest_silence: match &self.life {
-                Life::Heard(vitals) | Life::Lost { vitals, .. } => Some(vitals.gaps.longest()),
-                Life::Unheard { .. } | Life::Left(_) => None,
+            has_twin: self.duplicate_boots.is_recently_active(now),
+            longest_silence: match &self.state {
+                PeerState::Reachable(liveness) | PeerState::Lost { liveness, .. } => {
+                    Some(liveness.gaps.longest())
+                }
+                PeerState::NeverSeen { .. } | PeerState::Left(_) => None,
             },
-            best: self.best.current(),
+            best: self.link_selector.current(),
             links: lines.collect(),
         }
     }

@@ -5,10 +5,10 @@ use std::time::Duration;
 
 use rota_ids::{Incarnation, LinkId, Moment, NodeId};
 
-use crate::hearing::Hearing;
 use crate::links::LinkState;
 use crate::message::Heartbeat;
 use crate::options::Options;
+use crate::reachability::Reachability;
 
 /// A peer and the links on which it has an address.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -77,7 +77,7 @@ pub enum Report {
         /// The peer's incarnation.
         incarnation: Incarnation,
         /// How this incarnation relates to the previous one.
-        birth: Birth,
+        birth: JoinKind,
     },
     /// A peer was lost without a graceful leave. It may still be running.
     PeerLost {
@@ -108,9 +108,9 @@ pub enum Report {
         peer: NodeId,
     },
     /// The reachability matrix has changed and settled. Either it is complete, or no node in it is late or new and any
-    /// asymmetry has lasted a full detection time. The latest one is always valid input for [`crate::choose`]. The
+    /// asymmetry has lasted a full detection time. The latest one is always valid input for [`crate::select_members`]. The
     /// first comes when all configured peers are reachable, or at the latest after [`crate::Timing::absent`].
-    HearingChanged(Hearing),
+    HearingChanged(Reachability),
     /// A link came up or went down.
     LinkChanged {
         /// The peer's node id.
@@ -138,7 +138,7 @@ pub enum Report {
 
 /// How a newly reachable incarnation relates to the previous one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Birth {
+pub enum JoinKind {
     /// It is the first incarnation of the peer that this daemon has seen.
     First,
     /// The same incarnation was lost and has passed its probation.

@@ -19,33 +19,35 @@
 //! # Limits
 //!
 //! A lost peer may still be running. Only fencing proves that it is not. Nodes may see different sets of peers:
-//! [`choose`] picks one, and it becomes a [`View`] when the Raft log commits it.
+//! [`select_members`] picks one, and it becomes a [`View`] when the Raft log commits it.
 
-mod agreement;
+mod compat;
 mod detector;
+mod duplicate_boots;
 mod events;
-mod gaps;
-mod hearing;
+mod heartbeat_gaps;
 mod limits;
 mod links;
+mod liveness;
 mod message;
 mod options;
 mod probation;
 mod quorum;
+mod reachability;
+mod selection;
+mod state_machine;
 mod status;
-mod step;
-mod twins;
 mod view;
-mod vitals;
 
-pub use agreement::{Group, NoGroup, choose, choose_warily};
-pub use events::{Birth, Effect, Input, LostReason, PeerLinks, Report};
-pub use hearing::{Hearing, Row};
+pub use crate::compat::root_aliases::*;
+pub use events::{Effect, Input, JoinKind, LostReason, PeerLinks, Report};
 pub use limits::{LINKS_MAX, NODES_MAX};
 pub use links::LinkState;
 pub use message::{Echo, Heartbeat};
 pub use options::{Options, OptionsError, Timing};
 pub use quorum::{Quorum, QuorumOptions, quorum};
-pub use status::{LinkStatus, PeerStatus, Standing, Status};
-pub use step::Membership;
+pub use reachability::{Reachability, ReachabilityRow};
+pub use selection::{ProposedMembers, SelectionError, select_members, select_with_probation};
+pub use state_machine::Membership;
+pub use status::{LinkStatus, PeerLiveness, PeerStatus, Status};
 pub use view::{View, ViewChange};

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use rota_ids::{Incarnation, LinkId, Moment};
 
-use crate::limits::SENT_REMEMBERED;
+use crate::limits::SEND_HISTORY_LEN;
 use crate::message::{Echo, Heartbeat};
 use crate::options::Options;
 use crate::status::LinkStatus;
@@ -25,50 +25,50 @@ pub enum LinkState {
 
 /// One link to one peer.
 pub(crate) struct Link {
-    pulse: Pulse,
+    liveness: LinkLiveness,
     last_seq: u64,
-    sent_at: [Moment; SENT_REMEMBERED],
-    prompted_at: Option<Moment>,
-    believed: Option<Got>,
-    candidate: Option<Got>,
-    loss: Loss,
-    loss_there: u16,
+    sent_at: [Moment; SEND_HISTORY_LEN],
+    last_immediate_reply_at: Option<Moment>,
+    last_accepted: Option<ReceivedHeartbeat>,
+    last_unverified: Option<ReceivedHeartbeat>,
+    inbound_loss: LossRate,
+    outbound_loss_permille: u16,
     round_trip: Option<Duration>,
 }
 
 /// Whether two-way heartbeats arrive.
-enum Pulse {
-    Untried,
+enum LinkLiveness {
+    NeverUp,
     /// `counted_from` is `at` plus this node's own pauses.
-    Heard {
-        at: Moment,
-        counted_from: Moment,
+    Up {
+        last_heartbeat_at: Moment,
+        timeout_start: Moment,
     },
     Lost {
-        heard_at: Moment,
+        last_heartbeat_at: Moment,
     },
 }
 
 /// The newest heartbeat of one incarnation on this link.
 #[derive(Clone, Copy)]
-struct Got {
+struct ReceivedHeartbeat {
     incarnation: Incarnation,
     seq: u64,
-    at: Moment,
+    received_at: Moment,
 }
 
 impl Link {
     /// A link whose next heartbeat has the number after `last_seq`.
     pub(crate) fn new(last_seq: u64) -> Self {
         Self {
-            pulse: Pulse::Untried,
+            liveness: LinkLiveness::NeverUp,
             last_seq,
-            sent_at: [Moment::ORIGIN; SENT_REMEMBERED],
-            prompted_at: None,
-            believed: None,
-            candidate: None,
-            loss: Loss::default(),
-            loss_there: 0,
+            sent_at: [Moment::ORIGIN; SEND_HISTORY_LEN],
+            last_immediate_reply_at: None,
+            last_accepted: None,
+            last_unverified: None,
+            inbound_loss: LossRate::default(),
+            outbound_loss_permille: 0,
             round_trip: None,
         }
     }
@@ -79,112 +79,127 @@ impl Link {
     }
 
     /// The sequence number and echoes of the heartbeat that is sent `now`.
-    pub(crate) fn send(&mut self, now: Moment) -> (u64, [Option<Echo>; 2]) {
+    pub(crate) fn record_send(&mut self, now: Moment) -> (u64, [Option<Echo>; 2]) {
         self.last_seq += 1;
-        let slot = slot(self.last_seq);
+        let slot = send_history_index(self.last_seq);
         self.sent_at[slot] = now;
-        let echo = |got: Got| Echo {
-            incarnation: got.incarnation,
-            seq: got.seq,
-            held: now.since(got.at),
-            loss_permille: self.loss.permille(),
+        let echo = |received: ReceivedHeartbeat| Echo {
+            incarnation: received.incarnation,
+            seq: received.seq,
+            held: now.since(received.received_at),
+            loss_permille: self.inbound_loss.permille(),
         };
-        (self.last_seq, [self.believed.map(echo), self.candidate.map(echo)])
+        (self.last_seq, [self.last_accepted.map(echo), self.last_unverified.map(echo)])
     }
 
     /// Whether an immediate reply is allowed. At most one is sent per interval, so that replayed packets cannot amplify
     /// traffic.
-    pub(crate) fn may_prompt(&mut self, now: Moment, options: &Options) -> bool {
-        let allowed = self.prompted_at.is_none_or(|at| now.since(at) >= options.timing().interval);
+    pub(crate) fn allow_immediate_reply(&mut self, now: Moment, options: &Options) -> bool {
+        let allowed = self
+            .last_immediate_reply_at
+            .is_none_or(|at| now.since(at) >= options.timing().interval);
         if allowed {
-            self.prompted_at = Some(now);
+            self.last_immediate_reply_at = Some(now);
         }
         allowed
     }
 
     /// The echo that proves `heartbeat` fresh, by naming one that this incarnation recently sent on this link.
-    pub(crate) fn proof(
+    pub(crate) fn fresh_echo(
         &self,
         now: Moment,
         heartbeat: &Heartbeat,
-        ours: Incarnation,
+        local_incarnation: Incarnation,
         options: &Options,
     ) -> Option<Echo> {
         let fresh = |echo: &&Echo| {
-            echo.incarnation == ours
-                && self.sent(echo.seq).is_some_and(|at| now.since(at) < options.fresh())
+            echo.incarnation == local_incarnation
+                && self.send_time(echo.seq).is_some_and(|at| now.since(at) < options.max_echo_age())
         };
         heartbeat.echoes.iter().flatten().find(fresh).copied()
     }
 
-    fn sent(&self, seq: u64) -> Option<Moment> {
+    fn send_time(&self, seq: u64) -> Option<Moment> {
         let remembered = seq > 0
             && seq <= self.last_seq
-            && self.last_seq - seq < u64::try_from(SENT_REMEMBERED).unwrap_or(u64::MAX);
-        remembered.then(|| self.sent_at[slot(seq)])
+            && self.last_seq - seq < u64::try_from(SEND_HISTORY_LEN).unwrap_or(u64::MAX);
+        remembered.then(|| self.sent_at[send_history_index(seq)])
     }
 
-    /// Stores a heartbeat for echoing. `life` is the peer's accepted incarnation.
-    pub(crate) fn note(&mut self, now: Moment, heartbeat: &Heartbeat, life: Option<Incarnation>) {
-        let believed = life == Some(heartbeat.incarnation);
-        let got = if believed { &mut self.believed } else { &mut self.candidate };
+    /// Stores a heartbeat for echoing. `accepted` is the peer's accepted incarnation.
+    pub(crate) fn record_received(
+        &mut self,
+        now: Moment,
+        heartbeat: &Heartbeat,
+        accepted: Option<Incarnation>,
+    ) {
+        let is_accepted = accepted == Some(heartbeat.incarnation);
+        let received =
+            if is_accepted { &mut self.last_accepted } else { &mut self.last_unverified };
         let Heartbeat { incarnation, seq, .. } = *heartbeat;
-        let before = got.filter(|got| got.incarnation == incarnation).map(|got| got.seq);
+        let before = received
+            .filter(|received| received.incarnation == incarnation)
+            .map(|received| received.seq);
         if before.is_some_and(|before| seq <= before) {
             return;
         }
-        *got = Some(Got { incarnation, seq, at: now });
-        if believed {
-            self.loss.count(before.map_or(0, |before| seq - before - 1));
+        *received = Some(ReceivedHeartbeat { incarnation, seq, received_at: now });
+        if is_accepted {
+            self.inbound_loss.record(before.map_or(0, |before| seq - before - 1));
         }
     }
 
     /// Accepts `incarnation` as the peer's current one.
-    pub(crate) fn believe(&mut self, incarnation: Incarnation) {
-        self.believed = self.candidate.take().filter(|got| got.incarnation == incarnation);
-        self.loss = Loss::default();
-        self.loss_there = 0;
+    pub(crate) fn accept_incarnation(&mut self, incarnation: Incarnation) {
+        self.last_accepted =
+            self.last_unverified.take().filter(|received| received.incarnation == incarnation);
+        self.inbound_loss = LossRate::default();
+        self.outbound_loss_permille = 0;
     }
 
     /// Records a fresh heartbeat and returns whether the link has just come up.
-    pub(crate) fn heard(&mut self, now: Moment, echo: Echo) -> bool {
-        if let Some(sent_at) = self.sent(echo.seq) {
+    pub(crate) fn mark_up(&mut self, now: Moment, echo: Echo) -> bool {
+        if let Some(sent_at) = self.send_time(echo.seq) {
             let sample = now.since(sent_at).saturating_sub(echo.held);
             // RFC 6298: the smoothed round trip takes an eighth of each sample.
             self.round_trip = Some(self.round_trip.map_or(sample, |old| old * 7 / 8 + sample / 8));
         }
-        self.loss_there = echo.loss_permille.min(1000);
-        let revived = !matches!(self.pulse, Pulse::Heard { .. });
-        self.pulse = Pulse::Heard { at: now, counted_from: now };
-        revived
+        self.outbound_loss_permille = echo.loss_permille.min(1000);
+        let came_up = !matches!(self.liveness, LinkLiveness::Up { .. });
+        self.liveness = LinkLiveness::Up { last_heartbeat_at: now, timeout_start: now };
+        came_up
     }
 
     /// Whether the link has just become lost.
-    pub(crate) fn check(&mut self, now: Moment, options: &Options) -> bool {
-        match self.pulse {
-            Pulse::Heard { at, counted_from } if now.since(counted_from) >= options.quiet() => {
-                self.pulse = Pulse::Lost { heard_at: at };
+    pub(crate) fn check_timeout(&mut self, now: Moment, options: &Options) -> bool {
+        match self.liveness {
+            LinkLiveness::Up { last_heartbeat_at, timeout_start }
+                if now.since(timeout_start) >= options.link_timeout() =>
+            {
+                self.liveness = LinkLiveness::Lost { last_heartbeat_at };
                 true
             }
-            Pulse::Heard { .. } | Pulse::Untried | Pulse::Lost { .. } => false,
+            LinkLiveness::Up { .. } | LinkLiveness::NeverUp | LinkLiveness::Lost { .. } => false,
         }
     }
 
     /// Extends the link's timeout by a local pause.
-    pub(crate) fn forgive(&mut self, now: Moment, pause: Duration) {
-        if let Pulse::Heard { counted_from, .. } = &mut self.pulse {
-            *counted_from = (*counted_from + pause).min(now);
+    pub(crate) fn extend_timeout(&mut self, now: Moment, pause: Duration) {
+        if let LinkLiveness::Up { timeout_start, .. } = &mut self.liveness {
+            *timeout_start = (*timeout_start + pause).min(now);
         }
     }
 
     fn state(&self, now: Moment, options: &Options) -> LinkState {
-        match self.pulse {
-            Pulse::Untried => LinkState::Untried,
-            Pulse::Lost { .. } => LinkState::Lost,
-            Pulse::Heard { counted_from, .. } if now.since(counted_from) >= options.late() => {
+        match self.liveness {
+            LinkLiveness::NeverUp => LinkState::Untried,
+            LinkLiveness::Lost { .. } => LinkState::Lost,
+            LinkLiveness::Up { timeout_start, .. }
+                if now.since(timeout_start) >= options.late_threshold() =>
+            {
                 LinkState::Late
             }
-            Pulse::Heard { .. } => LinkState::Heard,
+            LinkLiveness::Up { .. } => LinkState::Heard,
         }
     }
 
@@ -194,24 +209,25 @@ impl Link {
             link,
             state: self.state(now, options),
             round_trip: self.round_trip,
-            loss_here_permille: self.loss.permille(),
-            loss_there_permille: self.loss_there,
-            silent_for: match self.pulse {
-                Pulse::Untried => None,
-                Pulse::Heard { at, .. } | Pulse::Lost { heard_at: at } => Some(now.since(at)),
+            loss_here_permille: self.inbound_loss.permille(),
+            loss_there_permille: self.outbound_loss_permille,
+            silent_for: match self.liveness {
+                LinkLiveness::NeverUp => None,
+                LinkLiveness::Up { last_heartbeat_at, .. }
+                | LinkLiveness::Lost { last_heartbeat_at } => Some(now.since(last_heartbeat_at)),
             },
         }
     }
 
     /// Whether heartbeats go both ways, in time, and none is lost.
-    pub(crate) fn is_well(&self, now: Moment, options: &Options) -> bool {
-        self.badness(now, options) == Some(0)
+    pub(crate) fn is_healthy(&self, now: Moment, options: &Options) -> bool {
+        self.loss_penalty(now, options) == Some(0)
     }
 
     /// How bad the link is: thousandths lost in both directions, more when it is late; `None`
     /// when it cannot be used.
-    fn badness(&self, now: Moment, options: &Options) -> Option<u32> {
-        let lost = u32::from(self.loss.permille()) + u32::from(self.loss_there);
+    fn loss_penalty(&self, now: Moment, options: &Options) -> Option<u32> {
+        let lost = u32::from(self.inbound_loss.permille()) + u32::from(self.outbound_loss_permille);
         match self.state(now, options) {
             LinkState::Untried | LinkState::Lost => None,
             LinkState::Late => Some(lost + 1000),
@@ -221,26 +237,26 @@ impl Link {
 }
 
 /// Where the time of sending of `seq` is kept.
-fn slot(seq: u64) -> usize {
-    usize::try_from(seq % SENT_REMEMBERED as u64).unwrap_or_default()
+fn send_history_index(seq: u64) -> usize {
+    usize::try_from(seq % SEND_HISTORY_LEN as u64).unwrap_or_default()
 }
 
 /// A moving average of heartbeat loss. Each sample weighs 1/32, which covers about a second.
 #[derive(Default)]
-struct Loss {
+struct LossRate {
     millionths: u32,
 }
 
-impl Loss {
-    const WEIGHT: u32 = 32;
-    const ALL: u32 = 1_000_000;
+impl LossRate {
+    const SMOOTHING_DIVISOR: u32 = 32;
+    const TOTAL_LOSS: u32 = 1_000_000;
 
     /// Records `missed` lost heartbeats followed by a received one.
-    fn count(&mut self, missed: u64) {
-        for _ in 0..missed.min(SENT_REMEMBERED as u64) {
-            self.millionths += (Self::ALL - self.millionths) / Self::WEIGHT;
+    fn record(&mut self, missed: u64) {
+        for _ in 0..missed.min(SEND_HISTORY_LEN as u64) {
+            self.millionths += (Self::TOTAL_LOSS - self.millionths) / Self::SMOOTHING_DIVISOR;
         }
-        self.millionths -= self.millionths / Self::WEIGHT;
+        self.millionths -= self.millionths / Self::SMOOTHING_DIVISOR;
     }
 
     fn permille(&self) -> u16 {
@@ -250,18 +266,18 @@ impl Loss {
 
 /// The link that is used, and the one that has been better for a while.
 #[derive(Default)]
-pub(crate) struct Best {
+pub(crate) struct LinkSelector {
     current: Option<LinkId>,
-    challenger: Option<(LinkId, Moment)>,
+    better_link_since: Option<(LinkId, Moment)>,
 }
 
-impl Best {
+impl LinkSelector {
     /// A challenger must lose at least this much less, in thousandths of both directions.
-    const MARGIN: u32 = 50;
+    const SWITCH_MARGIN_PERMILLE: u32 = 50;
 
-    /// A link within this much loss of the best counts as equally good. It is well below [`Self::MARGIN`], or the
+    /// A link within this much loss of the best counts as equally good. It is well below [`Self::SWITCH_MARGIN_PERMILLE`], or the
     /// choice would oscillate.
-    const AS_GOOD: u32 = 10;
+    const TIE_MARGIN_PERMILLE: u32 = 10;
 
     pub(crate) const fn current(&self) -> Option<LinkId> {
         self.current
@@ -271,7 +287,7 @@ impl Best {
     ///
     /// A lost link is replaced at once. A usable one is replaced only by a link that has been clearly better, or
     /// equally good and preferred, for the steady time.
-    pub(crate) fn review(
+    pub(crate) fn reselect(
         &mut self,
         now: Moment,
         links: &BTreeMap<LinkId, Link>,
@@ -279,38 +295,40 @@ impl Best {
         options: &Options,
     ) -> bool {
         let priority = |id: LinkId| priorities.get(&id).copied().unwrap_or_default();
-        let badness = |link: &Link| link.badness(now, options);
-        let usable = links.iter().filter_map(|(&id, link)| badness(link).map(|bad| (bad, id)));
-        let least = usable.clone().map(|(bad, _)| bad).min().unwrap_or_default();
-        let good = usable.filter(|(bad, _)| *bad <= least + Self::AS_GOOD);
-        let best = good.min_by_key(|&(bad, id)| (std::cmp::Reverse(priority(id)), bad, id));
-        let current = self.current.and_then(|id| Some((links.get(&id).and_then(badness)?, id)));
+        let penalty_of = |link: &Link| link.loss_penalty(now, options);
+        let usable =
+            links.iter().filter_map(|(&id, link)| penalty_of(link).map(|penalty| (penalty, id)));
+        let least = usable.clone().map(|(penalty, _)| penalty).min().unwrap_or_default();
+        let good = usable.filter(|(penalty, _)| *penalty <= least + Self::TIE_MARGIN_PERMILLE);
+        let best = good.min_by_key(|&(penalty, id)| (std::cmp::Reverse(priority(id)), penalty, id));
+        let current = self.current.and_then(|id| Some((links.get(&id).and_then(penalty_of)?, id)));
         let next = match (current, best) {
             (None, best) => best.map(|(_, id)| id),
-            (Some((bad, used)), Some((_, id)))
-                if least + Self::MARGIN < bad || priority(id) > priority(used) =>
+            (Some((penalty, used)), Some((_, id)))
+                if least + Self::SWITCH_MARGIN_PERMILLE < penalty
+                    || priority(id) > priority(used) =>
             {
-                self.challenge(now, id, options)
+                self.switch_if_stable(now, id, options)
             }
             (Some(_), Some(_) | None) => {
-                self.challenger = None;
+                self.better_link_since = None;
                 self.current
             }
         };
         let changed = next != self.current;
         if changed {
-            self.challenger = None;
+            self.better_link_since = None;
         }
         self.current = next;
         changed
     }
 
-    fn challenge(&mut self, now: Moment, id: LinkId, options: &Options) -> Option<LinkId> {
-        let since = match self.challenger {
+    fn switch_if_stable(&mut self, now: Moment, id: LinkId, options: &Options) -> Option<LinkId> {
+        let since = match self.better_link_since {
             Some((challenger, since)) if challenger == id => since,
             Some(_) | None => now,
         };
-        self.challenger = Some((id, since));
+        self.better_link_since = Some((id, since));
         if now.since(since) >= options.timing().steady { Some(id) } else { self.current }
     }
 }

@@ -44,7 +44,7 @@ impl Timing {
     /// Changes the detection time. A silent peer reports no progress either, so the other timeouts grow by the same
     /// amount.
     #[must_use]
-    pub fn lost_after(self, silence: Duration) -> Self {
+    pub fn with_detection_time(self, silence: Duration) -> Self {
         let more = silence.saturating_sub(self.silence);
         let (stall, starting, absent) =
             (self.stall + more, self.starting + more, self.absent + more);
@@ -95,12 +95,12 @@ impl Options {
         if !(limits::INTERVAL_MIN..=limits::INTERVAL_MAX).contains(&interval) {
             return Err(OptionsError::Interval(interval));
         }
-        let shortest = interval * limits::BEATS_IN_SILENCE_MIN;
-        if !(shortest..=limits::SILENCE_MAX).contains(&silence) {
+        let shortest = interval * limits::HEARTBEATS_PER_TIMEOUT_MIN;
+        if !(shortest..=limits::DETECTION_TIME_MAX).contains(&silence) {
             return Err(OptionsError::Silence { silence, interval });
         }
         let waits = [
-            ("steady", timing.steady, Self { timing }.quiet()),
+            ("steady", timing.steady, Self { timing }.link_timeout()),
             ("stall", timing.stall, silence),
             ("starting", timing.starting, silence),
             ("absent", timing.absent, silence),
@@ -119,24 +119,24 @@ impl Options {
     }
 
     /// The silence after which a link is lost and a peer is quiet: the detection time, capped if that is long.
-    pub(crate) fn quiet(&self) -> Duration {
-        let beats = self.timing.interval * limits::BEATS_IN_SILENCE_MIN;
-        self.timing.silence.min(limits::QUIET_AFTER.max(beats))
+    pub(crate) fn link_timeout(&self) -> Duration {
+        let beats = self.timing.interval * limits::HEARTBEATS_PER_TIMEOUT_MIN;
+        self.timing.silence.min(limits::LINK_TIMEOUT.max(beats))
     }
 
     /// The maximum age of an echoed heartbeat. With a one-way cut, one side detects the loss this much later.
-    pub(crate) fn fresh(&self) -> Duration {
-        self.timing.silence.min(self.timing.interval * limits::BEATS_FRESH_MAX)
+    pub(crate) fn max_echo_age(&self) -> Duration {
+        self.timing.silence.min(self.timing.interval * limits::ECHO_AGE_INTERVALS_MAX)
     }
 
     /// A gap after which a link is shown as late and a returning peer is not steady: half of
-    /// [`Self::quiet`], so that a lossy link is not late all the time.
-    pub(crate) fn late(&self) -> Duration {
-        self.quiet() / 2
+    /// [`Self::link_timeout`], so that a lossy link is not late all the time.
+    pub(crate) fn late_threshold(&self) -> Duration {
+        self.link_timeout() / 2
     }
 
     /// How late our own timer may be before the gap counts as our own pause: one heartbeat.
-    pub(crate) const fn pause(&self) -> Duration {
+    pub(crate) const fn local_pause_threshold(&self) -> Duration {
         self.timing.interval
     }
 }

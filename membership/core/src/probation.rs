@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use crate::events::LostReason;
-use crate::limits::{LOSSES_FORGIVEN, LOSSES_REMEMBERED, PROBATION_MAX, RESTARTS_STEADY};
+use crate::limits::{CRASH_LOOP_PROBATION, LOSS_HISTORY_LEN, LOSSES_TOLERATED, PROBATION_MAX};
 use crate::options::Options;
 
 impl LostReason {
@@ -14,9 +14,9 @@ impl LostReason {
         let once = match self {
             Self::Silent => timing.steady,
             Self::Stalled => timing.steady.max(timing.stall),
-            Self::Restarting => timing.steady.max(RESTARTS_STEADY),
+            Self::Restarting => timing.steady.max(CRASH_LOOP_PROBATION),
         };
-        let again = losses.min(LOSSES_REMEMBERED).saturating_sub(LOSSES_FORGIVEN);
+        let again = losses.min(LOSS_HISTORY_LEN).saturating_sub(LOSSES_TOLERATED);
         if again == 0 {
             once
         } else {

@@ -53,13 +53,13 @@ pub(crate) const fn majority(voters: usize) -> usize {
 
 /// Whether `members` may act for the cluster of `voters`.
 ///
-/// `all_were_here` says whether all voters have been members together since the cold start (the
+/// `all_voters_seen` says whether all voters have been members together since the cold start (the
 /// log knows); it matters for `wait_for_all` only.
 pub fn quorum(
     members: &BTreeSet<NodeId>,
     voters: &BTreeSet<NodeId>,
     options: QuorumOptions,
-    all_were_here: bool,
+    all_voters_seen: bool,
 ) -> Quorum {
     let votes = members.intersection(voters).count();
     let needed = majority(voters.len());
@@ -67,7 +67,7 @@ pub fn quorum(
         return Quorum::TooFew { votes, needed };
     }
     let missing: BTreeSet<_> = voters.difference(members).copied().collect();
-    if options.wait_for_all && !all_were_here && !missing.is_empty() {
+    if options.wait_for_all && !all_voters_seen && !missing.is_empty() {
         return Quorum::WaitingForAll { missing };
     }
     Quorum::Quorate { votes, needed }
@@ -81,22 +81,22 @@ mod tests {
         ids.iter().map(|&id| NodeId(id)).collect()
     }
 
-    fn plain(members: &[u32], voters: &[u32]) -> Quorum {
+    fn default_quorum(members: &[u32], voters: &[u32]) -> Quorum {
         quorum(&nodes(members), &nodes(voters), QuorumOptions::default(), false)
     }
 
     #[test]
     fn quorum_needs_a_majority_of_the_configured_voters() {
-        assert!(plain(&[1, 2], &[1, 2, 3]).is_quorate());
-        assert_eq!(plain(&[1], &[1, 2, 3]), Quorum::TooFew { votes: 1, needed: 2 });
-        assert_eq!(plain(&[1, 2], &[1, 2, 3, 4]), Quorum::TooFew { votes: 2, needed: 3 });
-        assert_eq!(plain(&[1], &[1, 2]), Quorum::TooFew { votes: 1, needed: 2 });
-        assert!(!plain(&[], &[]).is_quorate());
+        assert!(default_quorum(&[1, 2], &[1, 2, 3]).is_quorate());
+        assert_eq!(default_quorum(&[1], &[1, 2, 3]), Quorum::TooFew { votes: 1, needed: 2 });
+        assert_eq!(default_quorum(&[1, 2], &[1, 2, 3, 4]), Quorum::TooFew { votes: 2, needed: 3 });
+        assert_eq!(default_quorum(&[1], &[1, 2]), Quorum::TooFew { votes: 1, needed: 2 });
+        assert!(!default_quorum(&[], &[]).is_quorate());
     }
 
     #[test]
     fn non_voters_do_not_count() {
-        assert_eq!(plain(&[1, 4, 5], &[1, 2, 3]), Quorum::TooFew { votes: 1, needed: 2 });
+        assert_eq!(default_quorum(&[1, 4, 5], &[1, 2, 3]), Quorum::TooFew { votes: 1, needed: 2 });
     }
 
     #[test]

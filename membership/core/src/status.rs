@@ -20,7 +20,7 @@ pub struct PeerStatus {
     /// The peer's node id.
     pub peer: NodeId,
     /// The peer's state.
-    pub standing: Standing,
+    pub standing: PeerLiveness,
     /// Its last known incarnation; `None` before the first heartbeat.
     pub incarnation: Option<Incarnation>,
     /// Whether heartbeats from another machine with this node id are being ignored.
@@ -35,7 +35,7 @@ pub struct PeerStatus {
 
 /// A peer's state as seen from this node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Standing {
+pub enum PeerLiveness {
     /// Configured, but not seen since this daemon started.
     Unheard,
     /// Reachable.

@@ -35,33 +35,35 @@ pub struct ViewChange {
 }
 
 impl View {
-    /// The next view with these members. The nodes in `goodbyes` left gracefully.
+    /// The next view with these members. The nodes in `graceful_leaves` left gracefully.
     ///
     /// Nodes that left earlier stay listed until they rejoin.
     pub fn next(
         &self,
         members: BTreeMap<NodeId, Incarnation>,
-        goodbyes: &BTreeMap<NodeId, Incarnation>,
+        graceful_leaves: &BTreeMap<NodeId, Incarnation>,
     ) -> Self {
         let mut left = self.left.clone();
-        left.extend(goodbyes.iter().map(|(&node, &life)| (node, life)));
+        left.extend(graceful_leaves.iter().map(|(&node, &incarnation)| (node, incarnation)));
         left.retain(|node, _| !members.contains_key(node));
         Self { id: ViewId(self.id.0.saturating_add(1)), members, left }
     }
 
     /// How `new` differs from this view.
-    pub fn change_to(&self, new: &Self) -> ViewChange {
+    pub fn diff(&self, new: &Self) -> ViewChange {
         let mut change = ViewChange::default();
-        for (&node, &life) in &new.members {
+        for (&node, &incarnation) in &new.members {
             match self.members.get(&node) {
-                Some(&old) if old == life => {}
-                Some(&old) if old.boot == life.boot => change.restarted.push((node, life)),
-                Some(_) | None => change.joined.push((node, life)),
+                Some(&old) if old == incarnation => {}
+                Some(&old) if old.boot == incarnation.boot => {
+                    change.restarted.push((node, incarnation))
+                }
+                Some(_) | None => change.joined.push((node, incarnation)),
             }
         }
         for (&node, &old) in &self.members {
             match new.members.get(&node) {
-                Some(life) if life.boot == old.boot => {}
+                Some(incarnation) if incarnation.boot == old.boot => {}
                 Some(_) => change.lost.push((node, old)),
                 None if new.left.get(&node) == Some(&old) => change.left.push((node, old)),
                 None => change.lost.push((node, old)),
@@ -77,37 +79,48 @@ mod tests {
 
     use super::*;
 
-    fn life(boot: u64, start: u32) -> Incarnation {
+    fn make_incarnation(boot: u64, start: u32) -> Incarnation {
         Incarnation { boot: BootId(boot), start: StartId(start) }
     }
 
-    fn members(of: &[(u32, Incarnation)]) -> BTreeMap<NodeId, Incarnation> {
-        of.iter().map(|&(node, life)| (NodeId(node), life)).collect()
+    fn members(entries: &[(u32, Incarnation)]) -> BTreeMap<NodeId, Incarnation> {
+        entries.iter().map(|&(node, incarnation)| (NodeId(node), incarnation)).collect()
     }
 
     #[test]
     fn view_change_classifies_joins_restarts_losses_and_leaves() {
         let old = View::default().next(
             members(&[
-                (1, life(1, 1)),
-                (2, life(2, 1)),
-                (3, life(3, 1)),
-                (4, life(4, 1)),
-                (5, life(5, 1)),
+                (1, make_incarnation(1, 1)),
+                (2, make_incarnation(2, 1)),
+                (3, make_incarnation(3, 1)),
+                (4, make_incarnation(4, 1)),
+                (5, make_incarnation(5, 1)),
             ]),
             &BTreeMap::new(),
         );
         let new = old.next(
-            members(&[(1, life(1, 1)), (2, life(2, 2)), (3, life(33, 1)), (6, life(6, 1))]),
-            &members(&[(4, life(4, 1))]),
+            members(&[
+                (1, make_incarnation(1, 1)),
+                (2, make_incarnation(2, 2)),
+                (3, make_incarnation(33, 1)),
+                (6, make_incarnation(6, 1)),
+            ]),
+            &members(&[(4, make_incarnation(4, 1))]),
         );
         assert_eq!(
-            old.change_to(&new),
+            old.diff(&new),
             ViewChange {
-                joined: vec![(NodeId(3), life(33, 1)), (NodeId(6), life(6, 1))],
-                restarted: vec![(NodeId(2), life(2, 2))],
-                lost: vec![(NodeId(3), life(3, 1)), (NodeId(5), life(5, 1))],
-                left: vec![(NodeId(4), life(4, 1))],
+                joined: vec![
+                    (NodeId(3), make_incarnation(33, 1)),
+                    (NodeId(6), make_incarnation(6, 1))
+                ],
+                restarted: vec![(NodeId(2), make_incarnation(2, 2))],
+                lost: vec![
+                    (NodeId(3), make_incarnation(3, 1)),
+                    (NodeId(5), make_incarnation(5, 1))
+                ],
+                left: vec![(NodeId(4), make_incarnation(4, 1))],
             }
         );
         assert_eq!(new.id, ViewId(2));
@@ -115,17 +128,20 @@ mod tests {
 
     #[test]
     fn graceful_leave_applies_only_to_its_own_incarnation() {
-        let old = View::default().next(members(&[(1, life(1, 2))]), &BTreeMap::new());
-        let new = old.next(BTreeMap::new(), &members(&[(1, life(1, 1))]));
-        assert_eq!(old.change_to(&new).lost, vec![(NodeId(1), life(1, 2))]);
-        assert_eq!(old.change_to(&new).left, vec![]);
+        let old = View::default().next(members(&[(1, make_incarnation(1, 2))]), &BTreeMap::new());
+        let new = old.next(BTreeMap::new(), &members(&[(1, make_incarnation(1, 1))]));
+        assert_eq!(old.diff(&new).lost, vec![(NodeId(1), make_incarnation(1, 2))]);
+        assert_eq!(old.diff(&new).left, vec![]);
     }
 
     #[test]
     fn rejoined_node_is_removed_from_the_left_list() {
-        let gone = View::default().next(BTreeMap::new(), &members(&[(1, life(1, 1))]));
-        assert_eq!(gone.next(members(&[(2, life(2, 1))]), &BTreeMap::new()).left.len(), 1);
-        let back = gone.next(members(&[(1, life(7, 1))]), &BTreeMap::new());
+        let gone = View::default().next(BTreeMap::new(), &members(&[(1, make_incarnation(1, 1))]));
+        assert_eq!(
+            gone.next(members(&[(2, make_incarnation(2, 1))]), &BTreeMap::new()).left.len(),
+            1
+        );
+        let back = gone.next(members(&[(1, make_incarnation(7, 1))]), &BTreeMap::new());
         assert!(back.left.is_empty());
     }
 }

@@ -3,9 +3,9 @@
 // Tells clippy that helper functions are test code too.
 #![cfg(test)]
 
-mod agreement;
-mod random;
+mod duplicate_boots;
+mod random_faults;
+mod selection;
+mod simulation;
+mod stale_heartbeats;
 mod stories;
-mod twins;
-mod unproven;
-mod world;

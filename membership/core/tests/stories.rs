@@ -1,11 +1,11 @@
 //! Runs `stories/*.txt`: commands, `----`, what the nodes then report.
 //!
 //! `ROTA_UPDATE=1 cargo test -p rota-membership stories::` rewrites the outputs; review
-//! them as a diff. The commands are those of [`world::World::command`].
+//! them as a diff. The commands are those of [`crate::simulation::Simulation::command`].
 
 use std::path::Path;
 
-use crate::world::World;
+use crate::simulation::Simulation;
 
 #[test]
 fn scenario_files_produce_their_recorded_reports() {
@@ -16,36 +16,36 @@ fn scenario_files_produce_their_recorded_reports() {
     files.sort();
     assert!(files.len() > 10, "stories are missing");
     for file in files {
-        let written = std::fs::read_to_string(&file).unwrap();
-        let told = tell(&written);
+        let recorded = std::fs::read_to_string(&file).unwrap();
+        let actual = run_scenario(&recorded);
         if update {
-            std::fs::write(&file, told).unwrap();
+            std::fs::write(&file, actual).unwrap();
         } else {
-            assert_eq!(told, written, "{}", file.display());
+            assert_eq!(actual, recorded, "{}", file.display());
         }
     }
 }
 
 /// Runs a scenario and returns it with the actual outputs.
-fn tell(story: &str) -> String {
-    let mut world = World::default();
-    let mut told = String::new();
-    for block in story.trim_end().split("\n\n") {
+fn run_scenario(scenario: &str) -> String {
+    let mut world = Simulation::default();
+    let mut actual = String::new();
+    for block in scenario.trim_end().split("\n\n") {
         let commands = block.split("----").next().unwrap_or_default();
-        if !told.is_empty() {
-            told.push('\n');
+        if !actual.is_empty() {
+            actual.push('\n');
         }
-        told.push_str(commands);
-        let mut said = String::new();
+        actual.push_str(commands);
+        let mut output = String::new();
         for line in commands.lines().filter(|line| !line.starts_with('#')) {
-            said += &world.command(line);
+            output += &world.command(line);
         }
         if commands.lines().any(|line| !line.starts_with('#')) {
-            told += "----\n";
-            told += &said;
-        } else if !told.ends_with('\n') {
-            told.push('\n');
+            actual += "----\n";
+            actual += &output;
+        } else if !actual.ends_with('\n') {
+            actual.push('\n');
         }
     }
-    told
+    actual
 }

@@ -3,6 +3,8 @@
 
 use std::time::Duration;
 
+pub use crate::compat::duration_aliases::*;
+
 /// Parses a duration: `10` or `10s` (seconds), `500ms`, `20us`, `2m`/`2min`, `1h`/`1hr`, or ISO 8601 such as `PT1M30S`
 /// or `P1DT2H` (a month is 30 days and a year 365).
 ///
@@ -10,29 +12,29 @@ use std::time::Duration;
 ///
 /// This matches the observed behaviour of `crm_simulate` 2.1.5. Units are case-insensitive and may be spelled out
 /// (`10 MIN`, `5 seconds`). Fractions are truncated (`1.5` is one second), and text after the unit is ignored (`1h30m`
-/// is one hour); see [`is_tidy`]. The result is truncated to milliseconds and saturates.
+/// is one hour); see [`parses_exactly`]. The result is truncated to milliseconds and saturates.
 pub fn parse(text: &str) -> Option<Duration> {
-    read(text).map(|(length, _)| length)
+    parse_with_remainder(text).map(|(length, _)| length)
 }
 
 /// Whether [`parse`] uses the whole text. It accepts `1h30m` and `1.5s`, but not with their intended meaning.
-pub fn is_tidy(text: &str) -> bool {
-    read(text).is_some_and(|(_, unread)| unread.is_empty())
+pub fn parses_exactly(text: &str) -> bool {
+    parse_with_remainder(text).is_some_and(|(_, unread)| unread.is_empty())
 }
 
 /// Parses a timeout. Like [`parse`], but zero counts as unset (ChangeLog of Pacemaker 2.1.8: "timeout of 0 is the
 /// default").
-pub fn parse_limit(text: &str) -> Option<Duration> {
+pub fn parse_timeout(text: &str) -> Option<Duration> {
     parse(text).filter(|limit| !limit.is_zero())
 }
 
 /// The duration and the ignored part of the text.
-fn read(text: &str) -> Option<(Duration, &str)> {
+fn parse_with_remainder(text: &str) -> Option<(Duration, &str)> {
     let text = text.trim();
     if let Some(iso) = text.strip_prefix('P') {
-        return Some((iso_duration(iso)?, ""));
+        return Some((parse_iso_duration(iso)?, ""));
     }
-    let (number, rest) = digits(text)?;
+    let (number, rest) = split_number(text)?;
     let (fraction, unit) = match rest.strip_prefix('.') {
         Some(after) => {
             let end = after.bytes().position(|b| !b.is_ascii_digit()).unwrap_or(after.len());
@@ -40,14 +42,14 @@ fn read(text: &str) -> Option<(Duration, &str)> {
         }
         None => ("", rest),
     };
-    let (millis, unread) = in_unit(number, unit.trim_start())?;
+    let (millis, unread) = unit_to_millis(number, unit.trim_start())?;
     Some((Duration::from_millis(millis), if fraction.is_empty() { unread } else { fraction }))
 }
 
 /// Converts `number` to milliseconds, and returns the text after the unit.
-fn in_unit(number: u64, unit: &str) -> Option<(u64, &str)> {
+fn unit_to_millis(number: u64, unit: &str) -> Option<(u64, &str)> {
     // Longer spellings come before their prefixes.
-    const WORDS: [(&str, u64, u64); 18] = [
+    const UNITS: [(&str, u64, u64); 18] = [
         ("msec", 1, 1),
         ("ms", 1, 1),
         ("usec", 1, 1000),
@@ -70,14 +72,14 @@ fn in_unit(number: u64, unit: &str) -> Option<(u64, &str)> {
     if unit.is_empty() {
         return Some((number.saturating_mul(1000), ""));
     }
-    WORDS.iter().find_map(|(word, times, per)| {
+    UNITS.iter().find_map(|(word, times, per)| {
         let (start, rest) = unit.split_at_checked(word.len())?;
         start.eq_ignore_ascii_case(word).then(|| (number.saturating_mul(*times) / per, rest))
     })
 }
 
 /// Splits off the leading number, saturating on overflow.
-fn digits(text: &str) -> Option<(u64, &str)> {
+fn split_number(text: &str) -> Option<(u64, &str)> {
     let end = text.bytes().position(|b| !b.is_ascii_digit()).unwrap_or(text.len());
     let (digits, rest) = text.split_at(end);
     let step = |n: u64, b: u8| n.saturating_mul(10).saturating_add(u64::from(b - b'0'));
@@ -85,7 +87,7 @@ fn digits(text: &str) -> Option<(u64, &str)> {
 }
 
 /// The part of an ISO 8601 duration after its `P`.
-fn iso_duration(mut rest: &str) -> Option<Duration> {
+fn parse_iso_duration(mut rest: &str) -> Option<Duration> {
     const DAY: u64 = 86_400;
     let mut seconds: u64 = 0;
     let mut in_time = false;
@@ -98,7 +100,7 @@ fn iso_duration(mut rest: &str) -> Option<Duration> {
             (in_time, rest) = (true, time);
             continue;
         }
-        let (number, unit) = digits(rest)?;
+        let (number, unit) = split_number(rest)?;
         let factor = match (in_time, unit.as_bytes().first()?) {
             (false, b'Y') => 365 * DAY,
             (false, b'M') => 30 * DAY,
@@ -204,18 +206,18 @@ mod tests {
     #[test]
     fn duration_with_ignored_text_is_not_tidy() {
         for text in ["10", "10 MIN", "1hr", "5 seconds", "PT1M30S"] {
-            assert!(is_tidy(text), "{text}");
+            assert!(parses_exactly(text), "{text}");
         }
         for text in ["1h30m", "1.5", "5mss", "10 mi", "ten", ""] {
-            assert!(!is_tidy(text), "{text}");
+            assert!(!parses_exactly(text), "{text}");
         }
     }
 
     #[test]
     fn zero_or_invalid_timeout_counts_as_unset() {
         for text in ["0", "0s", "0ms", "PT0S", "PT", "20us", "-1", "soon"] {
-            assert_eq!(parse_limit(text), None, "{text}");
+            assert_eq!(parse_timeout(text), None, "{text}");
         }
-        assert_eq!(parse_limit("1ms"), Some(Duration::from_millis(1)));
+        assert_eq!(parse_timeout("1ms"), Some(Duration::from_millis(1)));
     }
 }

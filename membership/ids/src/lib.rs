@@ -2,17 +2,19 @@
 //!
 //! Each identifier is a newtype, so that a view id cannot be passed as a term.
 
+mod compat;
 pub mod duration;
 mod moment;
 mod names;
-mod numbers;
+mod numeric_ids;
 mod op_kind;
 pub mod shell;
 pub mod xml;
 
+pub use crate::compat::root_aliases::*;
 pub use moment::{Moment, WallTime};
-pub use names::{BadNodeName, NODE_NAME_MAX, NodeName, leaf};
-pub use numbers::{BootId, Incarnation, LinkId, Machine, NodeId, StartId, Term, ViewId};
+pub use names::{BadNodeName, NODE_NAME_MAX, NodeName, strip_instance_suffix};
+pub use numeric_ids::{BootId, Incarnation, LinkId, MachineDigest, NodeId, StartId, Term, ViewId};
 pub use op_kind::OpKind;
 
 /// Short strings that are cheap to clone: up to 23 bytes in place, longer ones shared.

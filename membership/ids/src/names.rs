@@ -36,7 +36,7 @@ impl NodeName {
     ///
     /// # Errors
     /// If the name is too long or has an illegal character.
-    pub fn check(&self) -> Result<(), BadNodeName> {
+    pub fn validate(&self) -> Result<(), BadNodeName> {
         let is_good = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '-' | '_');
         let begins_well = self.0.starts_with(|c: char| c.is_ascii_alphanumeric());
         if begins_well && self.0.len() <= NODE_NAME_MAX && self.0.chars().all(is_good) {
@@ -50,16 +50,16 @@ impl NodeName {
     ///
     /// Case is ignored. Should two nodes differ only in case, the exact spelling is required, so that one is never
     /// fenced in place of the other.
-    pub fn resolve<'a>(written: &str, nodes: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
+    pub fn resolve<'a>(name: &str, nodes: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
         let alike: Vec<&str> =
-            nodes.into_iter().filter(|node| node.eq_ignore_ascii_case(written)).collect();
+            nodes.into_iter().filter(|node| node.eq_ignore_ascii_case(name)).collect();
         let only = || alike.first().filter(|first| alike.iter().all(|node| node == *first));
-        alike.iter().find(|node| **node == written).or_else(only).copied()
+        alike.iter().find(|node| **node == name).or_else(only).copied()
     }
 
     /// As [`NodeName::resolve`]; a name that matches no node stays as written.
-    pub fn canonical<'a>(written: &str, nodes: impl IntoIterator<Item = &'a str>) -> Self {
-        Self::resolve(written, nodes).unwrap_or(written).into()
+    pub fn canonical<'a>(name: &str, nodes: impl IntoIterator<Item = &'a str>) -> Self {
+        Self::resolve(name, nodes).unwrap_or(name).into()
     }
 
     /// The name as a string slice.
@@ -87,7 +87,7 @@ impl fmt::Debug for NodeName {
 }
 
 /// The name of a resource without the number of its instance: `pg` of `pg:1`.
-pub fn leaf(name: &str) -> &str {
+pub fn strip_instance_suffix(name: &str) -> &str {
     match name.rsplit_once(':') {
         Some((leaf, number)) if number.bytes().all(|b| b.is_ascii_digit()) => leaf,
         Some(_) | None => name,

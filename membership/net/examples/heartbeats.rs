@@ -18,52 +18,57 @@ use rota_membership_net::{Config, Handle, Key, Keys, PeerAddresses, start};
 const NODES: u32 = 3;
 const LINKS: u8 = 2;
 
-type Running = (Handle, Receiver<(Instant, Report)>);
+type RunningNode = (Handle, Receiver<(Instant, Report)>);
 
 fn main() -> Result<(), Box<dyn Error>> {
     let mut arguments = std::env::args().skip(1);
     let idle: u64 = arguments.next().map_or(Ok(10), |text| text.parse())?;
     let kills: u32 = arguments.next().map_or(Ok(10), |text| text.parse())?;
     let realtime = arguments.next().as_deref() != Some("ordinary");
-    let mut nodes = (1..=NODES).map(|me| run(me, 1, realtime)).collect::<Result<Vec<_>, _>>()?;
+    let mut nodes = (1..=NODES)
+        .map(|local_id| start_node(local_id, 1, realtime))
+        .collect::<Result<Vec<_>, _>>()?;
     println!("{:?}", nodes[0].0.privileges());
-    rest(&nodes, Duration::from_secs(2));
-    let alarms = watch(&nodes, Duration::from_secs(idle))?;
+    run_discarding_reports(&nodes, Duration::from_secs(2));
+    let alarms = count_false_losses(&nodes, Duration::from_secs(idle))?;
     println!("{alarms} alarms in {idle} s");
     for kill in 1..=kills {
         nodes.pop().ok_or("no node to kill")?.0.stop();
         let killed = Instant::now();
         for (_, reports) in &nodes {
-            println!("kill {kill}: lost after {:?}", lost_at(reports)?.duration_since(killed));
+            println!(
+                "kill {kill}: lost after {:?}",
+                wait_for_loss(reports)?.duration_since(killed)
+            );
         }
-        nodes.push(run(NODES, kill + 1, realtime)?);
-        rest(&nodes, Duration::from_millis(500));
+        nodes.push(start_node(NODES, kill + 1, realtime)?);
+        run_discarding_reports(&nodes, Duration::from_millis(500));
     }
     Ok(())
 }
 
 /// Waits while reporting main loop progress on all nodes.
-fn pass(nodes: &[Running], time: Duration) {
+fn run_for(nodes: &[RunningNode], time: Duration) {
     let over = Instant::now() + time;
     while Instant::now() < over {
-        nodes.iter().for_each(|(handle, _)| handle.progress());
+        nodes.iter().for_each(|(handle, _)| handle.report_progress());
         std::thread::sleep(Duration::from_millis(250));
     }
 }
 
 /// Lets the nodes run and forgets what they report.
-fn rest(nodes: &[Running], time: Duration) {
-    pass(nodes, time);
+fn run_discarding_reports(nodes: &[RunningNode], time: Duration) {
+    run_for(nodes, time);
     for (_, reports) in nodes {
         reports.try_iter().for_each(drop);
     }
 }
 
 /// Counts false losses and prints each thread's CPU use.
-fn watch(nodes: &[Running], time: Duration) -> Result<usize, Box<dyn Error>> {
-    let used = |(handle, _): &Running| handle.status().map(|status| status.cpu);
+fn count_false_losses(nodes: &[RunningNode], time: Duration) -> Result<usize, Box<dyn Error>> {
+    let used = |(handle, _): &RunningNode| handle.status().map(|status| status.cpu);
     let before = nodes.iter().map(used).collect::<Result<Vec<_>, _>>()?;
-    pass(nodes, time);
+    run_for(nodes, time);
     let mut alarms = 0;
     for ((handle, reports), before) in nodes.iter().zip(before) {
         let status = handle.status()?;
@@ -77,7 +82,7 @@ fn watch(nodes: &[Running], time: Duration) -> Result<usize, Box<dyn Error>> {
     Ok(alarms)
 }
 
-fn lost_at(reports: &Receiver<(Instant, Report)>) -> Result<Instant, Box<dyn Error>> {
+fn wait_for_loss(reports: &Receiver<(Instant, Report)>) -> Result<Instant, Box<dyn Error>> {
     loop {
         let (at, report) = reports.recv_timeout(Duration::from_secs(10))?;
         if matches!(report, Report::PeerLost { .. }) {
@@ -86,10 +91,10 @@ fn lost_at(reports: &Receiver<(Instant, Report)>) -> Result<Instant, Box<dyn Err
     }
 }
 
-fn run(me: u32, start_id: u32, realtime: bool) -> Result<Running, Box<dyn Error>> {
-    let (tell, reports) = mpsc::channel();
+fn start_node(local_id: u32, start_id: u32, realtime: bool) -> Result<RunningNode, Box<dyn Error>> {
+    let (sender, reports) = mpsc::channel();
     let report = move |report| {
-        let _ended = tell.send((Instant::now(), report));
+        let _ended = sender.send((Instant::now(), report));
     };
     let peer = |peer| {
         Ok(PeerAddresses {
@@ -100,11 +105,11 @@ fn run(me: u32, start_id: u32, realtime: bool) -> Result<Running, Box<dyn Error>
         })
     };
     let config = Config {
-        me: NodeId(me),
-        incarnation: Incarnation { boot: BootId(me.into()), start: StartId(start_id) },
-        links: (0..LINKS).map(|link| address(link, me)).collect::<Result<_, _>>()?,
+        me: NodeId(local_id),
+        incarnation: Incarnation { boot: BootId(local_id.into()), start: StartId(start_id) },
+        links: (0..LINKS).map(|link| address(link, local_id)).collect::<Result<_, _>>()?,
         peers: (1..=NODES)
-            .filter(|&other| other != me)
+            .filter(|&other| other != local_id)
             .map(peer)
             .collect::<Result<_, Box<dyn Error>>>()?,
         keys: Keys { current: Key::new([7; 32]), older: Vec::new() },

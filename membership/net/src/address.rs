@@ -16,14 +16,15 @@ pub struct PeerAddresses {
 
 impl PeerAddresses {
     /// The address on `link`.
-    pub(crate) fn on(&self, link: LinkId) -> Option<SocketAddr> {
+    pub(crate) fn address_on(&self, link: LinkId) -> Option<SocketAddr> {
         self.addresses.get(usize::from(link.0)).copied().flatten()
     }
 
     /// The links that both sides have.
-    pub(crate) fn links(&self, ours: impl Fn(LinkId) -> bool) -> PeerLinks {
+    pub(crate) fn shared_links(&self, is_local_link: impl Fn(LinkId) -> bool) -> PeerLinks {
         let all = (0u8..).take(LINKS_MAX).map(LinkId);
-        let links = all.filter(|&link| ours(link) && self.on(link).is_some()).collect();
+        let links =
+            all.filter(|&link| is_local_link(link) && self.address_on(link).is_some()).collect();
         PeerLinks { peer: self.peer, links }
     }
 }

@@ -1,7 +1,7 @@
-//! Counters of sent, received and rejected datagrams. Those that the kernel drops in a flood (see `filter.rs`) are not
+//! Counters of sent, received and rejected datagrams. Those that the kernel drops in a flood (see `flood_filter.rs`) are not
 //! counted.
 
-use crate::seal::Reject;
+use crate::crypto::RejectReason;
 
 /// Counted since the start of the thread, over all links.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -39,14 +39,14 @@ impl Counters {
             + self.rejected_content
     }
 
-    pub(crate) fn reject(&mut self, reason: Reject) {
+    pub(crate) fn reject(&mut self, reason: RejectReason) {
         let counter = match reason {
-            Reject::Size => &mut self.rejected_size,
-            Reject::Version => &mut self.rejected_version,
-            Reject::Stranger | Reject::Misdirected => &mut self.rejected_address,
-            Reject::Key => &mut self.rejected_key,
-            Reject::Replayed => &mut self.rejected_replayed,
-            Reject::Content => &mut self.rejected_content,
+            RejectReason::Size => &mut self.rejected_size,
+            RejectReason::Version => &mut self.rejected_version,
+            RejectReason::Stranger | RejectReason::Misdirected => &mut self.rejected_address,
+            RejectReason::Key => &mut self.rejected_key,
+            RejectReason::Replayed => &mut self.rejected_replayed,
+            RejectReason::Content => &mut self.rejected_content,
         };
         *counter += 1;
     }

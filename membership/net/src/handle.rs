@@ -15,10 +15,10 @@ use rota_membership::{LINKS_MAX, NODES_MAX, Options, Report, Status};
 
 use crate::address::PeerAddresses;
 use crate::counters::Counters;
-use crate::limits::{ANSWER_MAX, STACK};
-use crate::privileges::{Grant, Privileges};
-use crate::seal::Keys;
-use crate::thread::Beater;
+use crate::crypto::Keys;
+use crate::limits::{REPLY_TIMEOUT, STACK_SIZE};
+use crate::privileges::{PrivilegeOutcome, Privileges};
+use crate::thread::HeartbeatThread;
 use crate::udp;
 
 /// Everything the thread needs.
@@ -76,12 +76,12 @@ pub enum Error {
 pub(crate) enum Command {
     Configure(Vec<PeerAddresses>),
     Rekey(Keys),
-    Relink(LinkId, Option<UdpSocket>),
+    RebindLink(LinkId, Option<UdpSocket>),
     Status(SyncSender<NetStatus>),
     Leave,
-    Replaced(bool),
-    Retime(Options),
-    Prefer(BTreeMap<LinkId, u8>),
+    AnnounceReexec(bool),
+    SetTiming(Options),
+    SetLinkPriorities(BTreeMap<LinkId, u8>),
     Stop,
 }
 
@@ -99,15 +99,15 @@ pub struct NetStatus {
 }
 
 /// The links whose address could not be bound, with that address and the cause.
-pub type Unbound = BTreeMap<LinkId, (SocketAddr, String)>;
+pub type UnboundLinks = BTreeMap<LinkId, (SocketAddr, String)>;
 
 /// The running thread. Dropping the handle stops it without a graceful leave.
 pub struct Handle {
     progress: Arc<AtomicU64>,
     commands: Sender<Command>,
-    bell: UnixStream,
+    waker: UnixStream,
     privileges: Privileges,
-    unbound: Mutex<Unbound>,
+    unbound: Mutex<UnboundLinks>,
     thread: Option<JoinHandle<()>>,
 }
 
@@ -123,31 +123,32 @@ pub fn start(config: Config, report: Box<dyn Fn(Report) + Send>) -> Result<Handl
     let (sockets, unbound) = bind_all(&config.links)?;
     let mut salt = [0; 12];
     getrandom::fill(&mut salt).map_err(Error::Random)?;
-    let (bell, listener) = bell().map_err(Error::Thread)?;
+    let (waker, listener) = waker_pair().map_err(Error::Thread)?;
     let (commands, inbox) = mpsc::channel();
     let progress = Arc::new(AtomicU64::new(0));
     let (granted, privileges) = mpsc::sync_channel(1);
     let counter = progress.clone();
-    let builder = std::thread::Builder::new().name("rota-heartbeat".into()).stack_size(STACK);
+    let builder = std::thread::Builder::new().name("rota-heartbeat".into()).stack_size(STACK_SIZE);
     let thread = builder.spawn(move || {
         // Before the first heartbeat: locking what is in use may take a while.
-        let _gone = granted.send(crate::privileges::ask(config.realtime, config.lock_memory));
-        Beater::new(config, sockets, salt, inbox, listener, counter, report).run();
+        let _gone = granted
+            .send(crate::privileges::request_privileges(config.realtime, config.lock_memory));
+        HeartbeatThread::new(config, sockets, salt, inbox, listener, counter, report).run();
     });
     let thread = Some(thread.map_err(Error::Thread)?);
     let privileges = privileges.recv().map_err(|_| Error::Gone)?;
     warn_of_refusals(&privileges);
-    Ok(Handle { progress, commands, bell, privileges, unbound: Mutex::new(unbound), thread })
+    Ok(Handle { progress, commands, waker, privileges, unbound: Mutex::new(unbound), thread })
 }
 
 /// A link that cannot be bound is down. It is an error only if no other link can be bound.
-fn bind_all(links: &[SocketAddr]) -> Result<(Vec<Option<UdpSocket>>, Unbound), Error> {
+fn bind_all(links: &[SocketAddr]) -> Result<(Vec<Option<UdpSocket>>, UnboundLinks), Error> {
     let bound = links.iter().enumerate().map(|(link, &address)| bind(link, address));
     let bound: Vec<_> = bound.collect();
-    let is_heard = bound.iter().any(|socket| matches!(socket, Ok(Some(_))));
-    let mut unbound = Unbound::new();
+    let any_bound = bound.iter().any(|socket| matches!(socket, Ok(Some(_))));
+    let mut unbound = UnboundLinks::new();
     let sockets = (0u8..).zip(bound).map(|(link, socket)| match socket {
-        Err(Error::Bind { address, source, .. }) if is_heard => {
+        Err(Error::Bind { address, source, .. }) if any_bound => {
             tracing::error!("link {link} is down: could not bind {address}: {source}");
             unbound.insert(LinkId(link), (address, source.to_string()));
             Ok(None)
@@ -170,7 +171,7 @@ fn check_peers(peers: &[PeerAddresses]) -> Result<(), Error> {
 }
 
 /// A byte on the first end wakes the thread out of its poll on the second.
-fn bell() -> io::Result<(UnixStream, UnixStream)> {
+fn waker_pair() -> io::Result<(UnixStream, UnixStream)> {
     let (ours, theirs) = UnixStream::pair()?;
     ours.set_nonblocking(true)?;
     theirs.set_nonblocking(true)?;
@@ -178,10 +179,10 @@ fn bell() -> io::Result<(UnixStream, UnixStream)> {
 }
 
 fn warn_of_refusals(privileges: &Privileges) {
-    if let Grant::Refused(reason) = &privileges.realtime {
+    if let PrivilegeOutcome::Refused(reason) = &privileges.realtime {
         tracing::warn!(%reason, "could not give the heartbeat thread real-time priority");
     }
-    if let Grant::Refused(reason) = &privileges.locked_memory {
+    if let PrivilegeOutcome::Refused(reason) = &privileges.locked_memory {
         tracing::warn!(%reason, "could not lock the daemon's memory, so swapping can delay heartbeats");
     }
 }
@@ -189,7 +190,7 @@ fn warn_of_refusals(privileges: &Privileges) {
 impl Handle {
     /// Reports an iteration of the main loop, at the cost of one atomic addition. Call it at least once a second, or
     /// peers will declare this node stalled.
-    pub fn progress(&self) {
+    pub fn report_progress(&self) {
         self.progress.fetch_add(1, Ordering::Relaxed);
     }
 
@@ -216,28 +217,28 @@ impl Handle {
     }
 
     /// Changes the protocol timing.
-    pub fn retime(&self, options: Options) -> Result<(), Error> {
-        self.send(Command::Retime(options))
+    pub fn set_timing(&self, options: Options) -> Result<(), Error> {
+        self.send(Command::SetTiming(options))
     }
 
     /// Sets link priorities. Among equally good links the highest wins.
-    pub fn prefer(&self, priorities: BTreeMap<LinkId, u8>) -> Result<(), Error> {
-        self.send(Command::Prefer(priorities))
+    pub fn set_link_priorities(&self, priorities: BTreeMap<LinkId, u8>) -> Result<(), Error> {
+        self.send(Command::SetLinkPriorities(priorities))
     }
 
     /// Rebinds a link to another address. Port 0 removes the link.
-    pub fn relink(&self, link: LinkId, address: SocketAddr) -> Result<(), Error> {
-        let place = usize::from(link.0);
-        if place >= LINKS_MAX {
-            return Err(Error::Links(place + 1));
+    pub fn rebind_link(&self, link: LinkId, address: SocketAddr) -> Result<(), Error> {
+        let index = usize::from(link.0);
+        if index >= LINKS_MAX {
+            return Err(Error::Links(index + 1));
         }
-        self.send(Command::Relink(link, bind(place, address)?))?;
+        self.send(Command::RebindLink(link, bind(index, address)?))?;
         self.unbound.lock().unwrap_or_else(PoisonError::into_inner).remove(&link);
         Ok(())
     }
 
     /// The links that could not be bound at the start, and have not been changed since.
-    pub fn unbound(&self) -> Unbound {
+    pub fn unbound_links(&self) -> UnboundLinks {
         self.unbound.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
@@ -245,7 +246,7 @@ impl Handle {
     pub fn status(&self) -> Result<NetStatus, Error> {
         let (answer, answered) = mpsc::sync_channel(1);
         self.send(Command::Status(answer))?;
-        answered.recv_timeout(ANSWER_MAX).map_err(|_| Error::Gone)
+        answered.recv_timeout(REPLY_TIMEOUT).map_err(|_| Error::Gone)
     }
 
     /// Announces a graceful leave on all links. Keep the handle until [`Report::Departed`] arrives, after about 120 ms.
@@ -255,23 +256,23 @@ impl Handle {
 
     /// Announces that this daemon is about to re-execute, or withdraws the announcement. Allow two heartbeat intervals
     /// for delivery.
-    pub fn replaced(&self, back_soon: bool) -> Result<(), Error> {
-        self.send(Command::Replaced(back_soon))
+    pub fn announce_reexec(&self, is_reexecuting: bool) -> Result<(), Error> {
+        self.send(Command::AnnounceReexec(is_reexecuting))
     }
 
     /// Stops and joins the thread. Without a preceding leave, peers will declare this node lost.
     pub fn stop(mut self) {
-        self.end();
+        self.stop_and_join();
     }
 
     fn send(&self, command: Command) -> Result<(), Error> {
         self.commands.send(command).map_err(|_| Error::Gone)?;
         // If the socket is full, the thread will wake anyway.
-        let _rung = (&self.bell).write(&[1]);
+        let _result = (&self.waker).write(&[1]);
         Ok(())
     }
 
-    fn end(&mut self) {
+    fn stop_and_join(&mut self) {
         let _gone = self.send(Command::Stop);
         if let Some(thread) = self.thread.take() {
             let _panicked = thread.join();
@@ -281,6 +282,6 @@ impl Handle {
 
 impl Drop for Handle {
     fn drop(&mut self) {
-        self.end();
+        self.stop_and_join();
     }
 }

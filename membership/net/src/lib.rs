@@ -5,21 +5,23 @@
 //! logged and reported by [`Handle::privileges`].
 //!
 //! The thread makes no decisions: it feeds datagrams and timers to the state machine and executes the effects. Input is
-//! authenticated before it is parsed (see [`seal`]), and a rejection only increments a counter.
+//! authenticated before it is parsed (see [`crypto`]), and a rejection only increments a counter.
 
 mod address;
-mod bytes;
+mod codec;
+mod compat;
 mod counters;
-mod filter;
+pub mod crypto;
+mod flood_filter;
 mod handle;
 mod limits;
 mod privileges;
-pub mod seal;
 mod thread;
 mod udp;
 
+pub use crate::compat::root_aliases::*;
 pub use address::PeerAddresses;
 pub use counters::Counters;
-pub use handle::{Config, Error, Handle, NetStatus, Unbound, start};
-pub use privileges::{Grant, Privileges};
-pub use seal::{Key, Keys};
+pub use crypto::{Key, Keys};
+pub use handle::{Config, Error, Handle, NetStatus, UnboundLinks, start};
+pub use privileges::{PrivilegeOutcome, Privileges};

@@ -15,14 +15,14 @@ const CAP_IPC_LOCK: u32 = 14;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Privileges {
     /// Round-robin real-time scheduling.
-    pub realtime: Grant,
+    pub realtime: PrivilegeOutcome,
     /// Memory that stays in RAM.
-    pub locked_memory: Grant,
+    pub locked_memory: PrivilegeOutcome,
 }
 
 /// The result of requesting a privilege.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Grant {
+pub enum PrivilegeOutcome {
     /// The privilege was granted.
     Granted,
     /// Refused, and why. Heartbeats go on without it.
@@ -31,20 +31,20 @@ pub enum Grant {
     NotAsked,
 }
 
-impl Grant {
-    fn of(wanted: bool, ask: impl FnOnce() -> io::Result<()>) -> Self {
-        if !wanted {
+impl PrivilegeOutcome {
+    fn request_if(enabled: bool, request: impl FnOnce() -> io::Result<()>) -> Self {
+        if !enabled {
             return Self::NotAsked;
         }
-        ask().map_or_else(|error| Self::Refused(error.to_string()), |()| Self::Granted)
+        request().map_or_else(|error| Self::Refused(error.to_string()), |()| Self::Granted)
     }
 }
 
 /// Asks for both, for the calling thread (priority) and the whole process (memory).
-pub(crate) fn ask(realtime: bool, lock_memory: bool) -> Privileges {
+pub(crate) fn request_privileges(realtime: bool, lock_memory: bool) -> Privileges {
     Privileges {
-        realtime: Grant::of(realtime, set_realtime),
-        locked_memory: Grant::of(lock_memory, lock),
+        realtime: PrivilegeOutcome::request_if(realtime, set_realtime),
+        locked_memory: PrivilegeOutcome::request_if(lock_memory, lock_all_memory),
     }
 }
 
@@ -52,15 +52,15 @@ pub(crate) fn ask(realtime: bool, lock_memory: bool) -> Privileges {
 fn set_realtime() -> io::Result<()> {
     let param = libc::sched_param { sched_priority: PRIORITY };
     // SAFETY: `param` lives through the call, which only reads it; 0 means the calling thread.
-    let answer = unsafe {
+    let rc = unsafe {
         libc::sched_setscheduler(0, libc::SCHED_RR | libc::SCHED_RESET_ON_FORK, &raw const param)
     };
-    if answer == 0 { Ok(()) } else { Err(io::Error::last_os_error()) }
+    if rc == 0 { Ok(()) } else { Err(io::Error::last_os_error()) }
 }
 
 /// Locks every page from the moment it is first used, and none before: thread stacks and arenas
 /// that are merely reserved stay out of memory.
-fn lock() -> io::Result<()> {
+fn lock_all_memory() -> io::Result<()> {
     // Under a finite limit a granted lock would make later allocations of the daemon fail.
     if !may_lock_without_limit()? {
         return Err(io::Error::other(

@@ -17,194 +17,201 @@ use rota_ids::{LinkId, Moment, NodeId};
 use rota_membership::{Effect, Heartbeat, Input, Membership, Report};
 
 use crate::address::PeerAddresses;
-use crate::bytes;
+use crate::codec;
 use crate::counters::Counters;
-use crate::filter::{self, Tide};
+use crate::crypto::{Decryptor, Encryptor, Keys, RejectReason};
+use crate::flood_filter::{self, FloodDetector};
 use crate::handle::{Command, Config, NetStatus};
-use crate::limits::{BATCH_MAX, DATAGRAM_MAX, FILTERED, FLOOD, FLOOD_REST, OTHER_KEYS_LATELY};
-use crate::seal::{Keys, Opener, Reject, Sealer};
+use crate::limits::{
+    AUTH_FAILURE_WINDOW, BATCH_MAX, DATAGRAM_MAX, FLOOD_BACKOFF, FLOOD_FILTER_DURATION,
+    THROTTLE_REJECTIONS,
+};
 
 /// Everything the thread owns.
-pub(crate) struct Beater {
+pub(crate) struct HeartbeatThread {
     membership: Membership,
-    sealer: Sealer,
-    opener: Opener,
+    encryptor: Encryptor,
+    decryptor: Decryptor,
     sockets: Vec<Option<UdpSocket>>,
     /// The links that have an address. One without a socket stays in the table, where it shows as down.
-    configured: BTreeSet<LinkId>,
+    configured_links: BTreeSet<LinkId>,
     peers: BTreeMap<NodeId, PeerAddresses>,
     inbox: Receiver<Command>,
-    bell: UnixStream,
+    waker: UnixStream,
     progress: Arc<AtomicU64>,
     report: Box<dyn Fn(Report) + Send>,
     counters: Counters,
-    other_keys_at: Option<Moment>,
-    tide: Tide,
+    last_auth_failure_at: Option<Moment>,
+    flood_detector: FloodDetector,
     /// Since when the kernel filters what arrives, in a flood.
-    filtered_at: Option<Moment>,
-    origin: Instant,
+    filter_attached_at: Option<Moment>,
+    clock_origin: Instant,
     wake_at: Option<Moment>,
-    todo: Vec<Effect>,
-    outgoing: Vec<u8>,
+    effects: Vec<Effect>,
+    send_buffer: Vec<u8>,
 }
 
 /// Whether the loop goes on.
-enum Next {
+enum LoopControl {
     Continue,
     Stop,
 }
 
-impl Beater {
+impl HeartbeatThread {
     pub(crate) fn new(
         config: Config,
         sockets: Vec<Option<UdpSocket>>,
         salt: [u8; 12],
         inbox: Receiver<Command>,
-        bell: UnixStream,
+        waker: UnixStream,
         progress: Arc<AtomicU64>,
         report: Box<dyn Fn(Report) + Send>,
     ) -> Self {
         let Config { me, incarnation, keys, .. } = &config;
         let configured = (0u8..).zip(&config.links).filter(|(_, address)| address.port() != 0);
-        let mut beater = Self {
+        let mut thread = Self {
             membership: Membership::new(*me, *incarnation, config.options),
-            sealer: Sealer::new(*me, *incarnation, salt, keys),
-            opener: Opener::new(*me, keys),
+            encryptor: Encryptor::new(*me, *incarnation, salt, keys),
+            decryptor: Decryptor::new(*me, keys),
             sockets,
-            configured: configured.map(|(link, _)| LinkId(link)).collect(),
+            configured_links: configured.map(|(link, _)| LinkId(link)).collect(),
             peers: BTreeMap::new(),
             inbox,
-            bell,
+            waker,
             progress,
             report,
             counters: Counters::default(),
-            other_keys_at: None,
-            tide: Tide::default(),
-            filtered_at: None,
-            origin: Instant::now(),
+            last_auth_failure_at: None,
+            flood_detector: FloodDetector::default(),
+            filter_attached_at: None,
+            clock_origin: Instant::now(),
             wake_at: None,
-            todo: Vec::new(),
-            outgoing: Vec::with_capacity(DATAGRAM_MAX),
+            effects: Vec::new(),
+            send_buffer: Vec::with_capacity(DATAGRAM_MAX),
         };
-        beater.configure(config.peers);
-        beater
+        thread.configure(config.peers);
+        thread
     }
 
     /// Runs until it is stopped or the handle is dropped.
     pub(crate) fn run(mut self) {
         loop {
-            let ready = self.wait();
-            if ready.bell && matches!(self.obey(), Next::Stop) {
+            let ready = self.poll_sockets();
+            if ready.has_commands && matches!(self.handle_commands(), LoopControl::Stop) {
                 return;
             }
-            self.lift_filter_if_due();
+            self.detach_filter_if_due();
             let rejected_before = self.counters.rejected();
             // Receive before checking timeouts, so that queued heartbeats count.
             for link in ready.links {
                 self.receive(link);
             }
             self.wake_if_due();
-            if self.tide.is_high(self.now(), self.counters.rejected()) && self.filtered_at.is_none()
+            if self.flood_detector.is_flooded(self.now(), self.counters.rejected())
+                && self.filter_attached_at.is_none()
             {
-                self.filtered_at = Some(self.now());
-                self.filter();
+                self.filter_attached_at = Some(self.now());
+                self.attach_flood_filter();
             }
-            if self.counters.rejected() - rejected_before >= FLOOD {
-                std::thread::sleep(FLOOD_REST);
+            if self.counters.rejected() - rejected_before >= THROTTLE_REJECTIONS {
+                std::thread::sleep(FLOOD_BACKOFF);
             }
         }
     }
 
     fn now(&self) -> Moment {
-        Moment::since_origin(self.origin.elapsed())
+        Moment::since_origin(self.clock_origin.elapsed())
     }
 
-    fn wait(&self) -> Ready {
+    fn poll_sockets(&self) -> ReadySockets {
         let timeout = self.wake_at.map(|at| TimeSpec::from(at.since(self.now())));
-        let mut fds: Vec<PollFd<'_>> = vec![PollFd::new(self.bell.as_fd(), PollFlags::POLLIN)];
+        let mut fds: Vec<PollFd<'_>> = vec![PollFd::new(self.waker.as_fd(), PollFlags::POLLIN)];
         let open = || (0u8..).zip(&self.sockets).filter_map(|(link, s)| Some((link, s.as_ref()?)));
         fds.extend(open().map(|(_, s)| PollFd::new(s.as_fd(), PollFlags::POLLIN)));
         // Ignore errors such as EINTR: the returned events are checked either way.
         let _count = ppoll(&mut fds, timeout, None);
         let mut ready = fds.iter().map(|fd| fd.any().unwrap_or(false));
-        let bell = ready.next().unwrap_or(false);
+        let has_commands = ready.next().unwrap_or(false);
         let links =
             open().zip(ready).filter(|(_, ready)| *ready).map(|((link, _), _)| LinkId(link));
-        Ready { bell, links: links.collect() }
+        ReadySockets { has_commands, links: links.collect() }
     }
 
-    fn obey(&mut self) -> Next {
+    fn handle_commands(&mut self) -> LoopControl {
         let mut bytes = [0; 64];
-        while matches!((&self.bell).read(&mut bytes), Ok(1..)) {}
+        while matches!((&self.waker).read(&mut bytes), Ok(1..)) {}
         loop {
             match self.inbox.try_recv() {
                 Ok(Command::Configure(peers)) => self.configure(peers),
                 Ok(Command::Rekey(keys)) => self.rekey(&keys),
-                Ok(Command::Relink(link, socket)) => self.relink(link, socket),
+                Ok(Command::RebindLink(link, socket)) => self.rebind_link(link, socket),
                 Ok(Command::Status(answer)) => {
                     // The caller may have timed out.
                     let _gone = answer.try_send(self.status());
                 }
                 Ok(Command::Leave) => self.step(Input::Leave),
-                Ok(Command::Replaced(back_soon)) => self.step(Input::Replaced(back_soon)),
-                Ok(Command::Retime(options)) => self.step(Input::Retime(options)),
-                Ok(Command::Prefer(priorities)) => self.step(Input::Prefer(priorities)),
-                Ok(Command::Stop) | Err(TryRecvError::Disconnected) => return Next::Stop,
-                Err(TryRecvError::Empty) => return Next::Continue,
+                Ok(Command::AnnounceReexec(is_reexecuting)) => {
+                    self.step(Input::Replaced(is_reexecuting))
+                }
+                Ok(Command::SetTiming(options)) => self.step(Input::Retime(options)),
+                Ok(Command::SetLinkPriorities(priorities)) => self.step(Input::Prefer(priorities)),
+                Ok(Command::Stop) | Err(TryRecvError::Disconnected) => return LoopControl::Stop,
+                Err(TryRecvError::Empty) => return LoopControl::Continue,
             }
         }
     }
 
     fn configure(&mut self, peers: Vec<PeerAddresses>) {
-        let ours = |link: LinkId| self.configured.contains(&link);
-        let known = peers.iter().map(|peer| peer.links(ours)).collect();
+        let ours = |link: LinkId| self.configured_links.contains(&link);
+        let known = peers.iter().map(|peer| peer.shared_links(ours)).collect();
         self.peers = peers.into_iter().map(|peer| (peer.peer, peer)).collect();
-        self.opener.set_peers(self.peers.keys().copied().collect());
+        self.decryptor.set_peers(self.peers.keys().copied().collect());
         self.step(Input::Configure(known));
     }
 
-    fn relink(&mut self, link: LinkId, socket: Option<UdpSocket>) {
-        let place = usize::from(link.0);
-        while self.sockets.len() <= place {
+    fn rebind_link(&mut self, link: LinkId, socket: Option<UdpSocket>) {
+        let index = usize::from(link.0);
+        while self.sockets.len() <= index {
             self.sockets.push(None);
         }
         if socket.is_some() {
-            self.configured.insert(link);
+            self.configured_links.insert(link);
         } else {
-            self.configured.remove(&link);
+            self.configured_links.remove(&link);
         }
-        self.sockets[place] = socket;
-        self.filter();
+        self.sockets[index] = socket;
+        self.attach_flood_filter();
         self.configure(self.peers.values().cloned().collect());
     }
 
     fn rekey(&mut self, keys: &Keys) {
-        self.sealer.rekey(keys);
-        self.opener.rekey(keys);
-        self.filter();
+        self.encryptor.rekey(keys);
+        self.decryptor.rekey(keys);
+        self.attach_flood_filter();
     }
 
     /// During a flood, attaches a filter that passes only datagrams with one of our key hints.
-    fn filter(&self) {
-        if self.filtered_at.is_none() {
+    fn attach_flood_filter(&self) {
+        if self.filter_attached_at.is_none() {
             return;
         }
         for (link, socket) in (0u8..).zip(&self.sockets) {
             let Some(socket) = socket else { continue };
             // If the kernel lacks the memory, the flood takes this link down.
-            let _wish = filter::attach(socket, &self.opener.beginnings(LinkId(link)));
+            let _best_effort =
+                flood_filter::attach(socket, &self.decryptor.valid_prefixes(LinkId(link)));
         }
     }
 
     /// Removes the filter periodically. If the flood continues, it is detected again.
-    fn lift_filter_if_due(&mut self) {
-        if self.filtered_at.is_none_or(|at| self.now().since(at) < FILTERED) {
+    fn detach_filter_if_due(&mut self) {
+        if self.filter_attached_at.is_none_or(|at| self.now().since(at) < FLOOD_FILTER_DURATION) {
             return;
         }
-        self.filtered_at = None;
+        self.filter_attached_at = None;
         for socket in self.sockets.iter().flatten() {
             // There is no filter if attaching it failed.
-            let _none = filter::detach(socket);
+            let _none = flood_filter::detach(socket);
         }
     }
 
@@ -214,8 +221,8 @@ impl Beater {
             table: self.membership.status(self.now()),
             counters: self.counters,
             other_keys: self
-                .other_keys_at
-                .is_some_and(|at| self.now().since(at) < OTHER_KEYS_LATELY),
+                .last_auth_failure_at
+                .is_some_and(|at| self.now().since(at) < AUTH_FAILURE_WINDOW),
             cpu: cpu.map_or(Duration::ZERO, Duration::from),
         }
     }
@@ -225,7 +232,7 @@ impl Beater {
         for _ in 0..BATCH_MAX {
             let Some(Some(socket)) = self.sockets.get(usize::from(link.0)) else { return };
             match socket.recv(&mut datagram) {
-                Ok(length) => self.take_in(link, &mut datagram[..length]),
+                Ok(length) => self.handle_datagram(link, &mut datagram[..length]),
                 Err(error) if error.kind() == ErrorKind::WouldBlock => return,
                 Err(_) => {
                     self.counters.receive_failed += 1;
@@ -235,16 +242,17 @@ impl Beater {
         }
     }
 
-    fn take_in(&mut self, link: LinkId, datagram: &mut [u8]) {
+    fn handle_datagram(&mut self, link: LinkId, datagram: &mut [u8]) {
         self.counters.received += 1;
-        let opened = self.opener.open(link, datagram);
-        let heartbeat = opened
-            .and_then(|opened| Ok((opened.from, bytes::read(opened.incarnation, opened.plain)?)));
+        let opened = self.decryptor.open(link, datagram);
+        let heartbeat = opened.and_then(|opened| {
+            Ok((opened.from, codec::decode_heartbeat(opened.incarnation, opened.plain)?))
+        });
         match heartbeat {
             Ok((from, heartbeat)) => self.step(Input::Received { from, link, heartbeat }),
             Err(reason) => {
-                if matches!(reason, Reject::Key) {
-                    self.other_keys_at = Some(self.now());
+                if matches!(reason, RejectReason::Key) {
+                    self.last_auth_failure_at = Some(self.now());
                 }
                 self.counters.reject(reason);
             }
@@ -261,25 +269,25 @@ impl Beater {
     }
 
     fn step(&mut self, input: Input) {
-        let mut todo = std::mem::take(&mut self.todo);
-        self.membership.step(self.now(), input, &mut todo);
-        for effect in todo.drain(..) {
+        let mut effects = std::mem::take(&mut self.effects);
+        self.membership.step(self.now(), input, &mut effects);
+        for effect in effects.drain(..) {
             match effect {
                 Effect::Send { to, link, heartbeat } => self.send(to, link, &heartbeat),
                 Effect::WakeAt(at) => self.wake_at = Some(at),
                 Effect::Report(report) => (self.report)(report),
             }
         }
-        self.todo = todo;
+        self.effects = effects;
     }
 
     fn send(&mut self, to: NodeId, link: LinkId, heartbeat: &Heartbeat) {
-        let address = self.peers.get(&to).and_then(|peer| peer.on(link));
+        let address = self.peers.get(&to).and_then(|peer| peer.address_on(link));
         let socket = self.sockets.get(usize::from(link.0)).and_then(Option::as_ref);
         let (Some(address), Some(socket)) = (address, socket) else { return };
-        let write = |out: &mut Vec<u8>| bytes::write(heartbeat, out);
-        let sealed = self.sealer.seal(to, link, &mut self.outgoing, write);
-        if sealed && socket.send_to(&self.outgoing, address).is_ok() {
+        let write = |out: &mut Vec<u8>| codec::encode_heartbeat(heartbeat, out);
+        let sealed = self.encryptor.seal(to, link, &mut self.send_buffer, write);
+        if sealed && socket.send_to(&self.send_buffer, address).is_ok() {
             self.counters.sent += 1;
         } else {
             self.counters.send_failed += 1;
@@ -288,7 +296,7 @@ impl Beater {
 }
 
 /// What poll found.
-struct Ready {
-    bell: bool,
+struct ReadySockets {
+    has_commands: bool,
     links: Vec<LinkId>,
 }

@@ -8,7 +8,7 @@ use socket2::{Domain, Protocol, Socket, Type};
 use crate::limits::RECEIVE_BUFFER;
 
 /// DSCP class selector 6, network control (RFC 4594 §3.1), as the TOS byte holds it.
-const NETWORK_CONTROL: u32 = 48 << 2;
+const TOS_NETWORK_CONTROL: u32 = 48 << 2;
 
 /// The socket of a link, bound to our address on it.
 ///
@@ -23,10 +23,10 @@ pub(crate) fn bind(local: SocketAddr) -> io::Result<UdpSocket> {
     } else {
         socket.set_freebind_v4(true)?;
         // Best effort: networks with QoS then prioritize heartbeats.
-        let _wish = socket.set_tos_v4(NETWORK_CONTROL);
+        let _best_effort = socket.set_tos_v4(TOS_NETWORK_CONTROL);
     }
     // The kernel caps it; a smaller buffer serves too.
-    let _wish = socket.set_recv_buffer_size(RECEIVE_BUFFER);
+    let _best_effort = socket.set_recv_buffer_size(RECEIVE_BUFFER);
     socket.bind(&local.into())?;
     Ok(socket.into())
 }

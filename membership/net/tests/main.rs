@@ -3,5 +3,5 @@
 // Tells clippy that helper functions are test code too.
 #![cfg(test)]
 
+mod crypto;
 mod nodes;
-mod seal;

@@ -1,16 +1,18 @@
 //! The library behind `rota-agent`: the OCF interface and the agents.
 
 pub mod cinder_volume;
+pub mod cmdline_matcher;
 mod compat;
+pub mod data_marker;
 pub mod galera;
 pub mod galera_health;
 pub mod haproxy;
-pub mod instance;
-pub mod mark;
-pub mod note;
+pub mod node_attributes;
 pub mod ocf;
-pub mod peers;
 pub mod process;
 pub mod program;
 pub mod rabbitmq;
+pub mod state_file;
 pub mod vip;
+
+pub use crate::compat::root_aliases::*;

@@ -19,11 +19,11 @@ use rota_agents::vip::Vip;
 const AGENTS: &[&dyn Agent] = &[&CinderVolume, &Galera, &GaleraHealth, &Haproxy, &RabbitMq, &Vip];
 
 fn main() -> ExitCode {
-    let mut words = std::env::args();
-    let called = words.next().unwrap_or_default();
+    let mut args = std::env::args();
+    let called = args.next().unwrap_or_default();
     let mut name = Path::new(&called).file_name().and_then(OsStr::to_str).unwrap_or("").to_owned();
     if name == "rota-agent" {
-        name = words.next().unwrap_or_default();
+        name = args.next().unwrap_or_default();
     }
     if name == "list" {
         AGENTS.iter().for_each(|agent| println!("{}", agent.meta().name));
@@ -34,5 +34,5 @@ fn main() -> ExitCode {
         eprintln!("usage: rota-agent AGENT ACTION, with one of: {}", known.join(" "));
         return ocf::exit_status(OcfCode::NotInstalled);
     };
-    ocf::run(*agent, words.next().as_deref())
+    ocf::run(*agent, args.next().as_deref())
 }

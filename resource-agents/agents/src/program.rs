@@ -13,15 +13,17 @@ use nix::unistd::Pid;
 
 use crate::ocf::{Failure, OcfCode};
 
+pub use crate::compat::program_aliases::*;
+
 /// The polling interval while waiting for a program to exit.
-const LOOK: Duration = Duration::from_millis(2);
+const POLL_INTERVAL: Duration = Duration::from_millis(2);
 /// How long a killed program may take to exit.
-const KILLING: Duration = Duration::from_secs(1);
+const SIGKILL_TIMEOUT: Duration = Duration::from_secs(1);
 /// How much of the end of the output is kept.
-const SAID_BYTES_MAX: u64 = 64 * 1024;
+const OUTPUT_BYTES_MAX: u64 = 64 * 1024;
 
 /// A program that has ended.
-pub struct Ended {
+pub struct ProgramOutput {
     /// The exit status.
     pub status: ExitStatus,
     /// The combined standard output and standard error.
@@ -31,58 +33,70 @@ pub struct Ended {
 /// Runs a program to completion. Background children that keep its output open do not delay the result.
 ///
 /// # Errors
-/// If it cannot be started, or exceeds `limit` and is killed.
-pub fn run(command: &mut Command, limit: Duration) -> Result<Ended, Failure> {
+/// If it cannot be started, or exceeds `timeout` and is killed.
+pub fn run(command: &mut Command, timeout: Duration) -> Result<ProgramOutput, Failure> {
     let name = command.get_program().to_string_lossy().into_owned();
-    let cannot = |error: std::io::Error| {
+    let to_failure = |error: std::io::Error| {
         Failure::new(OcfCode::NotInstalled, format!("{name} cannot be run: {error}"))
     };
     // A pipe would need constant reading, and has no end of file while a child holds it open.
-    let output = memfd_create("output", MFdFlags::MFD_CLOEXEC).map_err(|e| cannot(e.into()))?;
+    let output = memfd_create("output", MFdFlags::MFD_CLOEXEC).map_err(|e| to_failure(e.into()))?;
     let mut output = File::from(output);
     command.stdin(Stdio::null()).process_group(0);
-    command.stdout(output.try_clone().map_err(cannot)?);
-    command.stderr(output.try_clone().map_err(cannot)?);
-    let mut child = command.spawn().map_err(cannot)?;
+    command.stdout(output.try_clone().map_err(to_failure)?);
+    command.stderr(output.try_clone().map_err(to_failure)?);
+    let mut child = command.spawn().map_err(to_failure)?;
 
-    let begun = Instant::now();
+    let started_at = Instant::now();
     let status = loop {
-        if let Some(status) = child.try_wait().map_err(cannot)? {
+        if let Some(status) = child.try_wait().map_err(to_failure)? {
             break status;
         }
-        if begun.elapsed() >= limit {
+        if started_at.elapsed() >= timeout {
             if let Ok(id) = i32::try_from(child.id()) {
                 // The child has not been reaped, so its PID cannot have been reused.
                 let _ = killpg(Pid::from_raw(id), Signal::SIGKILL);
             }
             // Bound the wait, because SIGKILL does not end a process that is blocked on a dead disk.
             let killed = Instant::now();
-            while killed.elapsed() < KILLING && child.try_wait().map_err(cannot)?.is_none() {
-                sleep(LOOK);
+            while killed.elapsed() < SIGKILL_TIMEOUT
+                && child.try_wait().map_err(to_failure)?.is_none()
+            {
+                sleep(POLL_INTERVAL);
             }
-            let limit = limit.as_secs_f32();
-            return Err(Failure::generic(format!("{name} did not finish within {limit:.1} s")));
+            let timeout = timeout.as_secs_f32();
+            return Err(Failure::generic(format!("{name} did not finish within {timeout:.1} s")));
         }
-        sleep(LOOK);
+        sleep(POLL_INTERVAL);
     };
-    let mut said = Vec::new();
-    let length = output.seek(SeekFrom::End(0)).map_err(cannot)?;
-    output.seek(SeekFrom::Start(length.saturating_sub(SAID_BYTES_MAX))).map_err(cannot)?;
-    output.take(SAID_BYTES_MAX).read_to_end(&mut said).map_err(cannot)?;
-    Ok(Ended { status, said: String::from_utf8_lossy(&said).trim().to_owned() })
+    let mut bytes = Vec::new();
+    let length = output.seek(SeekFrom::End(0)).map_err(to_failure)?;
+    output.seek(SeekFrom::Start(length.saturating_sub(OUTPUT_BYTES_MAX))).map_err(to_failure)?;
+    output.take(OUTPUT_BYTES_MAX).read_to_end(&mut bytes).map_err(to_failure)?;
+    Ok(ProgramOutput { status, said: String::from_utf8_lossy(&bytes).trim().to_owned() })
 }
 
 /// Starts a background task (see [`crate::ocf::Agent::background`]) that outlives this call, with `input` as its
-/// standard input. `words` only identify the process, to operators and to [`crate::instance`].
+/// standard input. `identifying_args` only identify the process, to operators and to [`crate::cmdline_matcher`].
 ///
 /// # Errors
 /// If it cannot be started.
-pub fn begin(agent: &str, task: &str, words: &[&str], input: Stdio) -> Result<(), Failure> {
-    let cannot =
+pub fn spawn_background_task(
+    agent: &str,
+    task: &str,
+    identifying_args: &[&str],
+    input: Stdio,
+) -> Result<(), Failure> {
+    let to_failure =
         |error| Failure::generic(format!("could not start the background task '{task}': {error}"));
-    let mut command = Command::new(std::env::current_exe().map_err(cannot)?);
+    let mut command = Command::new(std::env::current_exe().map_err(to_failure)?);
     // This program may have been called through a link with the agent's name.
-    command.arg0("rota-agent").args([agent, task]).args(words).current_dir("/").process_group(0);
+    command
+        .arg0("rota-agent")
+        .args([agent, task])
+        .args(identifying_args)
+        .current_dir("/")
+        .process_group(0);
     command.stdin(input).stdout(Stdio::null()).stderr(Stdio::null());
-    command.spawn().map(drop).map_err(cannot)
+    command.spawn().map(drop).map_err(to_failure)
 }

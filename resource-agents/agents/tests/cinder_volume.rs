@@ -15,9 +15,9 @@ echo \"cinder-volume cloud@lvm nova enabled :-) $(cat \"$HA_RSCTMP/row\") 3.17 1
 ";
 
 /// A mock service with one backend.
-struct Service(tempfile::TempDir);
+struct MockService(tempfile::TempDir);
 
-impl Service {
+impl MockService {
     fn new() -> Self {
         let directory = tempfile::tempdir().unwrap();
         let path = |name: &str| directory.path().join(name);
@@ -41,7 +41,7 @@ impl Service {
     /// The exit code and log of an action with these `additional_parameters`.
     fn call_with(&self, action: &str, options: &str) -> (i32, String) {
         let tools = format!("{}:{}", self.0.path().display(), std::env::var("PATH").unwrap());
-        let ended = Command::new(env!("CARGO_BIN_EXE_rota-agent"))
+        let result = Command::new(env!("CARGO_BIN_EXE_rota-agent"))
             .args(["cinder-volume", action])
             .env("PATH", tools)
             .env("HA_RSCTMP", self.0.path())
@@ -55,7 +55,7 @@ impl Service {
             .env("OCF_RESKEY_additional_parameters", options)
             .output()
             .unwrap();
-        (ended.status.code().unwrap(), String::from_utf8_lossy(&ended.stderr).into_owned())
+        (result.status.code().unwrap(), String::from_utf8_lossy(&result.stderr).into_owned())
     }
 }
 
@@ -65,19 +65,20 @@ fn host_is_read_from_conf_d_and_database_outage_is_tolerated() {
         skip::missing("only root can run a service as somebody");
         return;
     }
-    let service = Service::new();
+    let service = MockService::new();
     let started = service.call("start");
     // Make the next heartbeat check due.
-    let note = fs::File::options().write(true).open(service.path("rota-cinder-volume-volumes"));
-    note.and_then(|note| note.set_modified(std::time::UNIX_EPOCH)).unwrap();
+    let state_file =
+        fs::File::options().write(true).open(service.path("rota-cinder-volume-volumes"));
+    state_file.and_then(|state_file| state_file.set_modified(std::time::UNIX_EPOCH)).unwrap();
     fs::write(service.path("no-database"), "").unwrap();
-    let watched = service.call("monitor");
-    assert_eq!([started, watched, service.call("stop"), service.call("monitor")], [0, 0, 0, 7]);
+    let monitored = service.call("monitor");
+    assert_eq!([started, monitored, service.call("stop"), service.call("monitor")], [0, 0, 0, 7]);
 }
 
 #[test]
 fn process_with_a_reused_session_id_is_not_killed() {
-    let service = Service::new();
+    let service = MockService::new();
     let mut shell = Command::new("setsid").args(["sleep", "30"]).spawn().unwrap();
     let session = format!("/proc/{}/cmdline", shell.id());
     while !fs::read(&session).unwrap().starts_with(b"sleep") {
@@ -85,9 +86,9 @@ fn process_with_a_reused_session_id_is_not_killed() {
     }
     fs::write(service.path("rota-cinder-volume-volumes"), shell.id().to_string()).unwrap();
     let codes = [service.call("monitor"), service.call("stop")];
-    let ended = shell.try_wait().unwrap();
+    let result = shell.try_wait().unwrap();
     shell.kill().and_then(|()| shell.wait()).unwrap();
-    assert_eq!((codes, ended), ([1, 0], None));
+    assert_eq!((codes, result), ([1, 0], None));
 }
 
 #[test]
@@ -96,7 +97,7 @@ fn slow_a_backend_whose_driver_fails_does_not_start() {
         skip::missing("only root can run a service as another user");
         return;
     }
-    let service = Service::new();
+    let service = MockService::new();
     fs::write(service.path("dead-backend"), "").unwrap();
     let (code, log) = service.call_with("start", "");
     assert_eq!([code, service.call("stop")], [1, 0]);
@@ -114,7 +115,7 @@ fn slow_the_host_is_found_wherever_oslo_config_finds_it() {
         ("extra/a.conf", "--debug --config-file=DIR/extra/a.conf"),
         ("extra/a.conf", "--config-dir DIR/extra"),
     ] {
-        let service = Service::new();
+        let service = MockService::new();
         fs::write(service.path("cinder.conf.d/60-rota.conf"), "[DEFAULT]\nhost = other\n").unwrap();
         fs::create_dir(service.path(file).parent().unwrap()).unwrap();
         fs::write(service.path(file), "[DEFAULT]\nhost: \"cloud\"\n").unwrap();

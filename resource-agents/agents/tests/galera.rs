@@ -10,37 +10,37 @@ use rota_test_programs::skip;
 use rota_test_programs::write_program;
 use tempfile::TempDir;
 
-const HISTORY: &str = "ea5c12e6-fb05-11f1-87e4-6a6b7561996d";
+const CLUSTER_UUID: &str = "ea5c12e6-fb05-11f1-87e4-6a6b7561996d";
 
 /// Three nodes; what runs on them ends with the test.
 struct Cluster(TempDir);
 
 impl Cluster {
     /// Nodes that crashed at these sequence numbers.
-    fn after_a_crash(changes: [u64; 3]) -> Self {
+    fn after_a_crash(seqnos: [u64; 3]) -> Self {
         let all = Self(tempfile::tempdir().unwrap());
         let bin = all.path("bin");
         fs::create_dir(&bin).unwrap();
         for tool in ["attrd_updater", "crm_attribute", "crm_node", "mariadb", "mariadbd"] {
             write_program(&bin.join(tool), include_str!("galera/tools.sh"));
         }
-        for (number, change) in changes.into_iter().enumerate() {
+        for (number, seqno) in seqnos.into_iter().enumerate() {
             let data = all.path(&format!("node{}/data", number + 1));
             fs::create_dir_all(data.join("mysql")).unwrap();
-            fs::write(data.join("position"), format!("{HISTORY}:{change}")).unwrap();
-            all.note(&format!("node{}", number + 1), HISTORY);
+            fs::write(data.join("position"), format!("{CLUSTER_UUID}:{seqno}")).unwrap();
+            all.write_grastate(&format!("node{}", number + 1), CLUSTER_UUID);
         }
         all
     }
 
     /// Writes the `grastate.dat` of a running or crashed node.
-    fn note(&self, node: &str, history: &str) {
-        let text = format!("version: 2.1\nuuid:    {history}\nseqno:   -1\nsafe_to_bootstrap: 0\n");
+    fn write_grastate(&self, node: &str, uuid: &str) {
+        let text = format!("version: 2.1\nuuid:    {uuid}\nseqno:   -1\nsafe_to_bootstrap: 0\n");
         fs::write(self.path(node).join("data/grastate.dat"), text).unwrap();
     }
 
-    fn path(&self, below: &str) -> PathBuf {
-        self.0.path().join(below)
+    fn path(&self, relative: &str) -> PathBuf {
+        self.0.path().join(relative)
     }
 
     fn command(&self, node: &str, action: &str) -> Command {
@@ -76,7 +76,7 @@ impl Cluster {
     }
 
     /// The nodes that have a promotion score.
-    fn offered(&self) -> Vec<String> {
+    fn promotable_nodes(&self) -> Vec<String> {
         let scores = fs::read_dir(self.path("store/score")).into_iter().flatten().flatten();
         let mut nodes: Vec<String> =
             scores.map(|score| score.file_name().into_string().unwrap()).collect();
@@ -85,7 +85,7 @@ impl Cluster {
     }
 
     /// A cluster with all nodes promoted.
-    fn that_serves() -> Self {
+    fn all_promoted() -> Self {
         let cluster = Self::after_a_crash([5, 9, 8]);
         for action in ["start", "notify", "promote"] {
             assert_eq!(cluster.run(&ALL, action), [0, 0, 0], "{action}");
@@ -94,15 +94,15 @@ impl Cluster {
     }
 
     /// Sets the bootstrap override, like `attrd_updater -n db-found -U yes -N NODE`.
-    fn tell(&self, node: &str) -> PathBuf {
-        let order = self.path("store/db-found").join(node);
+    fn force_bootstrap(&self, node: &str) -> PathBuf {
+        let override_file = self.path("store/db-found").join(node);
         fs::create_dir_all(self.path("store/db-found")).unwrap();
-        fs::write(&order, "yes").unwrap();
-        order
+        fs::write(&override_file, "yes").unwrap();
+        override_file
     }
 
     /// The options of a node's server.
-    fn options(&self, node: &str) -> String {
+    fn server_options(&self, node: &str) -> String {
         fs::read_to_string(self.path(node).join("data/started")).unwrap_or_default()
     }
 }
@@ -120,12 +120,16 @@ fn newest_node_bootstraps_after_a_full_crash() {
     let cluster = Cluster::after_a_crash([5, 9, 8]);
     assert_eq!(cluster.run(&ALL, "start"), [0, 0, 0]);
     assert_eq!(cluster.run(&ALL, "notify"), [0, 0, 0]);
-    assert_eq!(cluster.offered(), ALL);
+    assert_eq!(cluster.promotable_nodes(), ALL);
     assert_eq!(cluster.run(&ALL, "promote"), [0, 0, 0]);
     assert_eq!(cluster.run(&ALL, "monitor"), [8, 8, 8]);
-    let founders = ALL.map(|node| cluster.options(node).contains("--wsrep-new-cluster"));
-    assert_eq!(founders, [false, true, false]);
-    assert!(cluster.options("node1").contains(&format!("--wsrep-start-position={HISTORY}:5")));
+    let bootstrapped = ALL.map(|node| cluster.server_options(node).contains("--wsrep-new-cluster"));
+    assert_eq!(bootstrapped, [false, true, false]);
+    assert!(
+        cluster
+            .server_options("node1")
+            .contains(&format!("--wsrep-start-position={CLUSTER_UUID}:5"))
+    );
 
     assert_eq!(cluster.run(&ALL, "stop"), [0, 0, 0]);
     assert_eq!(cluster.run(&ALL, "monitor"), [7, 7, 7]);
@@ -138,52 +142,58 @@ fn no_promotion_until_every_node_reports_its_position() {
     assert_eq!(cluster.run(&here, "start"), [0, 0]);
     assert_eq!(cluster.run(&here, "notify"), [0, 0]);
     assert_eq!(cluster.run(&here, "monitor"), [0, 0]);
-    assert!(cluster.offered().is_empty());
+    assert!(cluster.promotable_nodes().is_empty());
     // Plain `attrd_updater` may be another cluster manager's tool, which would report success without effect.
     let monitor = cluster.command("node1", "monitor").stderr(Stdio::piped()).output().unwrap();
-    let said = String::from_utf8_lossy(&monitor.stderr);
-    assert!(said.contains("rota compat attrd_updater -n db-found -U yes -N NODE"), "{said}");
+    let stderr = String::from_utf8_lossy(&monitor.stderr);
+    assert!(stderr.contains("rota compat attrd_updater -n db-found -U yes -N NODE"), "{stderr}");
 
-    let wrong = cluster.tell("node1");
+    let wrong = cluster.force_bootstrap("node1");
     for _ in 0..3 {
         assert_eq!(cluster.run(&here, "notify"), [0, 0]);
     }
-    assert!(cluster.offered().is_empty(), "node2 has newer data");
+    assert!(cluster.promotable_nodes().is_empty(), "node2 has newer data");
     fs::remove_file(wrong).unwrap();
-    let order = cluster.tell("node2");
+    let override_file = cluster.force_bootstrap("node2");
     assert_eq!(cluster.run(&here, "notify"), [0, 0]);
     assert_eq!(cluster.run(&here, "notify"), [0, 0]);
-    assert_eq!(cluster.offered(), here);
+    assert_eq!(cluster.promotable_nodes(), here);
     assert_eq!(cluster.run(&here, "promote"), [0, 0]);
-    let founder = cluster.options("node2");
-    assert!(founder.contains("--wsrep-new-cluster"));
-    assert!(!founder.contains("--wsrep-start-position"), "node3 may have more of this history");
+    let bootstrap_options = cluster.server_options("node2");
+    assert!(bootstrap_options.contains("--wsrep-new-cluster"));
+    assert!(
+        !bootstrap_options.contains("--wsrep-start-position"),
+        "node3 may have more of this history"
+    );
     assert!(!cluster.path("node2/data/grastate.dat").exists());
-    assert!(!order.exists(), "the word is for one time");
+    assert!(!override_file.exists(), "the word is for one time");
 
     // Simulate an override that could not be cleared at once.
-    cluster.tell("node2");
+    cluster.force_bootstrap("node2");
     assert_eq!(cluster.run(&here, "monitor"), [8, 8]);
-    assert!(!order.exists());
+    assert!(!override_file.exists());
 }
 
 #[test]
 fn incomplete_data_never_replaces_complete_data() {
     let cluster = Cluster::after_a_crash([9, 9, 8]);
-    cluster.note("node1", "00000000-0000-0000-0000-000000000000");
+    cluster.write_grastate("node1", "00000000-0000-0000-0000-000000000000");
     for action in ["start", "notify", "promote"] {
         assert_eq!(cluster.run(&ALL, action), [0, 0, 0], "{action}");
     }
-    let founders = ALL.map(|node| cluster.options(node).contains("--wsrep-new-cluster"));
-    assert_eq!(founders, [false, true, false]);
-    assert!(!cluster.options("node1").contains("--wsrep-start-position"), "it has to copy all");
+    let bootstrapped = ALL.map(|node| cluster.server_options(node).contains("--wsrep-new-cluster"));
+    assert_eq!(bootstrapped, [false, true, false]);
+    assert!(
+        !cluster.server_options("node1").contains("--wsrep-start-position"),
+        "it has to copy all"
+    );
 }
 
 /// `grastate.dat` then looks the same as during a state transfer.
 #[test]
 fn newest_node_bootstraps_after_a_crash_during_ddl() {
     let cluster = Cluster::after_a_crash([5, 9, 8]);
-    cluster.note("node2", "00000000-0000-0000-0000-000000000000");
+    cluster.write_grastate("node2", "00000000-0000-0000-0000-000000000000");
     fs::write(cluster.path("node2/data.rota"), "served\n").unwrap();
     let fault = cluster.path("node2/data/fault");
     fs::write(&fault, "[ERROR] mariadbd: unknown variable 'big=1'").unwrap();
@@ -192,9 +202,9 @@ fn newest_node_bootstraps_after_a_crash_during_ddl() {
     for action in ["start", "notify", "promote"] {
         assert_eq!(cluster.run(&ALL, action), [0, 0, 0], "{action}");
     }
-    let founder = cluster.options("node2");
-    assert!(founder.contains("--wsrep-new-cluster"));
-    assert!(!founder.contains("--wsrep-start-position"), "the others have to copy all");
+    let bootstrap_options = cluster.server_options("node2");
+    assert!(bootstrap_options.contains("--wsrep-new-cluster"));
+    assert!(!bootstrap_options.contains("--wsrep-start-position"), "the others have to copy all");
 }
 
 /// Regression: a wrong option caused a full state transfer, which discarded a good copy of the data.
@@ -220,31 +230,31 @@ fn a_node_without_a_database_waits_for_the_others() {
         assert_eq!(cluster.run(&ALL, action), [0, 0, 0], "{action}");
     }
     // Without this file, an interrupted state transfer would look like the node's own data.
-    let note = fs::read_to_string(cluster.path("node1/data/grastate.dat")).unwrap();
-    assert!(note.contains("uuid:    00000000-"), "{note}");
+    let grastate = fs::read_to_string(cluster.path("node1/data/grastate.dat")).unwrap();
+    assert!(grastate.contains("uuid:    00000000-"), "{grastate}");
 }
 
 /// Regression: a disk was not mounted after a full outage. The other nodes bootstrapped without this node's newest
 /// transactions, and the divergence went unnoticed when the disk returned.
 #[test]
 fn missing_data_blocks_the_bootstrap() {
-    let cluster = Cluster::that_serves();
+    let cluster = Cluster::all_promoted();
     assert_eq!(cluster.run(&ALL, "stop"), [0, 0, 0]);
     fs::remove_dir_all(cluster.path("node2/data/mysql")).unwrap();
     assert_eq!(cluster.run(&ALL, "start"), [0, 1, 0]);
     let others = ["node1", "node3"];
     assert_eq!(cluster.run(&others, "notify"), [0, 0]);
-    assert!(cluster.offered().is_empty(), "node2 may have had the newest");
+    assert!(cluster.promotable_nodes().is_empty(), "node2 may have had the newest");
 
     fs::remove_file(cluster.path("node2/data.rota")).unwrap();
     assert_eq!(cluster.run(&["node2"], "start"), [0]);
     assert_eq!(cluster.run(&ALL, "notify"), [0, 0, 0]);
-    assert_eq!(cluster.offered(), ALL);
+    assert_eq!(cluster.promotable_nodes(), ALL);
 }
 
 #[test]
 fn missing_data_is_copied_from_a_running_node() {
-    let cluster = Cluster::that_serves();
+    let cluster = Cluster::all_promoted();
     assert_eq!(cluster.run(&["node1"], "stop"), [0]);
     fs::remove_dir_all(cluster.path("node1/data/mysql")).unwrap();
     for action in ["start", "notify", "promote"] {
@@ -284,7 +294,7 @@ fn removed_node_in_the_address_is_not_a_fatal_error() {
 
 #[test]
 fn server_that_refuses_the_query_is_alive() {
-    let cluster = Cluster::that_serves();
+    let cluster = Cluster::all_promoted();
     for node in ALL {
         fs::write(cluster.path(node).join("data/refuses"), "").unwrap();
     }
@@ -314,7 +324,7 @@ fn start_succeeds_when_attribute_updates_fail() {
     // The first monitor publishes the state, and the second reads the others'.
     assert_eq!(cluster.run(&ALL, "monitor"), [0, 0, 0]);
     assert_eq!(cluster.run(&ALL, "monitor"), [0, 0, 0]);
-    assert_eq!(cluster.offered(), ALL);
+    assert_eq!(cluster.promotable_nodes(), ALL);
 }
 
 #[test]
@@ -323,18 +333,18 @@ fn a_stop_finds_the_server_whoever_owns_its_directory() {
         skip::missing("only root can give a directory away");
         return;
     }
-    let cluster = Cluster::that_serves();
+    let cluster = Cluster::all_promoted();
     let data = cluster.path("node1/data");
     let process = fs::read_to_string(data.join("process")).unwrap();
     std::os::unix::fs::chown(&data, Some(65_534), None).unwrap();
     assert_eq!(cluster.run(&["node1"], "stop"), [0]);
-    assert!(!lives(&process));
+    assert!(!is_alive(&process));
 }
 
 /// Regression: the tools took 40 s, so the server was never signalled and the node was fenced.
 #[test]
 fn a_stop_does_not_wait_for_the_clusters_tools() {
-    let cluster = Cluster::that_serves();
+    let cluster = Cluster::all_promoted();
     let tools = ["attrd_updater", "crm_attribute"].map(|tool| cluster.path("bin").join(tool));
     tools.iter().for_each(|tool| write_program(tool, "#!/bin/sh\nsleep 60\n"));
     let mut stop = cluster.command("node1", "stop");
@@ -344,19 +354,19 @@ fn a_stop_does_not_wait_for_the_clusters_tools() {
 }
 
 /// Whether a process is still there.
-fn lives(process: &str) -> bool {
+fn is_alive(process: &str) -> bool {
     !fs::read(format!("/proc/{}/cmdline", process.trim())).unwrap_or_default().is_empty()
 }
 
 #[test]
 fn a_stop_finds_the_server_when_its_data_was_removed() {
-    let cluster = Cluster::that_serves();
+    let cluster = Cluster::all_promoted();
     let data = cluster.path("node1/data");
     let process = fs::read_to_string(data.join("process")).unwrap();
     fs::remove_dir_all(&data).unwrap();
     fs::create_dir(&data).unwrap();
     assert_eq!(cluster.run(&["node1"], "stop"), [0]);
-    assert!(!lives(&process));
+    assert!(!is_alive(&process));
 }
 
 #[test]
@@ -380,7 +390,7 @@ fn a_stop_finds_a_server_that_was_started_a_moment_ago() {
     promote.kill().and_then(|()| promote.wait()).unwrap();
     let stopped = cluster.command("node2", "stop").env("OCF_RESKEY_user", "nobody").status();
     assert!(stopped.unwrap().success());
-    assert!(!lives(&fs::read_to_string(began).unwrap()));
+    assert!(!is_alive(&fs::read_to_string(began).unwrap()));
 }
 
 #[test]
@@ -392,14 +402,14 @@ fn grastate_is_replaced_atomically() {
     for action in ["start", "notify", "promote"] {
         assert_eq!(cluster.run(&ALL, action), [0, 0, 0], "{action}");
     }
-    let says = |name: &str, text| fs::read_to_string(data.join(name)).unwrap().contains(text);
-    assert!(says("grastate.dat", "safe_to_bootstrap: 1"));
-    assert!(says("before", "safe_to_bootstrap: 0"), "it was written over");
+    let contains = |name: &str, text| fs::read_to_string(data.join(name)).unwrap().contains(text);
+    assert!(contains("grastate.dat", "safe_to_bootstrap: 1"));
+    assert!(contains("before", "safe_to_bootstrap: 0"), "it was written over");
 }
 
 #[test]
 fn a_new_member_list_is_reloaded_without_a_restart() {
-    let cluster = Cluster::that_serves();
+    let cluster = Cluster::all_promoted();
     let process = || fs::read_to_string(cluster.path("node1/data/process")).unwrap();
     let before = process();
     let codes = ["reload-agent", "monitor"].map(|action| {

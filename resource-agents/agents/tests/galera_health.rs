@@ -9,15 +9,15 @@ use std::time::{Duration, Instant};
 
 use rota_test_programs::write_program;
 
-use crate::hosts::{Host, hosts};
+use crate::hosts::{Host, create_hosts};
 
 const SUCCESS: i32 = 0;
 const FAILED: i32 = 1;
 const STOPPED: i32 = 7;
 
 /// The answer to a balancer's check.
-fn check(host: &Host) -> String {
-    host.on(|| {
+fn http_check(host: &Host) -> String {
+    host.in_namespace(|| {
         let mut stream = TcpStream::connect("127.0.0.1:9200").expect("somebody listens");
         stream.set_read_timeout(Some(Duration::from_secs(5))).expect("a limit");
         stream.write_all(b"OPTIONS / HTTP/1.0\r\n\r\n").expect("a question");
@@ -29,25 +29,25 @@ fn check(host: &Host) -> String {
 
 #[test]
 fn http_status_reflects_node_health() {
-    let Some([host]) = hosts() else { return };
+    let Some([host]) = create_hosts() else { return };
     let directory = tempfile::tempdir().unwrap();
     let (client, rows) = (directory.path().join("client"), directory.path().join("rows"));
     write_program(&client, &format!("#!/bin/sh\nexec cat {}\n", rows.display()));
     let client = [("client", client.to_str().unwrap())];
-    let call = |action: &str| host.agent("galera-health", action, &client).code;
+    let call = |action: &str| host.run_agent("galera-health", action, &client).code;
 
     assert_eq!(call("monitor"), STOPPED);
     for _ in 0..2 {
         assert_eq!(call("start"), SUCCESS);
         assert_eq!(call("monitor"), SUCCESS);
     }
-    let down = check(&host);
+    let down = http_check(&host);
     assert!(down.starts_with("HTTP/1.1 503 ") && down.contains("No such file"), "{down}");
 
     fs::write(&rows, "wsrep_local_state\t4\nwsrep_ready\tON\nread_only\tOFF\n").unwrap();
     // The previous result is cached briefly.
-    while check(&host) == down {}
-    let up = check(&host);
+    while http_check(&host) == down {}
+    let up = http_check(&host);
     assert!(up.starts_with("HTTP/1.1 200 ") && up.ends_with("\nthis node takes queries\n"), "{up}");
 
     for _ in 0..2 {
@@ -58,7 +58,7 @@ fn http_status_reflects_node_health() {
 
 #[test]
 fn rejected_password_keeps_the_node_available() {
-    let Some([host]) = hosts() else { return };
+    let Some([host]) = create_hosts() else { return };
     let directory = tempfile::tempdir().unwrap();
     let client = directory.path().join("client");
     write_program(&client, "#!/bin/sh\necho 'ERROR 1045 (28000): Access denied'\nexit 1\n");
@@ -69,9 +69,9 @@ fn rejected_password_keeps_the_node_available() {
     let parameters =
         [("client", client.to_str().unwrap()), ("datadir", directory.path().to_str().unwrap())];
     let answer = || {
-        assert_eq!(host.agent("galera-health", "start", &parameters).code, SUCCESS);
-        let answer = check(&host);
-        assert_eq!(host.agent("galera-health", "stop", &parameters).code, SUCCESS);
+        assert_eq!(host.run_agent("galera-health", "start", &parameters).code, SUCCESS);
+        let answer = http_check(&host);
+        assert_eq!(host.run_agent("galera-health", "stop", &parameters).code, SUCCESS);
         answer
     };
     let with_file = answer();
@@ -83,11 +83,11 @@ fn rejected_password_keeps_the_node_available() {
 
 #[test]
 fn slow_callers_keep_nobody_waiting() {
-    let Some([host]) = hosts() else { return };
+    let Some([host]) = create_hosts() else { return };
     let client = [("client", "true")];
-    assert_eq!(host.agent("galera-health", "start", &client).code, SUCCESS);
+    assert_eq!(host.run_agent("galera-health", "start", &client).code, SUCCESS);
     let connect = || TcpStream::connect("127.0.0.1:9200").expect("somebody listens");
-    let mut slow: Vec<TcpStream> = host.on(|| (0..8).map(|_| connect()).collect());
+    let mut slow: Vec<TcpStream> = host.in_namespace(|| (0..8).map(|_| connect()).collect());
     let answered = AtomicBool::new(false);
     thread::scope(|scope| {
         scope.spawn(|| {
@@ -100,32 +100,34 @@ fn slow_callers_keep_nobody_waiting() {
                 }
             }
         });
-        let begun = Instant::now();
-        check(&host);
+        let started_at = Instant::now();
+        http_check(&host);
         answered.store(true, Ordering::Relaxed);
-        assert!(begun.elapsed() < Duration::from_secs(4), "{:?}", begun.elapsed());
+        assert!(started_at.elapsed() < Duration::from_secs(4), "{:?}", started_at.elapsed());
     });
-    assert_eq!(host.agent("galera-health", "stop", &client).code, SUCCESS);
+    assert_eq!(host.run_agent("galera-health", "stop", &client).code, SUCCESS);
 }
 
 #[test]
 fn start_reports_a_port_in_use() {
-    let Some([host]) = hosts() else { return };
-    let _listener = host.on(|| std::net::TcpListener::bind("0.0.0.0:9200").unwrap());
-    let ended = host.agent("galera-health", "start", &[]);
-    assert_eq!(ended.code, FAILED);
-    assert!(ended.reason.starts_with("0.0.0.0:9200: Address already in use"), "{ended:?}");
+    let Some([host]) = create_hosts() else { return };
+    let _listener = host.in_namespace(|| std::net::TcpListener::bind("0.0.0.0:9200").unwrap());
+    let result = host.run_agent("galera-health", "start", &[]);
+    assert_eq!(result.code, FAILED);
+    assert!(result.reason.starts_with("0.0.0.0:9200: Address already in use"), "{result:?}");
 }
 
 #[test]
 fn it_listens_only_on_the_address_of_its_node() {
-    let Some([host]) = hosts() else { return };
+    let Some([host]) = create_hosts() else { return };
     let call = |action: &str, map: &str| {
         let parameters = [("address_map", map), ("CRM_meta_on_node", "a"), ("client", "false")];
-        host.agent("galera-health", action, &parameters).code
+        host.run_agent("galera-health", action, &parameters).code
     };
-    let listening =
-        || ["10.0.0.1:9200", "127.0.0.1:9200"].map(|at| host.on(|| TcpStream::connect(at).is_ok()));
+    let listening = || {
+        ["10.0.0.1:9200", "127.0.0.1:9200"]
+            .map(|at| host.in_namespace(|| TcpStream::connect(at).is_ok()))
+    };
     assert_eq!([call("start", "b:10.0.0.2"), call("start", "a")], [2, 6]);
     let started = (call("start", "a:10.0.0.1;b:10.0.0.2"), listening());
     let reloaded = (call("reload-agent", "a:127.0.0.1"), listening());

@@ -3,8 +3,8 @@
 // Tells clippy that helper functions are test code too.
 #![cfg(test)]
 
+mod agent_metadata;
 mod cinder_volume;
-mod descriptions;
 mod galera;
 mod galera_health;
 mod haproxy;

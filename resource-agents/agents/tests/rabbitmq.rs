@@ -43,15 +43,15 @@ impl Host {
         new
     }
 
-    fn path(&self, below: &str) -> PathBuf {
-        self.directory.path().join(below)
+    fn path(&self, relative: &str) -> PathBuf {
+        self.directory.path().join(relative)
     }
 
     fn database(&self) -> PathBuf {
         self.path("home/mnesia").join(&self.name)
     }
 
-    fn is_member_with(&self, others: &str) {
+    fn write_members(&self, others: &str) {
         let text = format!("{{['{0}'{others}],['{0}']}}.\n", self.name);
         fs::write(self.database().join("cluster_nodes.config"), text).unwrap();
     }
@@ -61,10 +61,10 @@ impl Host {
         self.call_with(action, port, &[])
     }
 
-    fn call_with(&self, action: &str, port: &str, more: &[(&str, &str)]) -> (i32, String) {
+    fn call_with(&self, action: &str, port: &str, extra_params: &[(&str, &str)]) -> (i32, String) {
         let user = nix::unistd::User::from_uid(nix::unistd::getuid()).unwrap().unwrap();
         let tools = format!("{}:{}", self.path("bin").display(), std::env::var("PATH").unwrap());
-        let ended = Command::new(env!("CARGO_BIN_EXE_rota-agent"))
+        let output = Command::new(env!("CARGO_BIN_EXE_rota-agent"))
             .args(["rabbitmq", action])
             .env("PATH", tools)
             .env("STORE", self.path("store"))
@@ -78,33 +78,33 @@ impl Host {
             .env("OCF_RESKEY_log", self.path("log"))
             .env("OCF_RESKEY_user", user.name)
             .env("OCF_RESKEY_port", port)
-            .envs(more.iter().map(|(name, value)| (format!("OCF_RESKEY_{name}"), value)))
+            .envs(extra_params.iter().map(|(name, value)| (format!("OCF_RESKEY_{name}"), value)))
             .output()
             .unwrap();
-        (ended.status.code().unwrap(), String::from_utf8_lossy(&ended.stderr).into_owned())
+        (output.status.code().unwrap(), String::from_utf8_lossy(&output.stderr).into_owned())
     }
 }
 
 /// A mock server process, killed on drop.
-struct Server(Child);
+struct MockServer(Child);
 
-impl Server {
+impl MockServer {
     /// Starts a server that does not listen.
-    fn on(host: &Host) -> Self {
+    fn spawn(host: &Host) -> Self {
         let mut server = Command::new("sh");
         server.args(["-c", "while :; do sleep 0.1; done", "rabbit", "boot", "x"]);
         Self(server.current_dir(host.path("home")).spawn().unwrap())
     }
 }
 
-impl Drop for Server {
+impl Drop for MockServer {
     fn drop(&mut self) {
         let _ = self.0.kill().and_then(|()| self.0.wait());
     }
 }
 
 /// A port that answers the AMQP handshake.
-fn port() -> String {
+fn spawn_amqp_listener() -> String {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let port = listener.local_addr().unwrap().port().to_string();
     thread::spawn(move || {
@@ -118,29 +118,29 @@ fn port() -> String {
 #[test]
 fn node_that_is_alone_after_a_join_fails() {
     let host = Host::new();
-    let (_server, port) = (Server::on(&host), port());
+    let (_server, port) = (MockServer::spawn(&host), spawn_amqp_listener());
     let monitor = || {
         fs::write(host.path("run/rota-rabbitmq-mq"), "joins").unwrap();
         host.call("monitor", &port)
     };
-    host.is_member_with("");
-    let (code, said) = monitor();
-    assert!(code == 1 && said.contains(".erlang.cookie"), "{code} {said}");
-    host.is_member_with(",rabbit@node2");
+    host.write_members("");
+    let (code, stderr) = monitor();
+    assert!(code == 1 && stderr.contains(".erlang.cookie"), "{code} {stderr}");
+    host.write_members(",rabbit@node2");
     assert_eq!(monitor().0, 0);
 
     // Simulate a database in another directory.
     fs::remove_dir_all(host.database()).unwrap();
-    let (code, said) = monitor();
-    assert!(code == 1 && said.contains("MNESIA_BASE"), "{code} {said}");
+    let (code, stderr) = monitor();
+    assert!(code == 1 && stderr.contains("MNESIA_BASE"), "{code} {stderr}");
 }
 
 /// Regression: replicas were added only once, so a queue that refused because another node was down never got one.
 #[test]
 fn adding_queue_replicas_is_retried() {
     let host = Host::new();
-    let (_server, port) = (Server::on(&host), port());
-    host.is_member_with(",rabbit@node2");
+    let (_server, port) = (MockServer::spawn(&host), spawn_amqp_listener());
+    host.write_members(",rabbit@node2");
     fs::write(host.path("run/rota-rabbitmq-mq"), "serves").unwrap();
     fs::write(host.path("home.rota"), "grows\n").unwrap();
     assert_eq!(host.call("monitor", &port).0, 0);
@@ -157,15 +157,15 @@ fn adding_queue_replicas_is_retried() {
 #[test]
 fn long_recovery_does_not_fail_the_monitor() {
     let host = Host::new();
-    let _server = Server::on(&host);
-    host.is_member_with("");
-    let note = host.path("run/rota-rabbitmq-mq");
-    fs::write(&note, "boots").unwrap();
+    let _server = MockServer::spawn(&host);
+    host.write_members("");
+    let state_file = host.path("run/rota-rabbitmq-mq");
+    fs::write(&state_file, "boots").unwrap();
     let begun = SystemTime::now() - Duration::from_secs(1200);
-    let note = fs::File::options().write(true).open(note);
-    note.and_then(|note| note.set_modified(begun)).unwrap();
-    let (code, said) = host.call("monitor", "1");
-    assert_eq!(code, 190, "{said}");
+    let state_file = fs::File::options().write(true).open(state_file);
+    state_file.and_then(|state_file| state_file.set_modified(begun)).unwrap();
+    let (code, stderr) = host.call("monitor", "1");
+    assert_eq!(code, 190, "{stderr}");
 }
 
 /// Regression: a node that waited forever was shown only as "Started".
@@ -174,10 +174,10 @@ fn waiting_node_names_the_awaited_nodes() {
     let host = Host::new();
     fs::remove_dir_all(host.database()).unwrap();
     fs::write(host.path("run/rota-rabbitmq-mq"), "waits").unwrap();
-    let (code, said) = host.call("monitor", "1");
-    assert_eq!(code, 190, "{said}");
-    assert!(said.contains("ocf-exit-reason:RabbitMQ is not started yet: "), "{said}");
-    assert!(said.contains("node3 may have data and has not reported its state"), "{said}");
+    let (code, stderr) = host.call("monitor", "1");
+    assert_eq!(code, 190, "{stderr}");
+    assert!(stderr.contains("ocf-exit-reason:RabbitMQ is not started yet: "), "{stderr}");
+    assert!(stderr.contains("node3 may have data and has not reported its state"), "{stderr}");
 }
 
 /// Regression: a renamed node started empty and ignored the database under its old name.
@@ -185,8 +185,8 @@ fn waiting_node_names_the_awaited_nodes() {
 fn renamed_node_does_not_form_an_empty_cluster() {
     let host = Host::new();
     fs::rename(host.database(), host.path("home/mnesia/rabbit@old")).unwrap();
-    let (code, said) = host.call("start", "1");
-    assert!(code == 2 && said.contains("the database of rabbit@old"), "{code} {said}");
+    let (code, stderr) = host.call("start", "1");
+    assert!(code == 2 && stderr.contains("the database of rabbit@old"), "{code} {stderr}");
     fs::rename(host.path("home/mnesia/rabbit@old"), host.path("home/mnesia/rabbit@old.aside-1"))
         .unwrap();
     assert_eq!(host.call("start", "1").0, 0, "it waits for the others");
@@ -197,22 +197,22 @@ fn renamed_node_does_not_form_an_empty_cluster() {
 #[test]
 fn failed_join_is_retried_with_an_empty_database() {
     let host = Host::new();
-    host.is_member_with("");
+    host.write_members("");
     fs::create_dir_all(host.path("store/mq-rabbitmq")).unwrap();
     fs::write(host.path("store/mq-rabbitmq/node2"), "serves,rabbit@node2").unwrap();
-    let (code, said) = host.call("start", "1");
+    let (code, stderr) = host.call("start", "1");
     let both = format!("{} and node2 belong to separate RabbitMQ clusters", host.node);
-    assert!(code == 1 && said.contains(&both), "{code} {said}");
+    assert!(code == 1 && stderr.contains(&both), "{code} {stderr}");
 
     fs::write(host.path("home.rota"), "joins\n").unwrap();
     // The mock server exits at once.
-    let (code, said) = host.call("start", "1");
-    assert!(code == 1 && said.contains("the RabbitMQ server exited"), "{code} {said}");
+    let (code, stderr) = host.call("start", "1");
+    assert!(code == 1 && stderr.contains("the RabbitMQ server exited"), "{code} {stderr}");
     let calls = fs::read_to_string(host.path("store/calls")).unwrap();
     assert!(calls.contains("rabbit@node2 ping"), "{calls}");
-    let kept = fs::read_dir(host.path("home/mnesia")).unwrap().flatten().next().unwrap();
-    assert!(kept.file_name().to_str().unwrap().contains(".aside-"), "{kept:?}");
-    assert!(kept.path().join("schema.DAT").exists());
+    let moved = fs::read_dir(host.path("home/mnesia")).unwrap().flatten().next().unwrap();
+    assert!(moved.file_name().to_str().unwrap().contains(".aside-"), "{moved:?}");
+    assert!(moved.path().join("schema.DAT").exists());
 }
 
 #[test]
@@ -221,10 +221,10 @@ fn a_node_whose_disk_is_not_mounted_is_not_forgotten() {
     fs::remove_dir_all(host.database()).unwrap();
     fs::write(host.path("home.rota"), "served, on a disk of its own\n").unwrap();
     fs::create_dir_all(host.path("store/mq-rabbitmq")).unwrap();
-    let word = format!("serves,rabbit@node2,{}", host.name);
-    fs::write(host.path("store/mq-rabbitmq/node2"), word).unwrap();
-    let (code, said) = host.call("start", "1");
-    assert!(code == 1 && said.contains("its disk is mounted"), "{code} {said}");
+    let state = format!("serves,rabbit@node2,{}", host.name);
+    fs::write(host.path("store/mq-rabbitmq/node2"), state).unwrap();
+    let (code, stderr) = host.call("start", "1");
+    assert!(code == 1 && stderr.contains("its disk is mounted"), "{code} {stderr}");
     assert!(!host.path("store/calls").exists(), "the others would have deleted its queues");
 }
 
@@ -233,9 +233,9 @@ fn a_node_whose_disk_is_not_mounted_is_not_forgotten() {
 fn host_name_must_match_the_node_name() {
     let mut host = Host::new();
     host.node = "Other.example.org".to_owned();
-    let (code, said) = host.call("start", "1");
-    assert_eq!(code, 2, "{said}");
-    assert!(said.contains(&host.name) && said.contains("rabbit@Other"), "{said}");
+    let (code, stderr) = host.call("start", "1");
+    assert_eq!(code, 2, "{stderr}");
+    assert!(stderr.contains(&host.name) && stderr.contains("rabbit@Other"), "{stderr}");
 }
 
 #[test]
@@ -244,10 +244,10 @@ fn a_node_whose_list_of_members_is_damaged_is_not_forgotten() {
     // A power failure has emptied the file.
     fs::write(host.database().join("cluster_nodes.config"), "").unwrap();
     fs::create_dir_all(host.path("store/mq-rabbitmq")).unwrap();
-    let word = format!("serves,rabbit@node2,{}", host.name);
-    fs::write(host.path("store/mq-rabbitmq/node2"), word).unwrap();
-    let (code, said) = host.call("start", "1");
-    assert!(code == 1 && said.contains("cluster_nodes.config is damaged"), "{code} {said}");
+    let state = format!("serves,rabbit@node2,{}", host.name);
+    fs::write(host.path("store/mq-rabbitmq/node2"), state).unwrap();
+    let (code, stderr) = host.call("start", "1");
+    assert!(code == 1 && stderr.contains("cluster_nodes.config is damaged"), "{code} {stderr}");
     let calls = fs::read_to_string(host.path("store/calls")).unwrap_or_default();
     assert_eq!(calls, "", "the others would have thrown its data away");
 }
@@ -263,17 +263,17 @@ fn a_host_with_khepri_has_data() {
     fs::write(store.join("config"), format!("#{{id => {{rabbitmq_metadata,{}}}}}.", host.name))
         .unwrap();
     // The mock server exits at once, after the state was published.
-    let (code, said) = host.call("start", "1");
-    assert!(code == 1 && said.contains("the RabbitMQ server exited"), "{code} {said}");
-    let word = fs::read_to_string(host.path("store/mq-rabbitmq").join(&host.node)).unwrap();
-    assert_eq!(word.trim(), "member");
+    let (code, stderr) = host.call("start", "1");
+    assert!(code == 1 && stderr.contains("the RabbitMQ server exited"), "{code} {stderr}");
+    let state = fs::read_to_string(host.path("store/mq-rabbitmq").join(&host.node)).unwrap();
+    assert_eq!(state.trim(), "member");
 }
 
 #[test]
 fn two_brokers_are_degraded_until_a_third_is_configured() {
     let host = Host::new();
-    host.is_member_with(",'rabbit@node2'");
-    let (_server, port) = (Server::on(&host), port());
+    host.write_members(",'rabbit@node2'");
+    let (_server, port) = (MockServer::spawn(&host), spawn_amqp_listener());
     let call = |action, others: &str| {
         host.call_with(action, &port, &[("nodes", &format!("{},{others}", host.node))])
     };
@@ -285,7 +285,7 @@ fn two_brokers_are_degraded_until_a_third_is_configured() {
 #[test]
 fn tools_address_the_local_server_by_name() {
     let host = Host::new();
-    let _server = Server::on(&host);
+    let _server = MockServer::spawn(&host);
     let notification = [
         ("CRM_meta_notify_type", "post"),
         ("CRM_meta_notify_operation", "stop"),

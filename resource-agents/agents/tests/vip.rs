@@ -9,7 +9,7 @@ use std::time::Duration;
 use rota_test_programs::write_program;
 use socket2::{Domain, Protocol, Socket, Type};
 
-use crate::hosts::{Host, hosts};
+use crate::hosts::{Host, create_hosts};
 
 const V4: &str = "10.0.0.100";
 const V6: &str = "2001:db8::100";
@@ -18,110 +18,112 @@ const SUCCESS: i32 = 0;
 const FAILED: i32 = 1;
 const STOPPED: i32 = 7;
 
-fn vip(host: &Host, action: &str, parameters: &[(&str, &str)]) -> i32 {
-    host.agent("vip", action, parameters).code
+fn run_vip(host: &Host, action: &str, parameters: &[(&str, &str)]) -> i32 {
+    host.run_agent("vip", action, parameters).code
 }
 
-fn has(host: &Host, ip: &str) -> bool {
-    host.ip("-brief address").contains(&format!(" {ip}/"))
+fn has_address(host: &Host, ip: &str) -> bool {
+    host.run_ip("-brief address").contains(&format!(" {ip}/"))
 }
 
 /// Adds `eth1` on a separate link.
-fn second_interface(host: &Host) {
-    host.ip("link add eth1 type veth peer name far");
-    host.ip("link set eth1 up");
-    host.ip("link set far up");
+fn add_second_interface(host: &Host) {
+    host.run_ip("link add eth1 type veth peer name far");
+    host.run_ip("link set eth1 up");
+    host.run_ip("link set far up");
 }
 
 /// A socket that receives all of a host's ARP frames.
-fn arp(host: &Host) -> Socket {
+fn arp_socket(host: &Host) -> Socket {
     let protocol = Protocol::from(i32::from(0x0806_u16.to_be()));
-    let socket = host.on(|| Socket::new(Domain::PACKET, Type::RAW, Some(protocol)));
+    let socket = host.in_namespace(|| Socket::new(Domain::PACKET, Type::RAW, Some(protocol)));
     let socket = socket.expect("a raw socket");
     socket.set_read_timeout(Some(Duration::from_secs(10))).expect("a limit");
     socket
 }
 
 /// Whether a connection succeeds before the first SYN retransmission, which takes a second.
-fn reaches(client: &Host, ip: &str, port: u16) -> bool {
-    let place = SocketAddr::new(ip.parse::<IpAddr>().expect("an address"), port);
-    client.on(|| TcpStream::connect_timeout(&place, Duration::from_millis(800)).is_ok())
+fn can_connect(client: &Host, ip: &str, port: u16) -> bool {
+    let endpoint = SocketAddr::new(ip.parse::<IpAddr>().expect("an address"), port);
+    client
+        .in_namespace(|| TcpStream::connect_timeout(&endpoint, Duration::from_millis(800)).is_ok())
 }
 
 #[test]
 fn the_addresses_move_and_clients_follow_at_once() {
-    let Some([one, two, client]) = hosts() else { return };
-    let listeners = [&one, &two].map(|host| host.on(|| TcpListener::bind("[::]:0").unwrap()));
+    let Some([one, two, client]) = create_hosts() else { return };
+    let listeners =
+        [&one, &two].map(|host| host.in_namespace(|| TcpListener::bind("[::]:0").unwrap()));
     let [old, new] = listeners.each_ref().map(|listener| listener.local_addr().unwrap().port());
 
-    assert_eq!(vip(&one, "start", &[BOTH]), SUCCESS);
-    assert!(reaches(&client, V4, old) && reaches(&client, V6, old));
-    assert_eq!(vip(&one, "stop", &[BOTH]), SUCCESS);
+    assert_eq!(run_vip(&one, "start", &[BOTH]), SUCCESS);
+    assert!(can_connect(&client, V4, old) && can_connect(&client, V6, old));
+    assert_eq!(run_vip(&one, "stop", &[BOTH]), SUCCESS);
     // The client's neighbour cache still points to the first host.
-    assert_eq!(vip(&two, "start", &[BOTH]), SUCCESS);
-    assert!(reaches(&client, V4, new) && reaches(&client, V6, new));
+    assert_eq!(run_vip(&two, "start", &[BOTH]), SUCCESS);
+    assert!(can_connect(&client, V4, new) && can_connect(&client, V6, new));
 }
 
 #[test]
 fn announcements_are_repeated_after_the_start() {
-    let Some([host, neighbour]) = hosts() else { return };
-    let mut socket = arp(&neighbour);
+    let Some([host, neighbour]) = create_hosts() else { return };
+    let mut socket = arp_socket(&neighbour);
     let quickly = [("ip", V4), ("arp_count", "4"), ("arp_interval", "1"), ("run_arping", "no")];
-    assert_eq!(vip(&host, "start", &quickly), SUCCESS);
-    let mut told = 0;
+    assert_eq!(run_vip(&host, "start", &quickly), SUCCESS);
+    let mut announcements = 0;
     // Each announcement is one ARP request and one reply.
-    while told < 4 * 2 {
+    while announcements < 4 * 2 {
         let mut frame = [0; 64];
         socket.read_exact(&mut frame[..42]).expect("another announcement");
-        told += usize::from(frame[28..32] == [10, 0, 0, 100]);
+        announcements += usize::from(frame[28..32] == [10, 0, 0, 100]);
     }
 }
 
 #[test]
 fn start_and_stop_can_be_repeated() {
-    let Some([host]) = hosts() else { return };
-    assert_eq!(vip(&host, "monitor", &[BOTH]), STOPPED);
+    let Some([host]) = create_hosts() else { return };
+    assert_eq!(run_vip(&host, "monitor", &[BOTH]), STOPPED);
     for _ in 0..2 {
-        assert_eq!(vip(&host, "start", &[BOTH]), SUCCESS);
-        assert_eq!(vip(&host, "monitor", &[BOTH]), SUCCESS);
+        assert_eq!(run_vip(&host, "start", &[BOTH]), SUCCESS);
+        assert_eq!(run_vip(&host, "monitor", &[BOTH]), SUCCESS);
     }
     for _ in 0..2 {
-        assert_eq!(vip(&host, "stop", &[BOTH]), SUCCESS);
-        assert_eq!(vip(&host, "monitor", &[BOTH]), STOPPED);
+        assert_eq!(run_vip(&host, "stop", &[BOTH]), SUCCESS);
+        assert_eq!(run_vip(&host, "monitor", &[BOTH]), STOPPED);
     }
-    assert!(has(&host, "10.0.0.1") && has(&host, "2001:db8::1"));
+    assert!(has_address(&host, "10.0.0.1") && has_address(&host, "2001:db8::1"));
 }
 
 #[test]
 fn start_adds_all_addresses_or_none() {
-    let Some([host, other]) = hosts() else { return };
+    let Some([host, other]) = create_hosts() else { return };
     for (ip, reason) in [
         ("10.0.0.100 192.0.2.7", "192.0.2.7 is in no network of this host"),
         ("10.0.0.100 10.0.0.2", "the virtual IP 10.0.0.2 is in use by"),
         ("10.0.0.100 2001:db8::2", "the virtual IP 2001:db8::2 is in use by"),
     ] {
-        let ended = host.agent("vip", "start", &[("ip", ip)]);
-        assert_eq!(ended.code, FAILED, "{ended:?}");
-        assert!(ended.reason.starts_with(reason), "{ended:?}");
-        assert!(!has(&host, V4), "{ip}");
+        let outcome = host.run_agent("vip", "start", &[("ip", ip)]);
+        assert_eq!(outcome.code, FAILED, "{outcome:?}");
+        assert!(outcome.reason.starts_with(reason), "{outcome:?}");
+        assert!(!has_address(&host, V4), "{ip}");
     }
     // Duplicate address detection can be disabled.
     let anyway = [("ip", "10.0.0.2 2001:db8::2"), ("run_arping", "no"), ("nodad", "yes")];
-    assert_eq!(vip(&host, "start", &anyway), SUCCESS);
-    assert!(has(&other, "10.0.0.2"));
+    assert_eq!(run_vip(&host, "start", &anyway), SUCCESS);
+    assert!(has_address(&other, "10.0.0.2"));
 }
 
 /// Fabrics with ARP suppression do so.
 #[test]
 fn arp_reply_on_behalf_of_a_dead_host_does_not_fail_the_start() {
-    let Some([host, switch]) = hosts() else { return };
-    let mut socket = arp(&switch);
-    let place = switch.on(|| {
+    let Some([host, switch]) = create_hosts() else { return };
+    let mut socket = arp_socket(&switch);
+    let endpoint = switch.in_namespace(|| {
         let all =
             nix::ifaddrs::getifaddrs().unwrap().filter(|entry| entry.interface_name == "eth0");
         all.filter_map(|entry| entry.address?.as_link_addr().copied()).next().unwrap()
     });
-    nix::sys::socket::bind(socket.as_raw_fd(), &place).unwrap();
+    nix::sys::socket::bind(socket.as_raw_fd(), &endpoint).unwrap();
     let dead = [2, 0, 0, 0, 0, 9];
     let begun = std::thread::spawn(move || {
         let mut frame = [0; 42];
@@ -138,20 +140,20 @@ fn arp_reply_on_behalf_of_a_dead_host_does_not_fail_the_start() {
             socket.read_exact(&mut frame).expect("a question to the dead host");
         }
     });
-    assert_eq!(vip(&host, "start", &[("ip", V4)]), SUCCESS);
+    assert_eq!(run_vip(&host, "start", &[("ip", V4)]), SUCCESS);
     begun.join().unwrap();
 }
 
 #[test]
 fn monitor_detects_missing_address_wrong_interface_and_link_down() {
-    let Some([host]) = hosts() else { return };
-    second_interface(&host);
+    let Some([host]) = create_hosts() else { return };
+    add_second_interface(&host);
     let on_eth0 = [BOTH, ("nic", "eth0")];
-    let check = |words: &str, reason: &str| {
-        assert_eq!(vip(&host, "start", &on_eth0), SUCCESS, "before {words}");
-        host.ip(words);
-        let ended = host.agent("vip", "monitor", &on_eth0);
-        assert_eq!((ended.code, ended.reason.as_str()), (FAILED, reason), "{words}");
+    let check = |ip_args: &str, reason: &str| {
+        assert_eq!(run_vip(&host, "start", &on_eth0), SUCCESS, "before {ip_args}");
+        host.run_ip(ip_args);
+        let outcome = host.run_agent("vip", "monitor", &on_eth0);
+        assert_eq!((outcome.code, outcome.reason.as_str()), (FAILED, reason), "{ip_args}");
     };
     check(
         "address del 10.0.0.100/24 dev eth0",
@@ -162,53 +164,55 @@ fn monitor_detects_missing_address_wrong_interface_and_link_down() {
         "the virtual IP 10.0.0.100 is on interface eth1, not on eth0",
     );
     check("link set eth0 down", "the virtual IP 2001:db8::100 is missing from this host");
-    let v4_only = host.agent("vip", "monitor", &[("ip", V4)]);
+    let v4_only = host.run_agent("vip", "monitor", &[("ip", V4)]);
     assert_eq!((v4_only.code, v4_only.reason.as_str()), (FAILED, "eth0 is down"));
     // The start fails on an interface that is down.
-    assert_eq!(vip(&host, "stop", &[("ip", V4)]), SUCCESS);
-    let start = host.agent("vip", "start", &[("ip", V4)]);
+    assert_eq!(run_vip(&host, "stop", &[("ip", V4)]), SUCCESS);
+    let start = host.run_agent("vip", "start", &[("ip", V4)]);
     assert_eq!((start.code, start.reason.as_str()), (FAILED, "eth0 is down"));
 }
 
 #[test]
 fn stop_removes_the_address_from_any_interface_and_keeps_others() {
-    let Some([host]) = hosts() else { return };
-    second_interface(&host);
-    host.on(|| fs::write("/proc/sys/net/ipv4/conf/eth1/promote_secondaries", "0").unwrap());
-    host.ip("address add 10.9.0.100/24 dev eth1");
-    host.ip("address add 10.9.0.101/24 dev eth1");
+    let Some([host]) = create_hosts() else { return };
+    add_second_interface(&host);
+    host.in_namespace(|| {
+        fs::write("/proc/sys/net/ipv4/conf/eth1/promote_secondaries", "0").unwrap()
+    });
+    host.run_ip("address add 10.9.0.100/24 dev eth1");
+    host.run_ip("address add 10.9.0.101/24 dev eth1");
     // Real servers behind an LVS director have the address on loopback.
-    host.ip("address add 10.9.0.100/32 dev lo");
-    assert_eq!(vip(&host, "stop", &[("ip", "10.9.0.100"), ("nic", "eth0")]), SUCCESS);
-    assert!(!host.ip("-brief address show dev eth1").contains("10.9.0.100/"));
-    assert!(has(&host, "10.9.0.101"));
-    assert!(host.ip("-brief address show dev lo").contains("10.9.0.100/"));
+    host.run_ip("address add 10.9.0.100/32 dev lo");
+    assert_eq!(run_vip(&host, "stop", &[("ip", "10.9.0.100"), ("nic", "eth0")]), SUCCESS);
+    assert!(!host.run_ip("-brief address show dev eth1").contains("10.9.0.100/"));
+    assert!(has_address(&host, "10.9.0.101"));
+    assert!(host.run_ip("-brief address show dev lo").contains("10.9.0.100/"));
 }
 
 #[test]
 fn stop_succeeds_with_an_invalid_address() {
-    let Some([host]) = hosts() else { return };
-    assert_eq!(vip(&host, "start", &[("ip", "10.0.0.300")]), 6);
-    assert_eq!(vip(&host, "stop", &[("ip", "10.0.0.300")]), SUCCESS);
+    let Some([host]) = create_hosts() else { return };
+    assert_eq!(run_vip(&host, "start", &[("ip", "10.0.0.300")]), 6);
+    assert_eq!(run_vip(&host, "stop", &[("ip", "10.0.0.300")]), SUCCESS);
 }
 
 #[test]
 fn failed_check_fails_the_monitor_or_lowers_the_score() {
-    let Some([host, peer]) = hosts() else { return };
-    peer.ip("address add fe80::2/64 dev eth0 nodad");
-    host.ip("address add fe80::1/64 dev eth0 nodad");
+    let Some([host, peer]) = create_hosts() else { return };
+    peer.run_ip("address add fe80::2/64 dev eth0 nodad");
+    host.run_ip("address add fe80::1/64 dev eth0 nodad");
     let directory = tempfile::tempdir().unwrap();
     let path = |name: &str| directory.path().join(name).display().to_string();
-    let (complaints, told) = (path("complaints"), path("told"));
+    let (track_file, score_file) = (path("complaints"), path("told"));
     let tool = path("attrd_updater");
-    write_program(tool.as_ref(), &format!("#!/bin/sh\necho told \"$@\" >{told}\n"));
+    write_program(tool.as_ref(), &format!("#!/bin/sh\necho told \"$@\" >{score_file}\n"));
     let search = format!("{}:/usr/sbin:/usr/bin:/sbin:/bin", directory.path().display());
 
-    assert_eq!(vip(&host, "start", &[("ip", V4)]), SUCCESS);
+    assert_eq!(run_vip(&host, "start", &[("ip", V4)]), SUCCESS);
     let check = |parameter: (&str, &str), reason: &str, score: &str| {
-        let ended = host.agent("vip", "monitor", &[("ip", V4), parameter]);
+        let outcome = host.run_agent("vip", "monitor", &[("ip", V4), parameter]);
         let code = if reason.is_empty() { SUCCESS } else { FAILED };
-        assert_eq!((ended.code, ended.reason.as_str()), (code, reason), "{parameter:?}");
+        assert_eq!((outcome.code, outcome.reason.as_str()), (code, reason), "{parameter:?}");
         let weighed = [
             ("ip", V4),
             parameter,
@@ -216,9 +220,9 @@ fn failed_check_fails_the_monitor_or_lowers_the_score() {
             ("PATH", &search),
             ("HA_RSCTMP", &path("run")),
         ];
-        assert_eq!(vip(&host, "monitor", &weighed), SUCCESS, "{parameter:?}");
+        assert_eq!(run_vip(&host, "monitor", &weighed), SUCCESS, "{parameter:?}");
         assert_eq!(
-            fs::read_to_string(&told).unwrap(),
+            fs::read_to_string(&score_file).unwrap(),
             format!("told -n track-tested --update={score}\n")
         );
     };
@@ -241,68 +245,75 @@ fn failed_check_fails_the_monitor_or_lowers_the_score() {
     check(("track_peer", "192.0.2.1"), no_way, "80");
     check(("track_script", "exit 0"), "", "100");
     check(("track_script", "echo no; exit 3"), "'echo no; exit 3': exit status: 3, no", "80");
-    check(("track_file", &complaints), "", "100");
-    fs::write(&complaints, "3\n").unwrap();
-    check(("track_file", &complaints), &format!("{complaints} says 3"), "40");
+    check(("track_file", &track_file), "", "100");
+    fs::write(&track_file, "3\n").unwrap();
+    check(("track_file", &track_file), &format!("{track_file} says 3"), "40");
     // A negative score would ban the address everywhere if all nodes had the same fault.
-    fs::write(&complaints, "9\n").unwrap();
-    check(("track_file", &complaints), &format!("{complaints} says 9"), "0");
+    fs::write(&track_file, "9\n").unwrap();
+    check(("track_file", &track_file), &format!("{track_file} says 9"), "0");
 }
 
 #[test]
 fn returning_node_gets_its_priority_after_the_preempt_delay() {
-    let Some([host]) = hosts() else { return };
+    let Some([host]) = create_hosts() else { return };
     let directory = tempfile::tempdir().unwrap();
     let path = |name: &str| directory.path().join(name).display().to_string();
-    let (complaints, told, notes) = (path("complaints"), path("told"), path("run"));
-    write_program(path("attrd_updater").as_ref(), &format!("#!/bin/sh\necho \"$3\" >{told}\n"));
+    let (track_file, score_file, state_dir) = (path("complaints"), path("told"), path("run"));
+    write_program(
+        path("attrd_updater").as_ref(),
+        &format!("#!/bin/sh\necho \"$3\" >{score_file}\n"),
+    );
     let search = format!("{}:/usr/bin:/bin", directory.path().display());
     let name = nix::unistd::gethostname().unwrap().into_string().unwrap();
     let priority = format!("other:7 {name}:150");
     let score = |action: &str, delay: &str| {
-        let own = [("priority", &*priority), ("preempt_delay", delay), ("track_file", &complaints)];
-        let around = [("ip", V4), ("PATH", &search), ("HA_RSCTMP", &notes)];
-        vip(&host, action, &[own, around].concat());
-        fs::read_to_string(&told).unwrap().trim().trim_start_matches("--update=").to_owned()
+        let own = [("priority", &*priority), ("preempt_delay", delay), ("track_file", &track_file)];
+        let common = [("ip", V4), ("PATH", &search), ("HA_RSCTMP", &state_dir)];
+        run_vip(&host, action, &[own, common].concat());
+        fs::read_to_string(&score_file).unwrap().trim().trim_start_matches("--update=").to_owned()
     };
     assert_eq!(score("monitor", "1"), "0");
     std::thread::sleep(Duration::from_secs(1));
     assert_eq!(score("monitor", "3600"), "0");
     assert_eq!(score("monitor", "1"), "150");
     // Each fault restarts the delay.
-    fs::write(&complaints, "1").unwrap();
+    fs::write(&track_file, "1").unwrap();
     assert_eq!(score("monitor", "0"), "0");
-    fs::remove_file(&complaints).unwrap();
+    fs::remove_file(&track_file).unwrap();
     assert_eq!(score("monitor", "1"), "0");
     // The node that has the address gets its priority without the delay.
     assert_eq!(score("start", "3600"), "150");
     assert_eq!(score("monitor", "3600"), "150");
     let peers = ["router", "fe80::1", "10.0.0.0/24", "224.0.0.1", V4].map(|ip| ("track_peer", ip));
     for wrong in [("priority", "150"), ("preempt_delay", "5")].into_iter().chain(peers) {
-        assert_eq!(vip(&host, "validate-all", &[("ip", V4), wrong]), 6, "{wrong:?}");
+        assert_eq!(run_vip(&host, "validate-all", &[("ip", V4), wrong]), 6, "{wrong:?}");
     }
 }
 
 #[test]
 fn overlong_label_is_a_node_local_error() {
-    let Some([host]) = hosts() else { return };
+    let Some([host]) = create_hosts() else { return };
     let parameters = [("ip", V4), ("iflabel", "for-old-programs")];
     // Interface names differ between nodes, and code 6 would stop the address everywhere.
-    assert_eq!(vip(&host, "start", &parameters), 2);
+    assert_eq!(run_vip(&host, "start", &parameters), 2);
 }
 
 #[test]
 fn checks_change_state_only_after_fall_failures_or_rise_passes() {
-    let Some([host]) = hosts() else { return };
+    let Some([host]) = create_hosts() else { return };
     let directory = tempfile::tempdir().unwrap();
     let path = |name: &str| directory.path().join(name).display().to_string();
-    let (flag, told, notes) = (path("flag"), path("told"), path("run"));
-    write_program(path("attrd_updater").as_ref(), &format!("#!/bin/sh\necho \"$3\" >{told}\n"));
+    let (flag, score_file, state_dir) = (path("flag"), path("told"), path("run"));
+    write_program(
+        path("attrd_updater").as_ref(),
+        &format!("#!/bin/sh\necho \"$3\" >{score_file}\n"),
+    );
     let search = format!("{}:/usr/bin:/bin", directory.path().display());
     let call = |action: &str, result: char, more: &[(&str, &str)]| {
         fs::write(&flag, result.to_string()).unwrap();
-        let common = [("ip", V4), ("PATH", &search), ("HA_RSCTMP", &notes), ("track_file", &flag)];
-        vip(&host, action, &[&common, more].concat())
+        let common =
+            [("ip", V4), ("PATH", &search), ("HA_RSCTMP", &state_dir), ("track_file", &flag)];
+        run_vip(&host, action, &[&common, more].concat())
     };
     let fall = [("track_fall", "2")];
     assert_eq!([call("start", '1', &fall), call("start", '0', &fall)], [1, 0]);
@@ -312,7 +323,7 @@ fn checks_change_state_only_after_fall_failures_or_rise_passes() {
     let weighted = [("track_fall", "2"), ("track_rise", "3"), ("track_weight", "40")];
     let score = |result| {
         assert_eq!(call("monitor", result, &weighted), 0);
-        fs::read_to_string(&told).unwrap().trim().trim_start_matches("--update=").to_owned()
+        fs::read_to_string(&score_file).unwrap().trim().trim_start_matches("--update=").to_owned()
     };
     let scores: Vec<String> = "11001000".chars().map(score).collect();
     assert_eq!(scores, ["100", "60", "60", "60", "60", "60", "60", "100"]);
@@ -325,18 +336,20 @@ fn a_stop_drains_open_connections_and_delays_new_ones() {
     use std::net::{SocketAddr, TcpListener, TcpStream};
     use std::time::Duration;
 
-    let Some([host, client]) = hosts() else { return };
+    let Some([host, client]) = create_hosts() else { return };
     for ip in ["10.0.0.100", "2001:db8::100"] {
         let parameters = [("ip", ip), ("drain", "600"), ("drain_ports", "80,443")];
-        assert_eq!(vip(&host, "start", &parameters), 0);
+        assert_eq!(run_vip(&host, "start", &parameters), 0);
         let address = SocketAddr::new(ip.parse().unwrap(), 80);
-        let listener = host.on(|| TcpListener::bind(address).unwrap());
-        let mut open = client.on(|| TcpStream::connect(address).unwrap());
+        let listener = host.in_namespace(|| TcpListener::bind(address).unwrap());
+        let mut open = client.in_namespace(|| TcpStream::connect(address).unwrap());
         let (mut served, _) = listener.accept().unwrap();
         std::thread::scope(|scope| {
-            let stop = scope.spawn(|| vip(&host, "stop", &parameters));
+            let stop = scope.spawn(|| run_vip(&host, "stop", &parameters));
             let refusal = loop {
-                match client.on(|| TcpStream::connect_timeout(&address, Duration::from_secs(1))) {
+                match client
+                    .in_namespace(|| TcpStream::connect_timeout(&address, Duration::from_secs(1)))
+                {
                     Ok(_) => drop(listener.accept().unwrap()),
                     Err(error) => break error.kind(),
                 }
@@ -349,8 +362,9 @@ fn a_stop_drains_open_connections_and_delays_new_ones() {
             open.read_to_string(&mut response).unwrap();
             assert_eq!((&*response, stop.join().unwrap()), ("response", 0));
         });
-        assert_eq!(vip(&host, "monitor", &parameters), 7);
+        assert_eq!(run_vip(&host, "monitor", &parameters), 7);
     }
-    let tables = host.on(|| std::process::Command::new("nft").args(["list", "tables"]).output());
+    let tables =
+        host.in_namespace(|| std::process::Command::new("nft").args(["list", "tables"]).output());
     assert_eq!(tables.unwrap().stdout, b"");
 }

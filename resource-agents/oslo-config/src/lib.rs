@@ -13,7 +13,7 @@ impl Config {
     /// Parses the texts of files; later ones take precedence. Malformed lines are ignored.
     pub fn parse<'a>(files: impl IntoIterator<Item = &'a str>) -> Self {
         let mut config = Self::default();
-        files.into_iter().for_each(|text| config.add(text));
+        files.into_iter().for_each(|text| config.merge_file(text));
         config
     }
 
@@ -34,7 +34,7 @@ impl Config {
         self.0.iter().map(|((section, name), value)| (&**section, &**name, &**value))
     }
 
-    fn add(&mut self, text: &str) {
+    fn merge_file(&mut self, text: &str) {
         let mut section = None;
         let mut lines = text.lines().map(str::trim_end).peekable();
         while let Some(line) = lines.next() {
@@ -46,7 +46,7 @@ impl Config {
             } else if let (Some(section), Some((name, value))) =
                 (&section, line.split_once(['=', ':']))
             {
-                let mut value = unquoted(value.trim()).to_owned();
+                let mut value = unquote(value.trim()).to_owned();
                 while let Some(more) = lines.next_if(|line| line.starts_with([' ', '\t'])) {
                     value = format!("{value}\n{}", more.trim_start());
                 }
@@ -56,7 +56,7 @@ impl Config {
     }
 }
 
-fn unquoted(value: &str) -> &str {
+fn unquote(value: &str) -> &str {
     let inside = |quote| value.strip_prefix(quote)?.strip_suffix(quote);
     inside('"').or_else(|| inside('\'')).unwrap_or(value)
 }

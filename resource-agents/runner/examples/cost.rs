@@ -71,7 +71,7 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
                 if outcome.status != rota_runner::Status::Done {
                     return Err(format!("{outcome:?}").into());
                 }
-                runner.reported(OpId(op));
+                runner.mark_reported(OpId(op));
             }
             let wall = begun.elapsed().as_micros() / u128::from(runs);
             let cpu = (cpu_micros() - cpu) / i64::try_from(runs)?;

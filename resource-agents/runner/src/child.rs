@@ -1,10 +1,11 @@
-//! Agent process helpers: [`rota_calling::child`] plus what is specific to resource agents.
+//! Agent process helpers: [`rota_agent_process::child`] plus what is specific to resource agents.
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use nix::unistd::Pid;
-pub(crate) use rota_calling::child::{
-    End, Ended, Invocation, Streams, is_alive, left_hanging, members, run, signal_group, watch,
+pub(crate) use rota_agent_process::child::{
+    ExitKind, Invocation, OutputPipes, ProcessResult, group_members, is_group_alive, run,
+    signal_group, supervise, surviving_group,
 };
 use rota_ids::WallTime;
 
@@ -15,9 +16,13 @@ pub(crate) fn wall_now() -> WallTime {
 }
 
 /// Whether the group belongs to an agent, as opposed to a process that has reused its ID.
-pub(crate) fn is_of_an_agent(group: Pid) -> bool {
-    let mark = format!("{}={}", crate::environment::MARK.0, crate::environment::MARK.1);
-    members(group).any(|process| {
+pub(crate) fn is_agent_group(group: Pid) -> bool {
+    let mark = format!(
+        "{}={}",
+        crate::environment::AGENT_MARKER_VAR.0,
+        crate::environment::AGENT_MARKER_VAR.1
+    );
+    group_members(group).any(|process| {
         let environment = std::fs::read(process.join("environ")).unwrap_or_default();
         environment.split(|byte| *byte == 0).any(|variable| variable == mark.as_bytes())
     })
@@ -37,8 +42,8 @@ mod tests {
         let env = BTreeMap::from([("OCF_RESKEY_big".to_owned(), "x".repeat(200_000))]);
         let program = "/bin/true".into();
         let invocation = Invocation { program, args: Vec::new(), env, output_limit: 100 };
-        let ended = run(invocation, Duration::from_secs(20), &Notify::new()).await;
-        let outcome = crate::command::outcome(wall_now(), ended, |code| code);
+        let result = run(invocation, Duration::from_secs(20), &Notify::new()).await;
+        let outcome = crate::command::build_outcome(wall_now(), result, |code| code);
         assert!(outcome.exit_reason.starts_with("could not be executed: "), "{outcome:?}");
         assert!(matches!(outcome.status, crate::Status::NotExecuted(_)), "{outcome:?}");
     }

@@ -119,6 +119,68 @@ pub(crate) fn errno_in_message(message: &str) -> Option<i32> {
     message.rsplit_once("(os error ")?.1.strip_suffix(')')?.parse().ok()
 }
 
+pub(crate) mod root_aliases {
+    pub use crate::{InFlightOperation as InFlight, RecoveredOperations as Recovered};
+}
+
+pub(crate) mod journal_aliases {
+    pub use crate::journal::StartRecord as Begun;
+}
+
+pub(crate) mod limits_aliases {
+    pub use crate::limits::{
+        POST_NOTIFY_MONITOR_GRACE as MONITOR_GRACE_OF_NEWS, SPAWN_RETRY_DELAY as SPAWN_AGAIN,
+    };
+}
+
+pub(crate) mod metadata_aliases {
+    pub use crate::metadata::MetadataParseError as Unreadable;
+}
+
+/// The released names of renamed methods. Clippy rejects their use in this workspace.
+mod renamed_methods {
+    use rota_ids::Text;
+
+    use crate::journal::{Journal, StartRecord};
+    use crate::{Action, OpId, Outcome, Runner};
+
+    #[doc(hidden)]
+    #[cfg_attr(clippy, deprecated)]
+    impl Action {
+        pub fn changes_something(self) -> bool {
+            self.is_mutating()
+        }
+    }
+
+    #[doc(hidden)]
+    #[cfg_attr(clippy, deprecated)]
+    impl Journal {
+        pub fn begin(&mut self, start: StartRecord) -> std::io::Result<()> {
+            self.record_start(start)
+        }
+
+        pub fn end(&mut self, op: OpId, outcome: &Outcome) -> std::io::Result<()> {
+            self.record_outcome(op, outcome)
+        }
+
+        pub fn reported(&mut self, op: OpId) -> std::io::Result<()> {
+            self.mark_reported(op)
+        }
+    }
+
+    #[doc(hidden)]
+    #[cfg_attr(clippy, deprecated)]
+    impl Runner {
+        pub async fn ended_units(&self) -> std::collections::BTreeSet<Text> {
+            self.wait_for_stopped_units().await
+        }
+
+        pub fn reported(&self, op: OpId) {
+            self.mark_reported(op)
+        }
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

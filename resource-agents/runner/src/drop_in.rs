@@ -15,13 +15,13 @@ const ORDER: &str = "# The cluster runs this unit.\n[Unit]\nBefore=rota-units.ta
 const NO_RESTART: &str = "[Service]\nRestart=no\n";
 
 /// Creates or removes the drop-in. Returns whether systemd needs a reload.
-pub(crate) fn change(units: &Path, unit: &str, is_ours: bool) -> std::io::Result<bool> {
+pub(crate) fn set_installed(units: &Path, unit: &str, is_managed: bool) -> std::io::Result<bool> {
     let dir = units.join(format!("{unit}.d"));
     let path = dir.join(NAME);
-    if is_ours == path.exists() || !units.is_dir() {
+    if is_managed == path.exists() || !units.is_dir() {
         return Ok(false);
     }
-    if is_ours {
+    if is_managed {
         std::fs::create_dir_all(&dir)?;
         let is_service = unit.ends_with(".service");
         std::fs::write(path, [ORDER, if is_service { NO_RESTART } else { "" }].concat())?;
@@ -41,15 +41,20 @@ mod tests {
     fn drop_in_exists_while_the_cluster_runs_the_unit() {
         let units = tempfile::tempdir().unwrap();
         let dir = units.path().join("web.service.d");
-        for (is_ours, must_reload) in [(true, true), (true, false), (false, true), (false, false)] {
-            assert_eq!(change(units.path(), "web.service", is_ours).unwrap(), must_reload);
-            assert_eq!(dir.exists(), is_ours);
+        for (is_managed, must_reload) in
+            [(true, true), (true, false), (false, true), (false, false)]
+        {
+            assert_eq!(
+                set_installed(units.path(), "web.service", is_managed).unwrap(),
+                must_reload
+            );
+            assert_eq!(dir.exists(), is_managed);
         }
     }
 
     #[test]
     fn no_drop_in_is_created_without_systemd() {
         let nowhere = Path::new("/nonexistent/units");
-        assert!(!change(nowhere, "web.service", true).unwrap());
+        assert!(!set_installed(nowhere, "web.service", true).unwrap());
     }
 }

@@ -13,7 +13,7 @@ use crate::runner::Config;
 pub const FEATURE_SET: &str = "3.16.1";
 
 /// A variable that every agent gets, which identifies agent processes.
-pub(crate) const MARK: (&str, &str) = ("PCMK_service", "pacemaker-execd");
+pub(crate) const AGENT_MARKER_VAR: (&str, &str) = ("PCMK_service", "pacemaker-execd");
 
 /// All variables of one call, by name. The process that is started gets these and no others.
 pub fn environment(config: &Config, request: &Request) -> BTreeMap<String, String> {
@@ -22,8 +22,8 @@ pub fn environment(config: &Config, request: &Request) -> BTreeMap<String, Strin
         all.insert(name.to_owned(), value.to_owned());
     };
     set("LC_ALL", "C");
-    set("PATH", &path(config));
-    set(MARK.0, MARK.1);
+    set("PATH", &search_path(config));
+    set(AGENT_MARKER_VAR.0, AGENT_MARKER_VAR.1);
     for (name, value) in &config.extra_env {
         set(name, value);
     }
@@ -44,7 +44,7 @@ pub fn environment(config: &Config, request: &Request) -> BTreeMap<String, Strin
     if let Some(tools) = &config.tools {
         set("HA_SBIN_DIR", &tools.to_string_lossy());
     }
-    logging(config, &mut set);
+    set_logging_vars(config, &mut set);
     for (name, value) in &request.params {
         set(&format!("OCF_RESKEY_{name}"), value);
         // OCF 1.1 §3.5.2: the depth of a monitor is a variable of its own.
@@ -52,7 +52,7 @@ pub fn environment(config: &Config, request: &Request) -> BTreeMap<String, Strin
             set(name, value);
         }
     }
-    meta(request, &mut set);
+    set_meta_vars(request, &mut set);
     all
 }
 
@@ -60,7 +60,7 @@ pub fn environment(config: &Config, request: &Request) -> BTreeMap<String, Strin
 pub const EXIT_REASON_PREFIX: &str = "ocf-exit-reason:";
 
 /// Our own tools come first, so that agents talk to this cluster and to no other.
-fn path(config: &Config) -> String {
+fn search_path(config: &Config) -> String {
     let standard = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:/usr/ucb";
     match &config.tools {
         Some(tools) => format!("{}:{standard}", tools.display()),
@@ -69,7 +69,7 @@ fn path(config: &Config) -> String {
 }
 
 /// With neither a facility nor a file, agents log to their error output, which we keep.
-fn logging(config: &Config, set: &mut impl FnMut(&str, &str)) {
+fn set_logging_vars(config: &Config, set: &mut impl FnMut(&str, &str)) {
     set("HA_debug", "0");
     set("HA_mcp", "true");
     set("HA_cluster_type", "corosync");
@@ -84,7 +84,7 @@ fn logging(config: &Config, set: &mut impl FnMut(&str, &str)) {
     }
 }
 
-fn meta(request: &Request, set: &mut impl FnMut(&str, &str)) {
+fn set_meta_vars(request: &Request, set: &mut impl FnMut(&str, &str)) {
     let mut set_meta = |name: &str, value: &str| {
         set(&format!("OCF_RESKEY_CRM_meta_{}", name.replace('-', "_")), value);
     };

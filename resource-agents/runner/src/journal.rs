@@ -19,9 +19,11 @@ use crate::limits::{JOURNAL_BYTES, RECORD_BYTES};
 use crate::outcome::Outcome;
 use crate::request::{Action, Agent, Class, OpId};
 
+pub use crate::compat::journal_aliases::*;
+
 /// The start record of an operation.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Begun {
+pub struct StartRecord {
     /// The operation.
     pub op: OpId,
     /// Opaque caller data that is returned with the result.
@@ -47,15 +49,17 @@ pub struct Begun {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Entry {
     /// The start record.
-    pub begun: Begun,
+    pub begun: StartRecord,
     /// The outcome, if known.
     pub outcome: Option<Outcome>,
 }
 
 #[derive(Serialize, Deserialize)]
 enum Record {
-    Begun(Begun),
-    Ended(OpId, Outcome),
+    #[serde(rename = "Begun")]
+    Started(StartRecord),
+    #[serde(rename = "Ended")]
+    Finished(OpId, Outcome),
     Reported(OpId),
 }
 
@@ -64,10 +68,10 @@ enum Record {
 pub struct Journal {
     dir: PathBuf,
     file: File,
-    bytes: u64,
-    open: BTreeMap<OpId, Entry>,
+    file_size: u64,
+    unreported: BTreeMap<OpId, Entry>,
     /// A write failed and may have left a partial record, so anything appended after it would be lost.
-    behind: bool,
+    needs_rewrite: bool,
 }
 
 impl Journal {
@@ -83,10 +87,10 @@ impl Journal {
             File::options().read(true).append(true).create(true).mode(0o600).open(&path)?;
         let mut bytes = Vec::new();
         file.read_to_end(&mut bytes)?;
-        let mut open = BTreeMap::new();
+        let mut unreported = BTreeMap::new();
         let mut good = 0;
         while let Some((record, length)) = decode(&bytes[good..]) {
-            note(&mut open, record);
+            apply_record(&mut unreported, record);
             good += length;
         }
         if good < bytes.len() {
@@ -94,12 +98,18 @@ impl Journal {
                 "the damaged end of the operation journal was truncated");
             file.set_len(good as u64)?;
         }
-        Ok(Self { dir: dir.to_owned(), file, bytes: good as u64, open, behind: false })
+        Ok(Self {
+            dir: dir.to_owned(),
+            file,
+            file_size: good as u64,
+            unreported,
+            needs_rewrite: false,
+        })
     }
 
     /// All operations that were begun and not reported, by id.
     pub fn entries(&self) -> impl Iterator<Item = &Entry> {
-        self.open.values()
+        self.unreported.values()
     }
 
     /// Where the keeper of an operation writes its result.
@@ -111,20 +121,20 @@ impl Journal {
     ///
     /// # Errors
     /// On an I/O error. After a failed write, the operation is still kept in memory.
-    pub fn begin(&mut self, begun: Begun) -> io::Result<()> {
-        match fs::remove_file(self.result_path(begun.op)) {
+    pub fn record_start(&mut self, start: StartRecord) -> io::Result<()> {
+        match fs::remove_file(self.result_path(start.op)) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
             Ok(()) | Err(_) => {}
         }
-        self.append(Record::Begun(begun))
+        self.append(Record::Started(start))
     }
 
     /// Records the outcome of an operation and removes its keeper's result file.
     ///
     /// # Errors
     /// On an I/O error. The outcome is still kept in memory.
-    pub fn end(&mut self, op: OpId, outcome: &Outcome) -> io::Result<()> {
-        self.append(Record::Ended(op, outcome.clone()))?;
+    pub fn record_outcome(&mut self, op: OpId, outcome: &Outcome) -> io::Result<()> {
+        self.append(Record::Finished(op, outcome.clone()))?;
         match fs::remove_file(self.result_path(op)) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
             Ok(()) | Err(_) => Ok(()),
@@ -135,25 +145,25 @@ impl Journal {
     ///
     /// # Errors
     /// On an I/O error. At worst, the outcome is reported twice.
-    pub fn reported(&mut self, op: OpId) -> io::Result<()> {
-        if !self.open.contains_key(&op) {
+    pub fn mark_reported(&mut self, op: OpId) -> io::Result<()> {
+        if !self.unreported.contains_key(&op) {
             return Ok(());
         }
         self.append(Record::Reported(op))?;
-        if self.bytes > JOURNAL_BYTES { self.rewrite() } else { Ok(()) }
+        if self.file_size > JOURNAL_BYTES { self.rewrite() } else { Ok(()) }
     }
 
     fn append(&mut self, record: Record) -> io::Result<()> {
         let bytes = encode(&record)?;
-        note(&mut self.open, record);
-        if self.behind {
+        apply_record(&mut self.unreported, record);
+        if self.needs_rewrite {
             return self.rewrite();
         }
         if let Err(error) = self.file.write_all(&bytes) {
-            self.behind = true;
+            self.needs_rewrite = true;
             return Err(error);
         }
-        self.bytes += bytes.len() as u64;
+        self.file_size += bytes.len() as u64;
         Ok(())
     }
 
@@ -161,32 +171,32 @@ impl Journal {
     fn rewrite(&mut self) -> io::Result<()> {
         let path = self.dir.join("journal");
         let mut bytes = Vec::new();
-        for entry in self.open.values() {
-            bytes.extend(encode(&Record::Begun(entry.begun.clone()))?);
+        for entry in self.unreported.values() {
+            bytes.extend(encode(&Record::Started(entry.begun.clone()))?);
             if let Some(outcome) = &entry.outcome {
-                bytes.extend(encode(&Record::Ended(entry.begun.op, outcome.clone()))?);
+                bytes.extend(encode(&Record::Finished(entry.begun.op, outcome.clone()))?);
             }
         }
         AtomicFile::new(&path).mode(0o600).replace(&bytes)?;
         self.file = File::options().append(true).open(&path)?;
-        self.bytes = bytes.len() as u64;
-        self.behind = false;
+        self.file_size = bytes.len() as u64;
+        self.needs_rewrite = false;
         Ok(())
     }
 }
 
-fn note(open: &mut BTreeMap<OpId, Entry>, record: Record) {
+fn apply_record(unreported: &mut BTreeMap<OpId, Entry>, record: Record) {
     match record {
-        Record::Begun(begun) => {
-            open.insert(begun.op, Entry { begun, outcome: None });
+        Record::Started(start) => {
+            unreported.insert(start.op, Entry { begun: start, outcome: None });
         }
-        Record::Ended(op, outcome) => {
-            if let Some(entry) = open.get_mut(&op) {
+        Record::Finished(op, outcome) => {
+            if let Some(entry) = unreported.get_mut(&op) {
                 entry.outcome = Some(outcome);
             }
         }
         Record::Reported(op) => {
-            open.remove(&op);
+            unreported.remove(&op);
         }
     }
 }
@@ -229,8 +239,8 @@ mod tests {
     use super::*;
     use crate::outcome::Status;
 
-    fn begun(op: u64) -> Begun {
-        Begun {
+    fn start_record(op: u64) -> StartRecord {
+        StartRecord {
             op: OpId(op),
             note: format!("order {op}"),
             resource: "web".into(),
@@ -243,11 +253,11 @@ mod tests {
         }
     }
 
-    fn ended(reason: &str) -> Outcome {
+    fn outcome_with_reason(reason: &str) -> Outcome {
         Outcome::new(OcfCode::NotRunning, Status::Done, reason.into())
     }
 
-    fn names(journal: &Journal) -> Vec<(u64, bool)> {
+    fn entry_summary(journal: &Journal) -> Vec<(u64, bool)> {
         journal.entries().map(|e| (e.begun.op.0, e.outcome.is_some())).collect()
     }
 
@@ -256,20 +266,20 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let mut journal = Journal::open(dir.path()).unwrap();
         for op in 1..=3 {
-            journal.begin(begun(op)).unwrap();
+            journal.record_start(start_record(op)).unwrap();
         }
-        journal.end(OpId(1), &ended("told")).unwrap();
-        journal.end(OpId(2), &ended("not told")).unwrap();
-        journal.reported(OpId(1)).unwrap();
-        journal.reported(OpId(99)).unwrap();
+        journal.record_outcome(OpId(1), &outcome_with_reason("told")).unwrap();
+        journal.record_outcome(OpId(2), &outcome_with_reason("not told")).unwrap();
+        journal.mark_reported(OpId(1)).unwrap();
+        journal.mark_reported(OpId(99)).unwrap();
         drop(journal);
         let journal = Journal::open(dir.path()).unwrap();
-        assert_eq!(names(&journal), [(2, true), (3, false)]);
+        assert_eq!(entry_summary(&journal), [(2, true), (3, false)]);
         let two = journal.entries().next().unwrap();
-        assert_eq!(two.begun, begun(2));
+        assert_eq!(two.begun, start_record(2));
         assert_eq!(
             two.outcome,
-            Some(ended("not told")).map(|mut o| {
+            Some(outcome_with_reason("not told")).map(|mut o| {
                 o.started = two.outcome.as_ref().unwrap().started;
                 o
             })
@@ -281,19 +291,19 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("journal");
         let mut journal = Journal::open(dir.path()).unwrap();
-        journal.begin(begun(1)).unwrap();
+        journal.record_start(start_record(1)).unwrap();
         let one = fs::metadata(&path).unwrap().len() as usize;
-        journal.begin(begun(2)).unwrap();
+        journal.record_start(start_record(2)).unwrap();
         drop(journal);
         let whole = fs::read(&path).unwrap();
         for cut in one..whole.len() {
             fs::write(&path, &whole[..cut]).unwrap();
             let mut journal = Journal::open(dir.path()).unwrap();
-            assert_eq!(names(&journal), [(1, false)], "cut at {cut}");
-            journal.begin(begun(3)).unwrap();
+            assert_eq!(entry_summary(&journal), [(1, false)], "cut at {cut}");
+            journal.record_start(start_record(3)).unwrap();
             drop(journal);
             let journal = Journal::open(dir.path()).unwrap();
-            assert_eq!(names(&journal), [(1, false), (3, false)], "cut at {cut}");
+            assert_eq!(entry_summary(&journal), [(1, false), (3, false)], "cut at {cut}");
         }
     }
 
@@ -302,17 +312,17 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("journal");
         let mut journal = Journal::open(dir.path()).unwrap();
-        journal.begin(begun(1)).unwrap();
+        journal.record_start(start_record(1)).unwrap();
         // The disk is full in the middle of the second record.
         let no_room = File::options().read(true).open(&path).unwrap();
         let mut good = std::mem::replace(&mut journal.file, no_room);
-        journal.begin(begun(2)).unwrap_err();
-        good.write_all(&encode(&Record::Begun(begun(2))).unwrap()[..20]).unwrap();
+        journal.record_start(start_record(2)).unwrap_err();
+        good.write_all(&encode(&Record::Started(start_record(2))).unwrap()[..20]).unwrap();
         journal.file = good;
-        journal.begin(begun(3)).unwrap();
+        journal.record_start(start_record(3)).unwrap();
         drop(journal);
         let journal = Journal::open(dir.path()).unwrap();
-        assert_eq!(names(&journal), [(1, false), (2, false), (3, false)]);
+        assert_eq!(entry_summary(&journal), [(1, false), (2, false), (3, false)]);
     }
 
     #[test]
@@ -320,14 +330,14 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("journal");
         let mut journal = Journal::open(dir.path()).unwrap();
-        journal.begin(begun(1)).unwrap();
+        journal.record_start(start_record(1)).unwrap();
         drop(journal);
         let whole = fs::read(&path).unwrap();
         for bit in 0..whole.len() * 8 {
             let mut bytes = whole.clone();
             bytes[bit / 8] ^= 1 << (bit % 8);
             fs::write(&path, bytes).unwrap();
-            assert_eq!(names(&Journal::open(dir.path()).unwrap()), [], "bit {bit}");
+            assert_eq!(entry_summary(&Journal::open(dir.path()).unwrap()), [], "bit {bit}");
         }
     }
 
@@ -339,17 +349,17 @@ mod tests {
         let mode =
             || fs::metadata(dir.path().join("journal")).unwrap().permissions().mode() & 0o777;
         assert_eq!(mode(), 0o600, "new");
-        journal.begin(begun(0)).unwrap();
-        let long = ended(&"x".repeat(2000));
+        journal.record_start(start_record(0)).unwrap();
+        let long = outcome_with_reason(&"x".repeat(2000));
         for op in 1..=500 {
-            journal.begin(begun(op)).unwrap();
-            journal.end(OpId(op), &long).unwrap();
-            journal.reported(OpId(op)).unwrap();
+            journal.record_start(start_record(op)).unwrap();
+            journal.record_outcome(OpId(op), &long).unwrap();
+            journal.mark_reported(OpId(op)).unwrap();
         }
         let size = fs::metadata(dir.path().join("journal")).unwrap().len();
         assert!(size <= JOURNAL_BYTES + 4096, "{size}");
         assert_eq!(mode(), 0o600, "written anew");
         drop(journal);
-        assert_eq!(names(&Journal::open(dir.path()).unwrap()), [(0, false)]);
+        assert_eq!(entry_summary(&Journal::open(dir.path()).unwrap()), [(0, false)]);
     }
 }

@@ -15,18 +15,18 @@ use std::process::Command;
 use nix::sys::signal::{SigSet, Signal, killpg};
 use nix::unistd::{Pid, getpgrp, getpid};
 
-use crate::child::End;
-use crate::limits::SPAWN_AGAIN;
-use rota_calling::is_passing;
+use crate::child::ExitKind;
+use crate::limits::SPAWN_RETRY_DELAY;
+use rota_agent_process::is_transient;
 
 /// What the keeper exits with when it could not start the agent.
 const NOT_STARTED: u8 = 127;
 
 /// The prefix of the process group ID, which the result file holds until there is a result.
-const GROUP: &str = "group";
+const GROUP_PREFIX: &str = "group";
 
 /// A variable in the keeper's environment that tells a daemon without a journal the timeout and the resource.
-pub(crate) const KEEPS: &str = "ROTA_KEEPS";
+pub(crate) const KEEPER_LABEL_VAR: &str = "ROTA_KEEPS";
 
 /// Runs the agent and returns its exit code. If the agent is killed, the keeper kills its whole group, including
 /// itself.
@@ -38,47 +38,49 @@ pub fn main(args: impl IntoIterator<Item = OsString>) -> u8 {
         return NOT_STARTED;
     };
     // Lets a new daemon find the agent if the keeper is killed.
-    let _ = write_line(Path::new(&result), &format!("{GROUP} {}", std::process::id()));
+    let _ = write_line(Path::new(&result), &format!("{GROUP_PREFIX} {}", std::process::id()));
     let _pipes = [File::open("/proc/self/fd/1"), File::open("/proc/self/fd/2")];
     let mut command = Command::new(program);
-    command.args(args).env_remove(KEEPS);
+    command.args(args).env_remove(KEEPER_LABEL_VAR);
     let agent = loop {
         match command.spawn() {
             // The daemon kills the keeper at the action's timeout.
-            Err(error) if is_passing(&error) => std::thread::sleep(SPAWN_AGAIN),
+            Err(error) if is_transient(&error) => std::thread::sleep(SPAWN_RETRY_DELAY),
             done => break done,
         }
     };
     // Signals to the group are meant for the agent. Block them only after the spawn, or the agent and its services
     // would inherit the mask.
     let _ = SigSet::all().thread_block();
-    let end = match agent.and_then(|mut agent| agent.wait()) {
+    let exit = match agent.and_then(|mut agent| agent.wait()) {
         Ok(status) => match (status.code(), status.signal()) {
-            (Some(code), _) => End::Exited(code),
-            (None, signal) => End::Signaled(signal.unwrap_or_default()),
+            (Some(code), _) => ExitKind::Exited(code),
+            (None, signal) => ExitKind::Signaled(signal.unwrap_or_default()),
         },
-        Err(error) => End::Failed(error.to_string()),
+        Err(error) => ExitKind::Failed(error.to_string()),
     };
     // A write error cannot be reported. The missing result then counts as lost.
-    let _ = write_result(Path::new(&result), &end);
-    if matches!(end, End::Signaled(_)) && getpgrp() == getpid() {
+    let _ = write_result(Path::new(&result), &exit);
+    if matches!(exit, ExitKind::Signaled(_)) && getpgrp() == getpid() {
         // The action counts as finished, so a surviving child such as `mount` could start the service after the
         // following stop. The keeper's own death tells the daemon that the group was killed.
         let _ = killpg(getpgrp(), Signal::SIGKILL);
     }
-    match end {
-        End::Exited(code) => u8::try_from(code).unwrap_or(u8::MAX),
-        End::Signaled(signal) => u8::try_from(128 + signal).unwrap_or(u8::MAX),
-        End::Failed(_) | End::TimedOut | End::Cancelled | End::Lost => NOT_STARTED,
+    match exit {
+        ExitKind::Exited(code) => u8::try_from(code).unwrap_or(u8::MAX),
+        ExitKind::Signaled(signal) => u8::try_from(128 + signal).unwrap_or(u8::MAX),
+        ExitKind::Failed(_) | ExitKind::TimedOut | ExitKind::Cancelled | ExitKind::Lost => {
+            NOT_STARTED
+        }
     }
 }
 
-fn write_result(path: &Path, end: &End) -> std::io::Result<()> {
-    let text = match end {
-        End::Exited(code) => format!("exit {code}"),
-        End::Signaled(signal) => format!("signal {signal}"),
-        End::Failed(why) => format!("failed {}", why.replace('\n', " ")),
-        End::TimedOut | End::Cancelled | End::Lost => return Ok(()),
+fn write_result(path: &Path, exit: &ExitKind) -> std::io::Result<()> {
+    let text = match exit {
+        ExitKind::Exited(code) => format!("exit {code}"),
+        ExitKind::Signaled(signal) => format!("signal {signal}"),
+        ExitKind::Failed(why) => format!("failed {}", why.replace('\n', " ")),
+        ExitKind::TimedOut | ExitKind::Cancelled | ExitKind::Lost => return Ok(()),
     };
     write_line(path, &text)
 }
@@ -92,17 +94,17 @@ fn write_line(path: &Path, text: &str) -> std::io::Result<()> {
 pub(crate) fn read_group(path: &Path) -> Option<Pid> {
     let text = std::fs::read_to_string(path).ok()?;
     let (kind, value) = text.strip_suffix('\n')?.split_once(' ')?;
-    value.parse().ok().filter(|group| kind == GROUP && *group > 1).map(Pid::from_raw)
+    value.parse().ok().filter(|group| kind == GROUP_PREFIX && *group > 1).map(Pid::from_raw)
 }
 
 /// Reads a keeper's result, or returns `None` if it is incomplete or invalid.
-pub(crate) fn read_result(path: &Path) -> Option<End> {
+pub(crate) fn read_result(path: &Path) -> Option<ExitKind> {
     let text = std::fs::read_to_string(path).ok()?;
     let (kind, value) = text.strip_suffix('\n')?.split_once(' ')?;
     match kind {
-        "exit" => value.parse().ok().map(End::Exited),
-        "signal" => value.parse().ok().map(End::Signaled),
-        "failed" => Some(End::Failed(value.to_owned())),
+        "exit" => value.parse().ok().map(ExitKind::Exited),
+        "signal" => value.parse().ok().map(ExitKind::Signaled),
+        "failed" => Some(ExitKind::Failed(value.to_owned())),
         _ => None,
     }
 }
@@ -117,8 +119,8 @@ mod tests {
         let seen = dir.path().join("seen");
         let script = format!("grep SigBlk /proc/self/status > {}", seen.display());
         let result = dir.path().join("7.result");
-        let words = [result.as_os_str(), "/bin/sh".as_ref(), "-c".as_ref(), script.as_ref()];
-        assert_eq!(main(words.map(ToOwned::to_owned)), 0);
+        let argv = [result.as_os_str(), "/bin/sh".as_ref(), "-c".as_ref(), script.as_ref()];
+        assert_eq!(main(argv.map(ToOwned::to_owned)), 0);
         let seen = std::fs::read_to_string(seen).unwrap();
         assert_eq!(seen.trim_start_matches("SigBlk:").trim().trim_matches('0'), "", "{seen}");
     }
@@ -128,10 +130,12 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("7.result");
         assert_eq!(read_result(&path), None);
-        for end in [End::Exited(7), End::Signaled(9), End::Failed("no such\nfile".into())] {
-            write_result(&path, &end).unwrap();
-            let expected = match end {
-                End::Failed(_) => End::Failed("no such file".into()),
+        for exit in
+            [ExitKind::Exited(7), ExitKind::Signaled(9), ExitKind::Failed("no such\nfile".into())]
+        {
+            write_result(&path, &exit).unwrap();
+            let expected = match exit {
+                ExitKind::Failed(_) => ExitKind::Failed("no such file".into()),
                 other => other,
             };
             assert_eq!(read_result(&path), Some(expected));

@@ -2,7 +2,10 @@
 
 use std::time::Duration;
 
-pub use rota_calling::limits::{KILL_POLL, KILL_WAIT, METADATA_DEPTH, SPAWN_AGAIN, TERM_GRACE};
+pub use crate::compat::limits_aliases::*;
+pub use rota_agent_process::limits::{
+    KILL_POLL, KILL_WAIT, METADATA_DEPTH, SPAWN_RETRY_DELAY, TERM_GRACE,
+};
 
 /// How long another action waits for a recurring monitor before it kills it. Most monitors end
 /// within this time; one that hangs must not keep a stop from running.
@@ -10,7 +13,7 @@ pub const MONITOR_GRACE: Duration = Duration::from_millis(500);
 
 /// How long a post notification waits for a recurring monitor. It is not urgent, and some monitors change state: a
 /// PostgreSQL monitor that was killed between two steps never ran the second.
-pub const MONITOR_GRACE_OF_NEWS: Duration = Duration::from_secs(5);
+pub const POST_NOTIFY_MONITOR_GRACE: Duration = Duration::from_secs(5);
 
 /// How much of the end of an agent's output is kept. The cause of a failure is usually there.
 pub const OUTPUT_BYTES: usize = 16 * 1024;

@@ -9,13 +9,16 @@ use rota_instance::OcfCode;
 use tokio::sync::Notify;
 use tokio::task::spawn_blocking;
 
-use crate::child::{self, End, Invocation};
-use crate::command::{self, Plan};
+use crate::child::{self, ExitKind, Invocation};
+use crate::command::{self, ExecutionMethod};
 use crate::limits::METADATA_TIMEOUT;
 use crate::request::{Action, Agent, OpId, Request};
 use crate::runner::Config;
 
-pub use rota_calling::metadata::{ActionSpec, Metadata, Parameter, ParameterFault, Unreadable};
+pub use crate::compat::metadata_aliases::*;
+pub use rota_agent_process::metadata::{
+    ActionSpec, Metadata, MetadataParseError, Parameter, ParameterFault,
+};
 
 /// Why metadata is unavailable.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -41,40 +44,40 @@ pub enum MetadataError {
     },
     /// The output is not valid metadata.
     #[error(transparent)]
-    Unreadable(#[from] Unreadable),
+    Unreadable(#[from] MetadataParseError),
 }
 
 /// Each agent's metadata and the version of the file that it came from.
 #[derive(Debug, Default)]
-pub(crate) struct Cache(Mutex<BTreeMap<Agent, (Stamp, Arc<Metadata>)>>);
+pub(crate) struct MetadataCache(Mutex<BTreeMap<Agent, (FileVersion, Arc<Metadata>)>>);
 
 /// A file's path, mtime and size, which detect a package update.
-type Stamp = (PathBuf, Option<SystemTime>, u64);
+type FileVersion = (PathBuf, Option<SystemTime>, u64);
 
-impl Cache {
+impl MetadataCache {
     pub(crate) async fn get(
         &self,
         config: &Config,
         agent: &Agent,
     ) -> Result<Arc<Metadata>, MetadataError> {
-        let (config, asked) = (config.clone(), agent.clone());
+        let (config, requested) = (config.clone(), agent.clone());
         // Use a blocking thread, because the disk may be slow.
-        let located = spawn_blocking(move || locate(&config, &asked)).await;
-        let (invocation, stamp) = located.unwrap_or_else(|lost| {
+        let located = spawn_blocking(move || locate_agent(&config, &requested)).await;
+        let (invocation, version) = located.unwrap_or_else(|lost| {
             Err(MetadataError::NoAnswer { agent: agent.clone(), reason: lost.to_string() })
         })?;
         if let Some((known, metadata)) = self.lock().get(agent)
-            && *known == stamp
+            && *known == version
         {
             return Ok(Arc::clone(metadata));
         }
-        let ended = child::run(invocation, METADATA_TIMEOUT, &Notify::new()).await;
-        if ended.end != End::Exited(0) {
-            let reason = format!("{:?} {}", ended.end, ended.stderr.trim());
+        let result = child::run(invocation, METADATA_TIMEOUT, &Notify::new()).await;
+        if result.end != ExitKind::Exited(0) {
+            let reason = format!("{:?} {}", result.end, result.stderr.trim());
             return Err(MetadataError::NoAnswer { agent: agent.clone(), reason });
         }
-        let metadata = Arc::new(Metadata::parse(&ended.stdout)?);
-        self.lock().insert(agent.clone(), (stamp, Arc::clone(&metadata)));
+        let metadata = Arc::new(Metadata::parse(&result.stdout)?);
+        self.lock().insert(agent.clone(), (version, Arc::clone(&metadata)));
         Ok(metadata)
     }
 
@@ -85,16 +88,21 @@ impl Cache {
         if is_legacy { Action::Reload } else { request.action }
     }
 
-    fn lock(&self) -> std::sync::MutexGuard<'_, BTreeMap<Agent, (Stamp, Arc<Metadata>)>> {
+    fn lock(&self) -> std::sync::MutexGuard<'_, BTreeMap<Agent, (FileVersion, Arc<Metadata>)>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 /// The `meta-data` invocation and the current version of the agent's file.
-fn locate(config: &Config, agent: &Agent) -> Result<(Invocation, Stamp), MetadataError> {
-    let invocation = match command::plan(config, &question(agent)) {
-        Ok(Plan::Ocf(invocation)) => invocation,
-        Ok(Plan::Lsb(_) | Plan::Unit) => return Err(MetadataError::NoSuchThing(agent.clone())),
+fn locate_agent(
+    config: &Config,
+    agent: &Agent,
+) -> Result<(Invocation, FileVersion), MetadataError> {
+    let invocation = match command::resolve_method(config, &metadata_request(agent)) {
+        Ok(ExecutionMethod::Ocf(invocation)) => invocation,
+        Ok(ExecutionMethod::Lsb(_) | ExecutionMethod::SystemdUnit) => {
+            return Err(MetadataError::NoSuchThing(agent.clone()));
+        }
         Err(outcome) if outcome.ocf_code() == OcfCode::Unimplemented => {
             return Err(MetadataError::NoSuchThing(agent.clone()));
         }
@@ -106,11 +114,11 @@ fn locate(config: &Config, agent: &Agent) -> Result<(Invocation, Stamp), Metadat
     let file = std::fs::metadata(&invocation.program).ok();
     let changed = file.as_ref().and_then(|file| file.modified().ok());
     let size = file.map(|file| file.len()).unwrap_or_default();
-    let stamp: Stamp = (invocation.program.clone(), changed, size);
-    Ok((invocation, stamp))
+    let version: FileVersion = (invocation.program.clone(), changed, size);
+    Ok((invocation, version))
 }
 
-fn question(agent: &Agent) -> Request {
+fn metadata_request(agent: &Agent) -> Request {
     Request {
         op: OpId(0),
         note: String::new(),

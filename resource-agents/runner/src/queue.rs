@@ -8,106 +8,115 @@ use rota_ids::Text;
 use tokio::sync::{Notify, oneshot};
 use tokio::time::timeout;
 
-use crate::limits::{MONITOR_GRACE, MONITOR_GRACE_OF_NEWS};
+use crate::limits::{MONITOR_GRACE, POST_NOTIFY_MONITOR_GRACE};
 use crate::request::{Action, OpId, Request};
 
 /// The queue of every resource with a running or waiting action.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Queues(Arc<Mutex<BTreeMap<Text, Line>>>);
+pub(crate) struct ResourceQueues(Arc<Mutex<BTreeMap<Text, ResourceQueue>>>);
 
 #[derive(Debug)]
-struct Line {
-    holder: Ticket,
-    waiting: VecDeque<(Ticket, oneshot::Sender<Turn>)>,
+struct ResourceQueue {
+    holder: QueuedOperation,
+    waiting: VecDeque<(QueuedOperation, oneshot::Sender<ResourceLock>)>,
 }
 
 /// A running or waiting operation.
 #[derive(Clone, Debug)]
-struct Ticket {
+struct QueuedOperation {
     op: OpId,
     /// The interval of a recurring monitor, which other actions may preempt.
-    recurring: Option<Duration>,
-    stop: Arc<Notify>,
+    recurring_interval: Option<Duration>,
+    cancel_signal: Arc<Notify>,
 }
 
 /// The lock on a resource, released on drop.
 #[derive(Debug)]
-pub(crate) struct Turn {
-    queues: Queues,
+pub(crate) struct ResourceLock {
+    queues: ResourceQueues,
     resource: Text,
-    stop: Arc<Notify>,
+    cancel_signal: Arc<Notify>,
 }
 
-impl Turn {
+impl ResourceLock {
     /// Notified when the action has to end early.
-    pub(crate) fn stop(&self) -> &Notify {
-        &self.stop
+    pub(crate) fn cancel_signal(&self) -> &Notify {
+        &self.cancel_signal
     }
 }
 
-impl Queues {
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<Text, Line>> {
+impl ResourceQueues {
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<Text, ResourceQueue>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Waits for the resource's lock. Returns `None` for a duplicate recurring monitor, or if the operation is
     /// cancelled while it waits.
-    pub(crate) async fn turn(&self, request: &Request) -> Option<Turn> {
-        let ticket = Ticket {
+    pub(crate) async fn acquire(&self, request: &Request) -> Option<ResourceLock> {
+        let operation = QueuedOperation {
             op: request.op,
-            recurring: request.interval.filter(|_| request.is_recurring()),
-            stop: Arc::new(Notify::new()),
+            recurring_interval: request.interval.filter(|_| request.is_recurring()),
+            cancel_signal: Arc::new(Notify::new()),
         };
-        let (mut receiver, holder) = match self.enter(&request.resource, ticket.clone()) {
-            Entered::Free(turn) => return Some(turn),
-            Entered::NotNeeded => return None,
-            Entered::Waiting(receiver, holder) => (receiver, holder),
+        let (mut receiver, holder) = match self.enqueue(&request.resource, operation.clone()) {
+            EnqueueResult::Acquired(lock) => return Some(lock),
+            EnqueueResult::Duplicate => return None,
+            EnqueueResult::Waiting(receiver, holder) => (receiver, holder),
         };
-        if holder.recurring.is_some() && ticket.recurring.is_none() {
+        if holder.recurring_interval.is_some() && operation.recurring_interval.is_none() {
             // Post notifications are not urgent, but a promotion may be waiting for a pre notification.
             let kind = request.meta.get("notify_type").map(Text::as_str);
-            let is_news = request.action == Action::Notify && kind == Some("post");
-            let grace = if is_news { MONITOR_GRACE_OF_NEWS } else { MONITOR_GRACE };
+            let is_post_notify = request.action == Action::Notify && kind == Some("post");
+            let grace = if is_post_notify { POST_NOTIFY_MONITOR_GRACE } else { MONITOR_GRACE };
             match timeout(grace, &mut receiver).await {
                 Ok(answer) => return answer.ok(),
-                Err(_) => self.hurry(&request.resource, holder.op),
+                Err(_) => self.preempt(&request.resource, holder.op),
             }
         }
         receiver.await.ok()
     }
 
     /// Locks a resource for an action that is already running. Used only at startup, when all resources are free.
-    pub(crate) fn occupy(&self, resource: &Text, op: OpId) -> Option<Turn> {
-        let ticket = Ticket { op, recurring: None, stop: Arc::new(Notify::new()) };
-        match self.enter(resource, ticket) {
-            Entered::Free(turn) => Some(turn),
-            Entered::Waiting(..) | Entered::NotNeeded => None,
+    pub(crate) fn acquire_for_running(&self, resource: &Text, op: OpId) -> Option<ResourceLock> {
+        let operation = QueuedOperation {
+            op,
+            recurring_interval: None,
+            cancel_signal: Arc::new(Notify::new()),
+        };
+        match self.enqueue(resource, operation) {
+            EnqueueResult::Acquired(lock) => Some(lock),
+            EnqueueResult::Waiting(..) | EnqueueResult::Duplicate => None,
         }
     }
 
-    fn enter(&self, resource: &Text, ticket: Ticket) -> Entered {
-        let mut lines = self.lock();
-        let Some(line) = lines.get_mut(resource) else {
-            let stop = Arc::clone(&ticket.stop);
-            lines.insert(resource.clone(), Line { holder: ticket, waiting: VecDeque::new() });
+    fn enqueue(&self, resource: &Text, operation: QueuedOperation) -> EnqueueResult {
+        let mut by_resource = self.lock();
+        let Some(queue) = by_resource.get_mut(resource) else {
+            let cancel_signal = Arc::clone(&operation.cancel_signal);
+            by_resource.insert(
+                resource.clone(),
+                ResourceQueue { holder: operation, waiting: VecDeque::new() },
+            );
             let (queues, resource) = (self.clone(), resource.clone());
-            return Entered::Free(Turn { queues, resource, stop });
+            return EnqueueResult::Acquired(ResourceLock { queues, resource, cancel_signal });
         };
-        let mut present = std::iter::once(&line.holder).chain(line.waiting.iter().map(|w| &w.0));
-        if ticket.recurring.is_some() && present.any(|t| t.recurring == ticket.recurring) {
-            return Entered::NotNeeded;
+        let mut present = std::iter::once(&queue.holder).chain(queue.waiting.iter().map(|w| &w.0));
+        if operation.recurring_interval.is_some()
+            && present.any(|t| t.recurring_interval == operation.recurring_interval)
+        {
+            return EnqueueResult::Duplicate;
         }
         let (sender, receiver) = oneshot::channel();
-        line.waiting.push_back((ticket, sender));
-        Entered::Waiting(receiver, line.holder.clone())
+        queue.waiting.push_back((operation, sender));
+        EnqueueResult::Waiting(receiver, queue.holder.clone())
     }
 
     /// Stops the resource's running operation if it is still `op`.
-    fn hurry(&self, resource: &Text, op: OpId) {
-        if let Some(line) = self.lock().get(resource)
-            && line.holder.op == op
+    fn preempt(&self, resource: &Text, op: OpId) {
+        if let Some(queue) = self.lock().get(resource)
+            && queue.holder.op == op
         {
-            line.holder.stop.notify_one();
+            queue.holder.cancel_signal.notify_one();
         }
     }
 
@@ -115,37 +124,39 @@ impl Queues {
     pub(crate) fn cancel(&self, op: OpId) {
         // Drop the senders after releasing the lock, because that wakes the waiters.
         let mut dropped = Vec::new();
-        for line in self.lock().values_mut() {
-            if line.holder.op == op {
-                line.holder.stop.notify_one();
+        for queue in self.lock().values_mut() {
+            if queue.holder.op == op {
+                queue.holder.cancel_signal.notify_one();
                 // A new monitor with the same interval must not be dropped as a duplicate.
-                line.holder.recurring = None;
+                queue.holder.recurring_interval = None;
             }
-            while let Some(at) = line.waiting.iter().position(|(ticket, _)| ticket.op == op) {
-                dropped.extend(line.waiting.remove(at));
+            while let Some(at) = queue.waiting.iter().position(|(operation, _)| operation.op == op)
+            {
+                dropped.extend(queue.waiting.remove(at));
             }
         }
     }
 }
 
-enum Entered {
-    Free(Turn),
-    Waiting(oneshot::Receiver<Turn>, Ticket),
-    NotNeeded,
+enum EnqueueResult {
+    Acquired(ResourceLock),
+    Waiting(oneshot::Receiver<ResourceLock>, QueuedOperation),
+    Duplicate,
 }
 
-impl Drop for Turn {
+impl Drop for ResourceLock {
     fn drop(&mut self) {
-        let mut lines = self.queues.lock();
-        let Some(line) = lines.get_mut(&self.resource) else { return };
-        let Some((ticket, sender)) = line.waiting.pop_front() else {
-            lines.remove(&self.resource);
+        let mut by_resource = self.queues.lock();
+        let Some(queue) = by_resource.get_mut(&self.resource) else { return };
+        let Some((operation, sender)) = queue.waiting.pop_front() else {
+            by_resource.remove(&self.resource);
             return;
         };
-        line.holder = ticket.clone();
-        drop(lines);
+        queue.holder = operation.clone();
+        drop(by_resource);
         let (queues, resource) = (self.queues.clone(), self.resource.clone());
         // If the receiver is gone, the returned turn is dropped and passes to the next waiter.
-        let _ = sender.send(Turn { queues, resource, stop: ticket.stop });
+        let _ =
+            sender.send(ResourceLock { queues, resource, cancel_signal: operation.cancel_signal });
     }
 }

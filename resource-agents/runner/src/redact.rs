@@ -1,9 +1,9 @@
 //! Removes secret parameters from an agent's output, before it reaches the journal, a log or the Raft log.
 
 use nix::unistd::Pid;
-use rota_cib::secret::{VEIL, is_secret};
+use rota_cib::secret::{REDACTED, is_secret};
 
-use crate::child::Ended;
+use crate::child::ProcessResult;
 
 /// Shorter values, such as that of `use_token=yes`, occur in ordinary text.
 const SECRET_BYTES_MIN: usize = 4;
@@ -13,13 +13,13 @@ pub(crate) struct Secrets(Vec<String>);
 
 impl std::fmt::Debug for Secrets {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str(VEIL)
+        f.write_str(REDACTED)
     }
 }
 
 impl Secrets {
     /// The secrets among parameters, including those inside a value such as `user=u,password=p`.
-    pub(crate) fn of<'p>(parameters: impl Iterator<Item = (&'p str, &'p str)>) -> Self {
+    pub(crate) fn from_params<'p>(parameters: impl Iterator<Item = (&'p str, &'p str)>) -> Self {
         let all = parameters.flat_map(|(name, value)| {
             let inner = value.split([',', ';', '&', ' ']).filter_map(|part| part.split_once('='));
             inner
@@ -36,21 +36,21 @@ impl Secrets {
     }
 
     /// The secrets of an agent that an earlier daemon started. The journal does not store parameters.
-    pub(crate) fn of_process(pid: Pid) -> Self {
+    pub(crate) fn from_process(pid: Pid) -> Self {
         let environment = std::fs::read(format!("/proc/{pid}/environ")).unwrap_or_default();
         let environment = String::from_utf8_lossy(&environment);
-        Self::of(
+        Self::from_params(
             environment
                 .split('\0')
                 .filter_map(|entry| entry.strip_prefix("OCF_RESKEY_")?.split_once('=')),
         )
     }
 
-    pub(crate) fn redact(&self, mut ended: Ended) -> Ended {
+    pub(crate) fn redact(&self, mut result: ProcessResult) -> ProcessResult {
         for secret in &self.0 {
-            ended.stdout = ended.stdout.replace(secret, VEIL);
-            ended.stderr = ended.stderr.replace(secret, VEIL);
+            result.stdout = result.stdout.replace(secret, REDACTED);
+            result.stderr = result.stderr.replace(secret, REDACTED);
         }
-        ended
+        result
     }
 }

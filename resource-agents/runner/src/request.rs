@@ -192,7 +192,7 @@ impl Action {
     }
 
     /// Whether the result must survive a daemon crash. Other actions change nothing and can be repeated.
-    pub fn changes_something(self) -> bool {
+    pub fn is_mutating(self) -> bool {
         !matches!(self, Self::Monitor | Self::Status | Self::MetaData | Self::ValidateAll)
     }
 }

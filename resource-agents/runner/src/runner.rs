@@ -13,18 +13,20 @@ use tokio::task::spawn_blocking;
 use tokio::time::timeout;
 
 use crate::child::{self, wall_now};
-use crate::command::{self, Plan, below_keeper, lsb_code, outcome};
-use crate::journal::{Begun, Journal};
+use crate::command::{self, ExecutionMethod, build_outcome, lsb_code, wrap_in_keeper};
+use crate::journal::{Journal, StartRecord};
 use crate::keeper::{read_group, read_result};
-use crate::metadata::{Cache, Metadata, MetadataError};
-use crate::orphan::{InFlight, Recovered, RecoveredOutcome, boot_clock, keepers};
+use crate::metadata::{Metadata, MetadataCache, MetadataError};
 use crate::outcome::{Outcome, Status};
-use crate::queue::{Queues, Turn};
+use crate::queue::{ResourceLock, ResourceQueues};
+use crate::recovery::{
+    InFlightOperation, RecoveredOperations, RecoveredOutcome, find_keepers, monotonic_now,
+};
 use crate::redact::Secrets;
 use crate::request::{Action, Agent, Class, OpId, Request};
-use crate::stuck::Stuck;
+use crate::stuck_agents::StuckAgents;
 use crate::systemd;
-use crate::unlisted::occupy;
+use crate::unjournaled_agents::lock_unjournaled;
 
 /// Host paths, and the settings passed to every agent.
 #[derive(Clone, Debug)]
@@ -103,11 +105,11 @@ pub struct Runner(Arc<Inner>);
 #[derive(Debug)]
 struct Inner {
     config: Config,
-    queues: Queues,
+    queues: ResourceQueues,
     journal: Option<Mutex<Journal>>,
-    metadata: Cache,
-    stuck: Stuck,
-    systemd: systemd::Host,
+    metadata: MetadataCache,
+    stuck_agents: StuckAgents,
+    systemd: systemd::SystemdHost,
 }
 
 impl Runner {
@@ -117,22 +119,24 @@ impl Runner {
     ///
     /// # Errors
     /// If the journal cannot be opened.
-    pub fn open(config: Config) -> Result<(Self, Recovered), Error> {
-        let queues = Queues::default();
-        let mut recovered = Recovered::default();
+    pub fn open(config: Config) -> Result<(Self, RecoveredOperations), Error> {
+        let queues = ResourceQueues::default();
+        let mut recovered = RecoveredOperations::default();
         let mut journal = None;
-        let stuck = Stuck::open(config.journal.as_deref());
+        let stuck_agents = StuckAgents::open(config.journal.as_deref());
         if let Some(dir) = &config.journal {
             let opened = Journal::open(dir).map_err(|e| Error::Journal(dir.clone(), e))?;
-            recovered = recover(&opened, &queues, &stuck);
+            recovered = recover(&opened, &queues, &stuck_agents);
             journal = Some(Mutex::new(opened));
         }
-        let (metadata, systemd) = (Cache::default(), systemd::Host::default());
-        let inner = Arc::new(Inner { config, queues, journal, metadata, stuck, systemd });
+        let (metadata, systemd) = (MetadataCache::default(), systemd::SystemdHost::default());
+        let inner = Arc::new(Inner { config, queues, journal, metadata, stuck_agents, systemd });
         let dir = inner.config.journal.iter();
-        for (one, turn) in dir.flat_map(|dir| occupy(dir, &recovered.in_flight, &inner.queues)) {
+        for (agent, lock) in
+            dir.flat_map(|dir| lock_unjournaled(dir, &recovered.in_flight, &inner.queues))
+        {
             let inner = Arc::clone(&inner);
-            tokio::spawn(async move { one.outlast(turn, &inner.stuck).await });
+            tokio::spawn(async move { agent.wait_for_exit(lock, &inner.stuck_agents).await });
         }
         Ok((Self(inner), recovered))
     }
@@ -141,22 +145,22 @@ impl Runner {
     ///
     /// Dropping the future unlocks the resource but leaves a running agent alone.
     pub async fn run(&self, mut request: Request) -> Outcome {
-        let asked = Instant::now();
-        let Some(turn) = self.0.queues.turn(&request).await else {
+        let requested_at = Instant::now();
+        let Some(lock) = self.0.queues.acquire(&request).await else {
             let reason = "cancelled before it began".to_owned();
             return Outcome::new(OcfCode::Error, Status::Cancelled, reason);
         };
         request.action = self.0.metadata.action_for(&self.0.config, &request).await;
-        let queue_time = asked.elapsed();
-        let mut outcome = self.execute(&request, &turn).await;
+        let queue_time = requested_at.elapsed();
+        let mut outcome = self.execute(&request, &lock).await;
         outcome.queue_time = queue_time;
         outcome
     }
 
     /// Waits until systemd signals that a unit has stopped, and returns the affected monitored resources. Supports only
     /// one caller.
-    pub async fn ended_units(&self) -> std::collections::BTreeSet<rota_ids::Text> {
-        self.0.systemd.signals().ended().await
+    pub async fn wait_for_stopped_units(&self) -> std::collections::BTreeSet<rota_ids::Text> {
+        self.0.systemd.signals().wait_for_stopped().await
     }
 
     /// Dequeues or kills an operation, whose `run` then returns [`Status::Cancelled`]. Intended for monitors. Unknown
@@ -166,21 +170,22 @@ impl Runner {
     }
 
     /// Waits for an agent that an earlier daemon began, within what is left of its timeout.
-    pub async fn adopt(&self, in_flight: InFlight) -> Outcome {
-        let (begun, ended, turn) = in_flight.watch().await;
-        self.0.stuck.note(&begun.resource, begun.action, ended.stuck);
-        let outcome =
-            outcome(begun.started, ended, |code| meaning(begun.class, begun.action, code));
-        let outcome = command::explained(false, outcome);
-        let outcome = self.0.stuck.judge(&begun.resource, begun.action, outcome);
-        self.note_end(begun.op, &outcome);
-        drop(turn);
+    pub async fn adopt(&self, in_flight: InFlightOperation) -> Outcome {
+        let (start, process, lock) = in_flight.wait_for_exit().await;
+        self.0.stuck_agents.record_if_activating(&start.resource, start.action, process.stuck);
+        let outcome = build_outcome(start.started, process, |code| {
+            to_ocf_code(start.class, start.action, code)
+        });
+        let outcome = command::with_default_exit_reason(false, outcome);
+        let outcome = self.0.stuck_agents.fail_if_stuck(&start.resource, start.action, outcome);
+        self.record_outcome(start.op, &outcome);
+        drop(lock);
         outcome
     }
 
     /// Drops an operation from the journal once its outcome is in the Raft log.
-    pub fn reported(&self, op: OpId) {
-        self.with_journal(|journal| journal.reported(op));
+    pub fn mark_reported(&self, op: OpId) {
+        self.with_journal(|journal| journal.mark_reported(op));
     }
 
     /// An agent's metadata, cached until the agent's file changes.
@@ -193,10 +198,11 @@ impl Runner {
 
     /// Every OCF agent that is installed here, by name.
     pub fn installed_agents(&self) -> Vec<Agent> {
-        let providers = names(&self.0.config.ocf_root.join("resource.d"));
+        let providers = dir_entries(&self.0.config.ocf_root.join("resource.d"));
         let mut agents = Vec::new();
         for (provider, dir) in providers.iter().filter(|(_, path)| path.is_dir()) {
-            let files = names(dir).into_iter().filter(|(_, path)| command::is_executable(path));
+            let files =
+                dir_entries(dir).into_iter().filter(|(_, path)| command::is_executable(path));
             agents
                 .extend(files.filter_map(|(name, _)| Agent::new(Class::Ocf, provider, &name).ok()));
         }
@@ -204,83 +210,93 @@ impl Runner {
         agents
     }
 
-    async fn execute(&self, request: &Request, turn: &Turn) -> Outcome {
-        let plan = match self.plan(request, turn.stop()).await {
+    async fn execute(&self, request: &Request, lock: &ResourceLock) -> Outcome {
+        let plan = match self.resolve_method(request, lock.cancel_signal()).await {
             Ok(plan) => plan,
             Err(outcome) => return *outcome,
         };
-        let began = Instant::now();
-        let kept = request.action.changes_something() && self.begin(request);
+        let started_at = Instant::now();
+        let is_journaled = request.action.is_mutating() && self.record_start(request);
         let config = &self.0.config;
         let plan = match plan {
-            Plan::Lsb(_) if systemd::goes_before_script(config, request, turn.stop()).await => {
-                Plan::Unit
+            ExecutionMethod::Lsb(_)
+                if systemd::unit_overrides_script(config, request, lock.cancel_signal()).await =>
+            {
+                ExecutionMethod::SystemdUnit
             }
             plan => plan,
         };
         let outcome = match plan {
-            Plan::Unit => {
-                let stuck = &self.0.stuck;
-                let around = (&self.0.systemd, stuck);
-                let outcome = systemd::run(config, request, turn.stop(), around).await;
-                stuck.outlast(request, &outcome, began).await;
-                stuck.judge(&request.resource, request.action, outcome)
+            ExecutionMethod::SystemdUnit => {
+                let stuck = &self.0.stuck_agents;
+                let context = (&self.0.systemd, stuck);
+                let outcome = systemd::run(config, request, lock.cancel_signal(), context).await;
+                stuck.wait_until_exited(request, &outcome, started_at).await;
+                stuck.fail_if_stuck(&request.resource, request.action, outcome)
             }
-            Plan::Ocf(invocation) | Plan::Lsb(invocation) => {
-                self.call(request, invocation, kept, turn).await
+            ExecutionMethod::Ocf(invocation) | ExecutionMethod::Lsb(invocation) => {
+                self.run_agent(request, invocation, is_journaled, lock).await
             }
         };
-        if kept {
-            self.note_end(request.op, &outcome);
+        if is_journaled {
+            self.record_outcome(request.op, &outcome);
         }
         outcome
     }
 
     /// Locates the agent on a blocking thread, because the disk may be slow.
-    async fn plan(&self, request: &Request, stop: &Notify) -> Result<Plan, Box<Outcome>> {
-        let (runner, asked) = (self.clone(), request.clone());
-        let looking = spawn_blocking(move || command::plan(&runner.0.config, &asked));
+    async fn resolve_method(
+        &self,
+        request: &Request,
+        cancel: &Notify,
+    ) -> Result<ExecutionMethod, Box<Outcome>> {
+        let (runner, owned_request) = (self.clone(), request.clone());
+        let lookup =
+            spawn_blocking(move || command::resolve_method(&runner.0.config, &owned_request));
         let (status, reason) = tokio::select! {
-            found = timeout(request.timeout, looking) => match found {
+            found = timeout(request.timeout, lookup) => match found {
                 Ok(Ok(plan)) => return plan,
                 _ => (Status::TimedOut, "timed out while checking the resource agent's file"),
             },
-            () = stop.notified() => (Status::Cancelled, "cancelled"),
+            () = cancel.notified() => (Status::Cancelled, "cancelled"),
         };
         Err(Box::new(Outcome::new(OcfCode::Error, status, reason.to_owned())))
     }
 
     /// Runs an agent, under a keeper if its result must survive the daemon.
-    async fn call(
+    async fn run_agent(
         &self,
         request: &Request,
         mut invocation: child::Invocation,
-        kept: bool,
-        turn: &Turn,
+        is_journaled: bool,
+        lock: &ResourceLock,
     ) -> Outcome {
-        let (began, started) = (Instant::now(), wall_now());
-        let result = self.journal().filter(|_| kept).map(|j| j.result_path(request.op));
+        let (started_at, started) = (Instant::now(), wall_now());
+        let result = self.journal().filter(|_| is_journaled).map(|j| j.result_path(request.op));
         if let Some(result) = &result {
-            below_keeper(&self.0.config, request, &mut invocation, result);
+            wrap_in_keeper(&self.0.config, request, &mut invocation, result);
         }
-        let secrets = Secrets::of(request.params.iter().map(|(name, value)| (&**name, &**value)));
-        let mut ended = secrets.redact(child::run(invocation, request.timeout, turn.stop()).await);
+        let secrets =
+            Secrets::from_params(request.params.iter().map(|(name, value)| (&**name, &**value)));
+        let mut process =
+            secrets.redact(child::run(invocation, request.timeout, lock.cancel_signal()).await);
         if let Some(result) = &result {
-            ended.end = true_end(result, ended.end);
+            process.end = exit_from_result_file(result, process.end);
         }
         let class = request.agent.class();
-        self.0.stuck.note(&request.resource, request.action, ended.stuck);
+        self.0.stuck_agents.record_if_activating(&request.resource, request.action, process.stuck);
         let is_probe = request.action == Action::Monitor && !request.is_recurring();
-        let outcome = outcome(started, ended, |code| meaning(class, request.action, code));
-        let outcome = command::explained(is_probe, outcome);
-        self.0.stuck.outlast(request, &outcome, began).await;
-        self.0.stuck.judge(&request.resource, request.action, outcome)
+        let outcome =
+            build_outcome(started, process, |code| to_ocf_code(class, request.action, code));
+        let outcome = command::with_default_exit_reason(is_probe, outcome);
+        self.0.stuck_agents.wait_until_exited(request, &outcome, started_at).await;
+        self.0.stuck_agents.fail_if_stuck(&request.resource, request.action, outcome)
     }
 
     /// Records the start of an action. Returns false if there is no journal or the write fails.
-    fn begin(&self, request: &Request) -> bool {
+    fn record_start(&self, request: &Request) -> bool {
         self.with_journal(|journal| {
-            journal.begin(Begun {
+            journal.record_start(StartRecord {
                 op: request.op,
                 note: request.note.clone(),
                 resource: request.resource.clone(),
@@ -288,14 +304,14 @@ impl Runner {
                 agent: Some(request.agent.clone()),
                 action: request.action,
                 timeout: request.timeout,
-                begun: boot_clock(),
+                begun: monotonic_now(),
                 started: wall_now(),
             })
         })
     }
 
-    fn note_end(&self, op: OpId, outcome: &Outcome) {
-        self.with_journal(|journal| journal.end(op, outcome));
+    fn record_outcome(&self, op: OpId, outcome: &Outcome) {
+        self.with_journal(|journal| journal.record_outcome(op, outcome));
     }
 
     fn journal(&self) -> Option<MutexGuard<'_, Journal>> {
@@ -316,25 +332,25 @@ impl Runner {
 }
 
 /// What is in a directory, by name; nothing when it cannot be read.
-fn names(dir: &Path) -> Vec<(String, PathBuf)> {
+fn dir_entries(dir: &Path) -> Vec<(String, PathBuf)> {
     let entries = std::fs::read_dir(dir).into_iter().flatten().flatten();
     entries.filter_map(|e| Some((e.file_name().into_string().ok()?, e.path()))).collect()
 }
 
 /// Corrects the keeper's exit status from its result file. The status alone cannot express the agent's signal or a
 /// failed spawn.
-fn true_end(result: &Path, end: child::End) -> child::End {
+fn exit_from_result_file(result: &Path, end: child::ExitKind) -> child::ExitKind {
     match end {
-        child::End::Exited(code) if code >= 127 => read_result(result).unwrap_or(end),
-        child::End::Signaled(_) => {
+        child::ExitKind::Exited(code) if code >= 127 => read_result(result).unwrap_or(end),
+        child::ExitKind::Signaled(_) => {
             let written = read_result(result);
-            written.filter(|written| matches!(written, child::End::Signaled(_))).unwrap_or(end)
+            written.filter(|written| matches!(written, child::ExitKind::Signaled(_))).unwrap_or(end)
         }
         end => end,
     }
 }
 
-fn meaning(class: Class, action: Action, code: i32) -> i32 {
+fn to_ocf_code(class: Class, action: Action, code: i32) -> i32 {
     match class {
         Class::Ocf => code,
         Class::Lsb | Class::Service => lsb_code(action, code),
@@ -344,55 +360,60 @@ fn meaning(class: Class, action: Action, code: i32) -> i32 {
 }
 
 /// Classifies journal entries as finished, finished under a keeper, still running, or lost.
-fn recover(journal: &Journal, queues: &Queues, stuck: &Stuck) -> Recovered {
-    let mut recovered = Recovered::default();
+fn recover(journal: &Journal, queues: &ResourceQueues, stuck: &StuckAgents) -> RecoveredOperations {
+    let mut recovered = RecoveredOperations::default();
     let unfinished: Vec<PathBuf> = journal
         .entries()
         .filter(|entry| entry.outcome.is_none())
         .map(|entry| journal.result_path(entry.begun.op))
         .collect();
-    let running = keepers(&unfinished);
+    let running = find_keepers(&unfinished);
     for entry in journal.entries() {
-        let begun = &entry.begun;
-        let keeper = running.get(&journal.result_path(begun.op));
+        let start = &entry.begun;
+        let keeper = running.get(&journal.result_path(start.op));
         if let (None, Some(keeper)) = (&entry.outcome, keeper)
-            && let Some(in_flight) = InFlight::new(journal, begun, *keeper, queues)
+            && let Some(in_flight) = InFlightOperation::new(journal, start, *keeper, queues)
         {
             recovered.in_flight.push(in_flight);
             continue;
         }
         recovered.finished.push(RecoveredOutcome {
-            op: begun.op,
-            note: begun.note.clone(),
-            resource: begun.resource.clone(),
-            agent: begun.agent.clone(),
-            action: begun.action,
+            op: start.op,
+            note: start.note.clone(),
+            resource: start.resource.clone(),
+            agent: start.agent.clone(),
+            action: start.action,
             outcome: entry
                 .outcome
                 .clone()
-                .unwrap_or_else(|| written_outcome(journal, begun, stuck)),
+                .unwrap_or_else(|| outcome_from_result_file(journal, start, stuck)),
         });
     }
     recovered
 }
 
-fn written_outcome(journal: &Journal, begun: &Begun, stuck: &Stuck) -> Outcome {
-    let result = journal.result_path(begun.op);
+fn outcome_from_result_file(
+    journal: &Journal,
+    start: &StartRecord,
+    stuck: &StuckAgents,
+) -> Outcome {
+    let result = journal.result_path(start.op);
     let end = read_result(&result).unwrap_or_else(|| {
         // The agent may have survived its keeper, and would continue unsupervised.
-        if let Some(group) = read_group(&result).filter(|group| child::is_of_an_agent(*group)) {
+        if let Some(group) = read_group(&result).filter(|group| child::is_agent_group(*group)) {
             child::signal_group(group, Signal::SIGKILL);
-            stuck.note(&begun.resource, begun.action, Some(group));
+            stuck.record_if_activating(&start.resource, start.action, Some(group));
         }
-        child::End::Lost
+        child::ExitKind::Lost
     });
-    let ended = child::Ended {
+    let process = child::ProcessResult {
         end,
         stdout: String::new(),
         stderr: String::new(),
         ran: std::time::Duration::ZERO,
         stuck: None,
     };
-    let outcome = outcome(begun.started, ended, |code| meaning(begun.class, begun.action, code));
-    stuck.judge(&begun.resource, begun.action, outcome)
+    let outcome =
+        build_outcome(start.started, process, |code| to_ocf_code(start.class, start.action, code));
+    stuck.fail_if_stuck(&start.resource, start.action, outcome)
 }

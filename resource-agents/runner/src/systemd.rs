@@ -8,57 +8,57 @@ use rota_instance::OcfCode;
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep};
 
-use crate::child::{self, End, Ended, Invocation, wall_now};
-use crate::command::{outcome, unimplemented};
+use crate::child::{self, ExitKind, Invocation, ProcessResult, wall_now};
+use crate::command::{build_outcome, unimplemented_outcome};
 use crate::environment::environment;
 use crate::limits::{OUTPUT_BYTES, UNIT_POLL};
 use crate::outcome::{Outcome, Status};
 use crate::request::{Action, Class, Request};
 use crate::runner::Config;
-use crate::stuck::Stuck;
+use crate::stuck_agents::StuckAgents;
 
+mod cgroups;
+mod dbus_signals;
+mod exit_reason;
 mod host;
-mod members;
-mod name;
-mod parts;
-mod reason;
-mod signals;
 mod state;
+mod unit_name;
+mod wrapper_units;
 
-pub(crate) use host::Host;
-use members::Members;
-use parts::Leaving;
-use signals::Signals;
-use state::{PROPERTIES, answer, value};
+use cgroups::UnitCgroups;
+use dbus_signals::SignalListener;
+pub(crate) use host::SystemdHost;
+use state::{PROPERTIES, ocf_code_for, property_value};
+use wrapper_units::UnitsToStop;
 
 /// The context of the `systemctl` calls for one request.
-struct Call<'a> {
+struct SystemctlCall<'a> {
     config: &'a Config,
     request: &'a Request,
     /// Notified when the action has to end early.
-    stop: &'a Notify,
-    begun: Instant,
+    cancel_signal: &'a Notify,
+    started_at: Instant,
 }
 
-impl Call<'_> {
-    fn left(&self) -> Duration {
-        self.request.timeout.saturating_sub(self.begun.elapsed())
+impl SystemctlCall<'_> {
+    fn time_left(&self) -> Duration {
+        self.request.timeout.saturating_sub(self.started_at.elapsed())
     }
 
-    async fn systemctl(&self, args: &[&str]) -> Ended {
-        systemctl(self.config, self.request, args, self.left(), self.stop).await
+    async fn systemctl(&self, args: &[&str]) -> ProcessResult {
+        systemctl(self.config, self.request, args, self.time_left(), self.cancel_signal).await
     }
 
     /// The units' properties as `NAME=VALUE` lines, with an empty line between units. Retries on failure, because
     /// systemd drops its connections when it is upgraded.
-    async fn show(&self, properties: &str, units: &[&str]) -> Ended {
+    async fn show_properties(&self, properties: &str, units: &[&str]) -> ProcessResult {
         let properties = format!("--property={properties}");
-        let words = [&["show", &properties, "--"], units].concat();
+        let argv = [&["show", &properties, "--"], units].concat();
         loop {
-            let ended = self.systemctl(&words).await;
-            let is_refused = matches!(ended.end, End::Exited(code) if code != 0);
-            if !is_refused || !is_booted(self.config) || self.left() <= UNIT_POLL {
-                return ended;
+            let result = self.systemctl(&argv).await;
+            let is_refused = matches!(result.end, ExitKind::Exited(code) if code != 0);
+            if !is_refused || !is_systemd_running(self.config) || self.time_left() <= UNIT_POLL {
+                return result;
             }
             sleep(UNIT_POLL).await;
         }
@@ -73,8 +73,8 @@ impl Call<'_> {
 pub(crate) async fn run(
     config: &Config,
     request: &Request,
-    stop: &Notify,
-    (host, stuck): (&Host, &Stuck),
+    cancel: &Notify,
+    (host, stuck): (&SystemdHost, &StuckAgents),
 ) -> Outcome {
     let job = match request.action {
         Action::Start => Some("start"),
@@ -88,54 +88,57 @@ pub(crate) async fn run(
         | Action::MigrateTo
         | Action::MigrateFrom
         | Action::MetaData
-        | Action::ValidateAll => return unimplemented(request),
+        | Action::ValidateAll => return unimplemented_outcome(request),
     };
-    let unit = name::unit(request.agent.name());
-    if let Some(why) = name::lacks_instance(&unit) {
+    let unit = unit_name::full_unit_name(request.agent.name());
+    if let Some(why) = unit_name::missing_instance_error(&unit) {
         let is_stop = request.action == Action::Stop;
         let code = if is_stop { OcfCode::Success } else { OcfCode::NotInstalled };
         return Outcome::new(code, Status::Done, why);
     }
-    if is_booted(config) {
+    if is_systemd_running(config) {
         host.signals().listen();
     }
     if request.action == Action::Stop {
-        host.signals().forget(&request.resource);
+        host.signals().unwatch(&request.resource);
     }
     let started = wall_now();
-    let call = Call { config, request, stop, begun: Instant::now() };
-    let leaving = match request.action {
-        Action::Stop => Leaving::of(&call, &unit).await,
-        _ => Leaving { units: vec![unit], members: Members::default() },
+    let call = SystemctlCall { config, request, cancel_signal: cancel, started_at: Instant::now() };
+    let stop_set = match request.action {
+        Action::Stop => UnitsToStop::collect(&call, &unit).await,
+        _ => UnitsToStop { units: vec![unit], cgroups: UnitCgroups::default() },
     };
-    let units: Vec<&str> = leaving.units.iter().map(String::as_str).collect();
-    let mut said = String::new();
+    let units: Vec<&str> = stop_set.units.iter().map(String::as_str).collect();
+    let no_response = || no_response_code(config, request.action);
+    let mut output = String::new();
     if let Some(job) = job {
-        let mut words = [&[job], units.as_slice()].concat();
+        let mut argv = [&[job], units.as_slice()].concat();
         if request.action == Action::Stop && call.is_host_stopping().await {
             // The unit's stop job is otherwise ordered after the daemon's exit (see `drop_in`).
-            words.push("--job-mode=ignore-dependencies");
+            argv.push("--job-mode=ignore-dependencies");
         }
-        let ended = call.systemctl(&words).await;
-        match ended.end {
+        let result = call.systemctl(&argv).await;
+        match result.end {
             // The unit's state decides, not the exit status: a removed unit is stopped, and systemd drops its
             // connections when it is upgraded.
-            End::Exited(_) | End::Signaled(_) => said = reason::last_words(&ended.stderr),
-            _ => return outcome(started, ended, |_| unanswered(config, request.action).number()),
+            ExitKind::Exited(_) | ExitKind::Signaled(_) => {
+                output = exit_reason::last_error_line(&result.stderr)
+            }
+            _ => {
+                return build_outcome(started, result, |_| no_response().number());
+            }
         }
     }
-    let (code, ended, why) = settle(&call, host.signals(), &units, &said).await;
+    let (code, result, why) = wait_for_stable_state(&call, host.signals(), &units, &output).await;
     if code == Some(OcfCode::Success) {
-        host.mark(config, request, units[0]);
+        host.update_drop_in(config, request, units[0]);
         if request.is_recurring() {
-            host.signals().watch(&request.resource, &ended.stdout);
+            host.signals().watch(&request.resource, &result.stdout);
         }
-        leaving.members.note_survivor(&ended.stdout, request, stuck).await;
+        stop_set.cgroups.record_surviving_process(&result.stdout, request, stuck).await;
     }
-    host.complain_of_boot(request, units[0], &ended.stdout);
-    let mut outcome = outcome(started, ended, |_| {
-        code.unwrap_or_else(|| unanswered(config, request.action)).number()
-    });
+    host.warn_if_enabled(request, units[0], &result.stdout);
+    let mut outcome = build_outcome(started, result, |_| code.unwrap_or_else(no_response).number());
     if outcome.ocf_code() != OcfCode::Success && !why.is_empty() {
         outcome.exit_reason = why;
     }
@@ -144,86 +147,90 @@ pub(crate) async fn run(
 
 /// Waits for the units to reach a stable state. Returns the result code, the last query and the exit reason. The code
 /// is `None` if the query failed or timed out.
-async fn settle(
-    call: &Call<'_>,
-    signals: &Signals,
+async fn wait_for_stable_state(
+    call: &SystemctlCall<'_>,
+    signals: &SignalListener,
     units: &[&str],
-    said: &str,
-) -> (Option<OcfCode>, Ended, String) {
+    output: &str,
+) -> (Option<OcfCode>, ProcessResult, String) {
     let action = call.request.action;
     loop {
-        let mut ended = call.show(PROPERTIES, units).await;
-        ended.ran = call.begun.elapsed();
-        if ended.end != End::Exited(0) {
-            return (None, ended, String::new());
+        let mut result = call.show_properties(PROPERTIES, units).await;
+        result.ran = call.started_at.elapsed();
+        if result.end != ExitKind::Exited(0) {
+            return (None, result, String::new());
         }
         let state = match action {
-            Action::Stop => parts::state_of_all(&ended.stdout),
-            Action::Monitor => parts::state(call, &ended.stdout).await,
-            _ => state::parse_state(&ended.stdout),
+            Action::Stop => wrapper_units::combined_stop_state(&result.stdout),
+            Action::Monitor => wrapper_units::effective_state(call, &result.stdout).await,
+            _ => state::parse_state(&result.stdout),
         };
-        if let Some(code) = answer(action, state) {
+        if let Some(code) = ocf_code_for(action, state) {
             if code == OcfCode::Success
                 && action != Action::Stop
-                && let Some(why) = parts::fault(call, &ended.stdout).await
+                && let Some(why) = wrapper_units::failed_part_reason(call, &result.stdout).await
             {
-                return (Some(OcfCode::Error), ended, why);
+                return (Some(OcfCode::Error), result, why);
             }
-            let why = why_not(call.request, units[0], &ended.stdout, said);
-            return (Some(code), ended, why);
+            let why = failure_reason(call.request, units[0], &result.stdout, output);
+            return (Some(code), result, why);
         }
-        if call.left() < UNIT_POLL {
-            let why = match said {
+        if call.time_left() < UNIT_POLL {
+            let why = match output {
                 "" => String::new(),
-                said => format!("timed out; systemctl reported: {said}"),
+                output => format!("timed out; systemctl reported: {output}"),
             };
-            return (None, Ended { end: End::TimedOut, ..ended }, why);
+            return (None, ProcessResult { end: ExitKind::TimedOut, ..result }, why);
         }
-        signals.pause(UNIT_POLL).await;
+        signals.wait_for_change(UNIT_POLL).await;
     }
 }
 
 /// The exit reason to use if the action has failed.
-fn why_not(request: &Request, unit: &str, properties: &str, said: &str) -> String {
+fn failure_reason(request: &Request, unit: &str, properties: &str, output: &str) -> String {
     let is_probe = request.action == Action::Monitor && !request.is_recurring();
     if is_probe {
         return String::new();
     }
-    let noted = reason::noted(unit, properties);
-    noted.unwrap_or_else(|| match request.action {
-        Action::Monitor if value(properties, "LoadState") == Some("not-found") => {
+    let recorded = exit_reason::recorded_failure(unit, properties);
+    recorded.unwrap_or_else(|| match request.action {
+        Action::Monitor if property_value(properties, "LoadState") == Some("not-found") => {
             format!("there is no {unit} on this host")
         }
         Action::Monitor => format!("{unit} has exited or was stopped outside the cluster"),
-        _ => said.to_owned(),
+        _ => output.to_owned(),
     })
 }
 
 /// Whether a unit takes precedence over the init script of the same name. Debian's scripts only delegate to the unit,
 /// and report success for a masked one. Elsewhere, systemd would restart the unit outside the cluster's control.
-pub(crate) async fn goes_before_script(config: &Config, request: &Request, stop: &Notify) -> bool {
-    if !is_booted(config) {
+pub(crate) async fn unit_overrides_script(
+    config: &Config,
+    request: &Request,
+    cancel: &Notify,
+) -> bool {
+    if !is_systemd_running(config) {
         return false;
     }
-    let call = Call { config, request, stop, begun: Instant::now() };
-    let unit = name::unit(request.agent.name());
-    let said = call.show("LoadState,SourcePath", &[&unit]).await.stdout;
+    let call = SystemctlCall { config, request, cancel_signal: cancel, started_at: Instant::now() };
+    let unit = unit_name::full_unit_name(request.agent.name());
+    let output = call.show_properties("LoadState,SourcePath", &[&unit]).await.stdout;
     // A unit generated from the script does not track whether the service is running.
-    let is_of_script = || {
-        let source = value(&said, "SourcePath").unwrap_or_default();
+    let is_generated = || {
+        let source = property_value(&output, "SourcePath").unwrap_or_default();
         std::path::Path::new(source).starts_with(&config.init_dir)
     };
-    match value(&said, "LoadState") {
+    match property_value(&output, "LoadState") {
         Some("masked") => true,
-        Some("loaded") => request.agent.class() == Class::Service && !is_of_script(),
+        Some("loaded") => request.agent.class() == Class::Service && !is_generated(),
         _ => false,
     }
 }
 
 /// The result when systemd does not respond. If systemd is not the init system, no unit can be running, and a failed
 /// probe would lead to a failed stop and fencing.
-fn unanswered(config: &Config, action: Action) -> OcfCode {
-    match (is_booted(config), action) {
+fn no_response_code(config: &Config, action: Action) -> OcfCode {
+    match (is_systemd_running(config), action) {
         (true, _) => OcfCode::Error,
         (false, Action::Stop) => OcfCode::Success,
         (false, _) => OcfCode::NotInstalled,
@@ -231,7 +238,7 @@ fn unanswered(config: &Config, action: Action) -> OcfCode {
 }
 
 /// Whether systemd is the init system, by the same check as sd_booted(3).
-fn is_booted(config: &Config) -> bool {
+fn is_systemd_running(config: &Config) -> bool {
     config.units.is_dir()
 }
 
@@ -240,13 +247,13 @@ async fn systemctl(
     request: &Request,
     args: &[&str],
     timeout: Duration,
-    stop: &Notify,
-) -> Ended {
+    cancel: &Notify,
+) -> ProcessResult {
     let invocation = Invocation {
         program: config.systemctl.clone(),
         args: args.iter().map(Into::into).collect(),
         env: environment(config, request),
         output_limit: OUTPUT_BYTES,
     };
-    child::run(invocation, timeout, stop).await
+    child::run(invocation, timeout, cancel).await
 }

@@ -6,9 +6,9 @@ use std::time::Duration;
 use rota_runner::{Action, Config, Request, environment};
 use rota_test_programs::skip;
 
-use crate::common::{World, request};
+use crate::common::{RunnerFixture, request};
 
-fn seen(output: &str) -> BTreeMap<String, String> {
+fn parse_env(output: &str) -> BTreeMap<String, String> {
     output
         .lines()
         .filter_map(|line| line.split_once('='))
@@ -18,17 +18,17 @@ fn seen(output: &str) -> BTreeMap<String, String> {
 
 #[tokio::test]
 async fn agent_gets_its_request_and_inherits_no_variables() {
-    let world = World::new();
-    world.agent("env", "env");
-    let config = Config { tools: Some("/opt/rota/compat".into()), ..world.config() };
+    let fixture = RunnerFixture::new();
+    fixture.install_agent("env", "env");
+    let config = Config { tools: Some("/opt/rota/compat".into()), ..fixture.config() };
     let (runner, _) = rota_runner::Runner::open(config).unwrap();
-    let mut asked = request("ocf:test:env", "web:0", Action::Monitor);
-    asked.params.insert("ip".into(), "10.0.0.1 and more".into());
-    asked.params.insert("OCF_CHECK_LEVEL".into(), "10".into());
-    asked.params.insert("a-b".into(), "dash".into());
-    asked.meta.insert("clone-max".into(), "2".into());
-    asked.meta.insert("notify_start_uname".into(), " ".into());
-    let probe = seen(&runner.run(asked.clone()).await.stdout);
+    let mut req = request("ocf:test:env", "web:0", Action::Monitor);
+    req.params.insert("ip".into(), "10.0.0.1 and more".into());
+    req.params.insert("OCF_CHECK_LEVEL".into(), "10".into());
+    req.params.insert("a-b".into(), "dash".into());
+    req.meta.insert("clone-max".into(), "2".into());
+    req.meta.insert("notify_start_uname".into(), " ".into());
+    let probe = parse_env(&runner.run(req.clone()).await.stdout);
     for (name, value) in [
         ("OCF_RESOURCE_INSTANCE", "web"),
         ("OCF_RESOURCE_TYPE", "env"),
@@ -55,14 +55,14 @@ async fn agent_gets_its_request_and_inherits_no_variables() {
     {
         assert_eq!(probe.get(absent), None, "{absent}");
     }
-    asked.interval = Some(Duration::from_secs(10));
-    let recurring = seen(&runner.run(asked).await.stdout);
+    req.interval = Some(Duration::from_secs(10));
+    let recurring = parse_env(&runner.run(req).await.stdout);
     assert_eq!(recurring["OCF_RESKEY_CRM_meta_interval"], "10000");
     assert_eq!(recurring["OCF_RESKEY_CRM_meta_name"], "monitor");
 }
 
 /// Variables that only describe Pacemaker's own processes.
-fn of_its_own(name: &str) -> bool {
+fn is_pacemaker_internal(name: &str) -> bool {
     (name.starts_with("PCMK_") && name != "PCMK_service")
         || ["INVOCATION_ID", "JOURNAL_STREAM", "PWD", "SYSTEMD_EXEC_PID", "VALGRIND_OPTS", "PATH"]
             .contains(&name)
@@ -70,7 +70,7 @@ fn of_its_own(name: &str) -> bool {
 
 #[test]
 fn environment_matches_pacemaker_for_every_action() {
-    let Some(golden) = skip::shared("reference/services/golden-env.txt") else { return };
+    let Some(golden) = skip::reference_data("reference/services/golden-env.txt") else { return };
     let golden = std::fs::read_to_string(golden).unwrap();
     let config = Config {
         agents_log_facility: Some("daemon".into()),
@@ -80,9 +80,9 @@ fn environment_matches_pacemaker_for_every_action() {
     let mut checked = 0;
     for section in golden.split("### ").filter(|section| section.contains("OCF_ROOT")) {
         let action: Action = section.split(' ').next().unwrap().parse().unwrap();
-        let mut wanted = seen(section);
-        wanted.retain(|name, _| !of_its_own(name));
-        let mut ours = environment(&config, &as_asked(action, &wanted));
+        let mut wanted = parse_env(section);
+        wanted.retain(|name, _| !is_pacemaker_internal(name));
+        let mut ours = environment(&config, &request_from_env(action, &wanted));
         ours.remove("PATH");
         assert_eq!(ours, wanted, "{action}");
         checked += 1;
@@ -91,26 +91,26 @@ fn environment_matches_pacemaker_for_every_action() {
 }
 
 /// Reconstructs the request from the recorded environment.
-fn as_asked(action: Action, env: &BTreeMap<String, String>) -> Request {
-    let mut asked = request("ocf:pacemaker:Stateful", "st:0", action);
-    asked.node_name = env["OCF_RESKEY_CRM_meta_on_node"].as_str().into();
-    asked.timeout =
+fn request_from_env(action: Action, env: &BTreeMap<String, String>) -> Request {
+    let mut req = request("ocf:pacemaker:Stateful", "st:0", action);
+    req.node_name = env["OCF_RESKEY_CRM_meta_on_node"].as_str().into();
+    req.timeout =
         Duration::from_millis(env["OCF_RESKEY_CRM_meta_timeout"].parse().expect("test set-up"));
     for (name, value) in env {
         let Some(name) = name.strip_prefix("OCF_RESKEY_") else { continue };
         match name.strip_prefix("CRM_meta_") {
             Some("timeout" | "name" | "on_node" | "on_node_uuid") => {}
             Some("interval") => {
-                asked.interval = Some(Duration::from_millis(value.parse().expect("test set-up")));
+                req.interval = Some(Duration::from_millis(value.parse().expect("test set-up")));
             }
             Some(meta) => {
-                asked.meta.insert(meta.into(), value.into());
+                req.meta.insert(meta.into(), value.into());
             }
             None if name == "crm_feature_set" => {}
             None => {
-                asked.params.insert(name.into(), value.into());
+                req.params.insert(name.into(), value.into());
             }
         }
     }
-    asked
+    req
 }

@@ -3,10 +3,10 @@
 // Tells clippy that helper functions are test code too.
 #![cfg(test)]
 
+mod agent_execution;
 mod common;
-mod contract;
 mod environment;
 mod real_agents;
 mod reload;
 mod restart;
-mod units;
+mod systemd_units;

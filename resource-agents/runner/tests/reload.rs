@@ -2,7 +2,7 @@
 
 use rota_runner::Action;
 
-use crate::common::{World, request};
+use crate::common::{RunnerFixture, request};
 
 #[tokio::test]
 async fn the_reload_contract_follows_the_ocf_version() {
@@ -22,15 +22,18 @@ async fn the_reload_contract_follows_the_ocf_version() {
              <parameter name='marked' reloadable='1'/></parameters>\
              <actions>{actions}</actions></resource-agent>"
         );
-        let world = World::new();
-        world.agent("a", &format!("[ $1 = meta-data ] && echo \"{xml}\" || echo $1 >> calls"));
-        let (runner, reload) = (world.runner(), request("ocf:test:a", "r", Action::ReloadAgent));
+        let fixture = RunnerFixture::new();
+        fixture.install_agent(
+            "a",
+            &format!("[ $1 = meta-data ] && echo \"{xml}\" || echo $1 >> calls"),
+        );
+        let (runner, reload) = (fixture.runner(), request("ocf:test:a", "r", Action::ReloadAgent));
         runner.run(reload.clone()).await;
-        assert_eq!(world.read("calls").trim(), called, "{xml}");
+        assert_eq!(fixture.read("calls").trim(), called, "{xml}");
 
         let metadata = runner.metadata(&reload.agent).await.unwrap();
-        let found = metadata.fixed().map(|names| names.collect::<Vec<_>>().join(" "));
+        let found = metadata.restart_parameters().map(|names| names.collect::<Vec<_>>().join(" "));
         assert_eq!(found.as_deref(), fixed, "{xml}");
-        assert_eq!(metadata.reloads("plain"), called == "reload", "{xml}");
+        assert_eq!(metadata.is_reloadable("plain"), called == "reload", "{xml}");
     }
 }

@@ -4,11 +4,11 @@ use std::os::unix::process::CommandExt as _;
 use std::process::{Child, Command};
 use std::time::{Duration, Instant};
 
-use rota_runner::{Action, OcfCode, OpId, Recovered, Runner, Status};
+use rota_runner::{Action, OcfCode, OpId, RecoveredOperations, Runner, Status};
 
-use crate::common::{World, alive, eventually, request};
+use crate::common::{RunnerFixture, eventually, is_alive, request};
 
-const WORLD: &str = "ROTA_TEST_WORLD";
+const FIXTURE_DIR_VAR: &str = "ROTA_TEST_WORLD";
 const TIMEOUT: &str = "ROTA_TEST_TIMEOUT_MS";
 const ACTION: &str = "ROTA_TEST_ACTION";
 const SLOW: &str = "echo $$ > agent
@@ -19,7 +19,7 @@ const SLOW: &str = "echo $$ > agent
 /// Not a test: the other tests re-execute it as the daemon that they kill.
 #[tokio::test]
 async fn daemon() {
-    let Some(dir) = std::env::var_os(WORLD) else { return };
+    let Some(dir) = std::env::var_os(FIXTURE_DIR_VAR) else { return };
     let config = rota_runner::Config {
         ocf_root: std::path::Path::new(&dir).join("ocf"),
         journal: Some(std::path::Path::new(&dir).join("journal")),
@@ -39,38 +39,38 @@ async fn daemon() {
     slow.timeout = Duration::from_millis(millis);
     let mut quick = request("ocf:test:quick", "db", Action::Start);
     quick.op = OpId(8);
-    let mut told = request("ocf:test:quick", "db2", Action::Start);
-    told.op = OpId(9);
-    runner.run(told).await;
-    runner.reported(OpId(9));
+    let mut reported = request("ocf:test:quick", "db2", Action::Start);
+    reported.op = OpId(9);
+    runner.run(reported).await;
+    runner.mark_reported(OpId(9));
     runner.run(quick).await;
     runner.run(slow).await;
 }
 
 /// A fixture whose daemon was killed while the agent `slow` was running.
-fn orphaned() -> World {
-    orphaned_with(Duration::from_secs(20))
+fn orphaned_agent() -> RunnerFixture {
+    orphaned_with_timeout(Duration::from_secs(20))
 }
 
-fn orphaned_with(timeout: Duration) -> World {
+fn orphaned_with_timeout(timeout: Duration) -> RunnerFixture {
     orphaned_during(Action::Start, SLOW, timeout)
 }
 
-fn orphaned_during(action: Action, slow: &str, timeout: Duration) -> World {
-    let world = World::new();
-    world.agent("slow", slow);
-    world.agent("quick", "exit 0");
-    let mut daemon = start_daemon(&world, action, timeout);
-    eventually("the agent runs", || alive(&world.read("agent")));
+fn orphaned_during(action: Action, slow: &str, timeout: Duration) -> RunnerFixture {
+    let fixture = RunnerFixture::new();
+    fixture.install_agent("slow", slow);
+    fixture.install_agent("quick", "exit 0");
+    let mut daemon = start_daemon(&fixture, action, timeout);
+    eventually("the agent runs", || is_alive(&fixture.read("agent")));
     daemon.kill().expect("test set-up");
     daemon.wait().expect("test set-up");
-    world
+    fixture
 }
 
-fn start_daemon(world: &World, action: Action, timeout: Duration) -> Child {
+fn start_daemon(fixture: &RunnerFixture, action: Action, timeout: Duration) -> Child {
     Command::new(std::env::current_exe().expect("test set-up"))
         .args(["--exact", "restart::daemon"])
-        .env(WORLD, world.dir.path())
+        .env(FIXTURE_DIR_VAR, fixture.dir.path())
         .env(TIMEOUT, timeout.as_millis().to_string())
         .env(ACTION, action.as_str())
         .stdout(std::process::Stdio::null())
@@ -78,19 +78,19 @@ fn start_daemon(world: &World, action: Action, timeout: Duration) -> Child {
         .expect("test set-up")
 }
 
-fn restart(world: &World) -> (Runner, Recovered) {
-    Runner::open(world.config()).expect("test set-up")
+fn restart(fixture: &RunnerFixture) -> (Runner, RecoveredOperations) {
+    Runner::open(fixture.config()).expect("test set-up")
 }
 
-fn go(world: &World) {
-    std::fs::write(world.path("go"), "").expect("test set-up");
+fn release_agent(fixture: &RunnerFixture) {
+    std::fs::write(fixture.path("go"), "").expect("test set-up");
 }
 
 #[tokio::test]
 async fn a_running_agent_is_adopted_and_its_result_known() {
-    let world = orphaned();
-    assert!(alive(&world.read("agent")), "the agent outlives its daemon");
-    let (runner, mut recovered) = restart(&world);
+    let fixture = orphaned_agent();
+    assert!(is_alive(&fixture.read("agent")), "the agent outlives its daemon");
+    let (runner, mut recovered) = restart(&fixture);
     let finished: Vec<_> = recovered.finished.iter().map(|r| (r.op, r.outcome.code)).collect();
     assert_eq!(finished, [(OpId(8), OcfCode::Ok)], "the reported one is forgotten");
     let in_flight = recovered.in_flight.pop().unwrap();
@@ -101,9 +101,9 @@ async fn a_running_agent_is_adopted_and_its_result_known() {
     // A new action on the same resource waits for the adopted one.
     let stop = runner.run(request("ocf:test:quick", "web", Action::Stop));
     let adopted = async {
-        go(&world);
+        release_agent(&fixture);
         let outcome = runner.adopt(in_flight).await;
-        assert!(world.path("done").exists());
+        assert!(fixture.path("done").exists());
         outcome
     };
     let (outcome, stop) = tokio::join!(adopted, stop);
@@ -112,23 +112,23 @@ async fn a_running_agent_is_adopted_and_its_result_known() {
     assert_eq!(outcome.stdout, "still talking\n");
     assert_eq!(stop.code, OcfCode::Ok);
     // The result is kept until it is reported.
-    let (runner, recovered) = restart(&world);
+    let (runner, recovered) = restart(&fixture);
     assert!(recovered.finished.iter().any(|r| r.op == OpId(7) && r.outcome == outcome));
     for result in &recovered.finished {
-        runner.reported(result.op);
+        runner.mark_reported(result.op);
     }
-    let (_, recovered) = restart(&world);
+    let (_, recovered) = restart(&fixture);
     assert!(recovered.finished.is_empty() && recovered.in_flight.is_empty());
 }
 
 #[tokio::test]
 async fn agent_finishes_normally_without_a_daemon() {
-    let world = orphaned();
-    go(&world);
-    eventually("the keeper wrote", || world.read("journal/7.result").starts_with("exit"));
-    assert!(world.path("done").exists(), "talking to nobody did not kill the agent");
-    eventually("the keeper is gone", || restart(&world).1.in_flight.is_empty());
-    let (_, recovered) = restart(&world);
+    let fixture = orphaned_agent();
+    release_agent(&fixture);
+    eventually("the keeper wrote", || fixture.read("journal/7.result").starts_with("exit"));
+    assert!(fixture.path("done").exists(), "talking to nobody did not kill the agent");
+    eventually("the keeper is gone", || restart(&fixture).1.in_flight.is_empty());
+    let (_, recovered) = restart(&fixture);
     let result = recovered.finished.iter().find(|r| r.op == OpId(7)).unwrap();
     assert_eq!(
         (&result.outcome.status, result.outcome.code),
@@ -140,59 +140,59 @@ async fn agent_finishes_normally_without_a_daemon() {
 
 #[tokio::test]
 async fn the_timeout_counts_from_the_beginning_and_not_from_the_restart() {
-    let world = orphaned_with(Duration::from_millis(1500));
+    let fixture = orphaned_with_timeout(Duration::from_millis(1500));
     let begun = Instant::now();
-    let (runner, mut recovered) = restart(&world);
+    let (runner, mut recovered) = restart(&fixture);
     let outcome = runner.adopt(recovered.in_flight.pop().unwrap()).await;
     assert_eq!(outcome.status, Status::TimedOut);
     assert!(begun.elapsed() < Duration::from_secs(5), "{:?}", begun.elapsed());
-    eventually("the agent is gone", || !alive(&world.read("agent")));
+    eventually("the agent is gone", || !is_alive(&fixture.read("agent")));
 }
 
 #[tokio::test]
 async fn an_adopted_agent_can_be_cancelled() {
-    let world = orphaned();
-    let (runner, mut recovered) = restart(&world);
+    let fixture = orphaned_agent();
+    let (runner, mut recovered) = restart(&fixture);
     let in_flight = recovered.in_flight.pop().unwrap();
     runner.cancel(OpId(7));
     assert_eq!(runner.adopt(in_flight).await.status, Status::Cancelled);
-    eventually("the agent is gone", || !alive(&world.read("agent")));
+    eventually("the agent is gone", || !is_alive(&fixture.read("agent")));
 }
 
 #[tokio::test]
 async fn result_is_reported_as_lost_if_the_keeper_was_killed() {
-    let world = orphaned();
-    let agent = world.read("agent");
+    let fixture = orphaned_agent();
+    let agent = fixture.read("agent");
     let stat = std::fs::read_to_string(format!("/proc/{}/stat", agent.trim())).unwrap();
     let keeper: i32 = stat.rsplit_once(") ").unwrap().1.split(' ').nth(1).unwrap().parse().unwrap();
     let keeper = nix::unistd::Pid::from_raw(keeper);
     nix::sys::signal::kill(keeper, nix::sys::signal::Signal::SIGKILL).unwrap();
-    eventually("the keeper is gone", || !alive(&keeper.to_string()));
-    let (_, recovered) = restart(&world);
+    eventually("the keeper is gone", || !is_alive(&keeper.to_string()));
+    let (_, recovered) = restart(&fixture);
     assert!(recovered.in_flight.is_empty());
     let result = recovered.finished.iter().find(|r| r.op == OpId(7)).unwrap();
     assert_eq!(result.outcome.status, Status::Lost);
-    go(&world);
-    eventually("the agent ends by itself", || !alive(&agent));
+    release_agent(&fixture);
+    eventually("the agent ends by itself", || !is_alive(&agent));
 }
 
 /// A blocked `mount` may complete when its disk returns, also after a stop and a daemon restart.
 #[tokio::test]
 async fn recovered_stop_fails_while_an_earlier_start_is_blocked() {
     for is_adopted in [true, false] {
-        let well = "echo $$ > agent; while [ ! -e go ]; do sleep 0.02; done";
-        let world = orphaned_during(Action::Stop, well, Duration::from_secs(20));
+        let script = "echo $$ > agent; while [ ! -e go ]; do sleep 0.02; done";
+        let fixture = orphaned_during(Action::Stop, script, Duration::from_secs(20));
         let mut hanging = Command::new("sleep").arg("300").process_group(0).spawn().unwrap();
-        let noted = format!("{{\"web\":[{}]}}", hanging.id());
-        std::fs::write(world.path("journal/hanging"), noted).unwrap();
+        let saved = format!("{{\"web\":[{}]}}", hanging.id());
+        std::fs::write(fixture.path("journal/hanging"), saved).unwrap();
         let outcome = if is_adopted {
-            let (runner, mut recovered) = restart(&world);
-            go(&world);
+            let (runner, mut recovered) = restart(&fixture);
+            release_agent(&fixture);
             runner.adopt(recovered.in_flight.pop().unwrap()).await
         } else {
-            go(&world);
-            eventually("the keeper is gone", || restart(&world).1.in_flight.is_empty());
-            let finished = restart(&world).1.finished;
+            release_agent(&fixture);
+            eventually("the keeper is gone", || restart(&fixture).1.in_flight.is_empty());
+            let finished = restart(&fixture).1.finished;
             finished.into_iter().find(|result| result.op == OpId(7)).unwrap().outcome
         };
         hanging.kill().unwrap();
@@ -205,25 +205,25 @@ async fn recovered_stop_fails_while_an_earlier_start_is_blocked() {
 /// Regression: a probe during a start found nothing, so the service was also started on another node.
 #[tokio::test]
 async fn an_agent_is_waited_for_also_when_the_journal_is_gone() {
-    let world = orphaned();
-    std::fs::remove_dir_all(world.path("journal")).unwrap();
-    world.agent("look", "[ -e done ] || exit 7");
-    let (runner, recovered) = restart(&world);
+    let fixture = orphaned_agent();
+    std::fs::remove_dir_all(fixture.path("journal")).unwrap();
+    fixture.install_agent("look", "[ -e done ] || exit 7");
+    let (runner, recovered) = restart(&fixture);
     assert!(recovered.in_flight.is_empty() && recovered.finished.is_empty());
-    let look = |resource| runner.run(request("ocf:test:look", resource, Action::Monitor));
+    let probe = |resource| runner.run(request("ocf:test:look", resource, Action::Monitor));
     let others = async {
-        assert_eq!(look("db").await.code, OcfCode::NotRunning, "nobody else waits");
+        assert_eq!(probe("db").await.code, OcfCode::NotRunning, "nobody else waits");
         tokio::time::sleep(Duration::from_millis(300)).await;
-        go(&world);
+        release_agent(&fixture);
     };
-    assert_eq!(tokio::join!(look("web"), others).0.code, OcfCode::Ok);
+    assert_eq!(tokio::join!(probe("web"), others).0.code, OcfCode::Ok);
 }
 
 #[tokio::test]
 async fn agent_missing_from_the_journal_is_killed_at_its_timeout() {
-    let world = orphaned_with(Duration::from_secs(4));
-    std::fs::remove_dir_all(world.path("journal")).unwrap();
-    let (runner, _) = restart(&world);
+    let fixture = orphaned_with_timeout(Duration::from_secs(4));
+    std::fs::remove_dir_all(fixture.path("journal")).unwrap();
+    let (runner, _) = restart(&fixture);
     runner.run(request("ocf:test:quick", "web", Action::Stop)).await;
-    assert!(!alive(&world.read("agent")));
+    assert!(!is_alive(&fixture.read("agent")));
 }

@@ -16,25 +16,25 @@ use anyhow::Result;
 
 use crate::host::Host;
 use crate::namespaces::NetNs;
-use crate::process::{Bound, bin_dir, bound_to_us, installed, tool};
+use crate::process::{ChildGuard, bin_dir, command_with_pdeathsig, is_installed, lab_tool_path};
 use crate::{BMC_PASSWORD, BMC_USER};
 
 /// A BMC simulator.
 #[derive(Clone, Debug)]
-pub(crate) enum Simulator {
+pub(crate) enum BmcSimulator {
     OpenIpmi,
-    Ours(PathBuf),
+    RotaBmc(PathBuf),
 }
 
-impl Simulator {
+impl BmcSimulator {
     /// The one to use on this machine, if there is one.
     pub(crate) fn find() -> Option<Self> {
         let ours_asked = std::env::var_os("ROTA_LAB_BMC").is_some_and(|which| which == "rota");
-        if installed("ipmi_sim") && !ours_asked {
+        if is_installed("ipmi_sim") && !ours_asked {
             return Some(Self::OpenIpmi);
         }
         let ours = bin_dir().ok()?.join("rota-bmc");
-        ours.exists().then_some(Self::Ours(ours))
+        ours.exists().then_some(Self::RotaBmc(ours))
     }
 
     /// Starts the BMC of a host in the BMCs' network namespace.
@@ -44,27 +44,30 @@ impl Simulator {
         host: &Host,
         lab: &Path,
         socket: &Path,
-    ) -> Result<Bound> {
+    ) -> Result<ChildGuard> {
         let dir = lab.join(format!("{}-bmc", host.name()));
         std::fs::create_dir_all(dir.join("state"))?;
-        let mut command = bound_to_us("nsenter");
+        let mut command = command_with_pdeathsig("nsenter");
         command.arg(format!("--net={}", net.path().display())).arg("--");
         match self {
-            Self::OpenIpmi => openipmi(&mut command, host, &dir, socket)?,
-            Self::Ours(program) => ours(&mut command, program, host, &dir, socket)?,
+            Self::OpenIpmi => configure_openipmi(&mut command, host, &dir, socket)?,
+            Self::RotaBmc(program) => {
+                configure_rota_bmc(&mut command, program, host, &dir, socket)?
+            }
         }
         let log = std::fs::File::create(dir.join("log"))?;
         command.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log);
-        Ok(Bound(command.spawn()?))
+        Ok(ChildGuard(command.spawn()?))
     }
 }
 
-fn address(host: &Host) -> String {
+fn bmc_address(host: &Host) -> String {
     format!("10.10.9.{}", 10 + host.number())
 }
 
-fn openipmi(command: &mut Command, host: &Host, dir: &Path, socket: &Path) -> Result<()> {
-    let control = format!("{} power {} {}", tool()?.display(), socket.display(), host.name());
+fn configure_openipmi(command: &mut Command, host: &Host, dir: &Path, socket: &Path) -> Result<()> {
+    let control =
+        format!("{} power {} {}", lab_tool_path()?.display(), socket.display(), host.name());
     let number = host.number();
     let auths = ["callback", "user", "operator", "admin"]
         .map(|level| format!("    allowed_auths_{level} none md2 md5 straight\n"))
@@ -75,7 +78,7 @@ fn openipmi(command: &mut Command, host: &Host, dir: &Path, socket: &Path) -> Re
          chassis_control \"{control}\"\n  user 1 true \"\" \"\" user 10 none md2 md5 straight\n  \
          user 2 true \"{BMC_USER}\" \"{BMC_PASSWORD}\" admin 10 none md2 md5 straight\n",
         name = host.name(),
-        address = address(host),
+        address = bmc_address(host),
     );
     let emulated = "mc_setbmc 0x20\n\
          mc_add 0x20 0 no-device-sdrs 0x23 9 8 0x9f 0x1291 0xf02 persist_sdr\nmc_enable 0x20\n";
@@ -86,7 +89,7 @@ fn openipmi(command: &mut Command, host: &Host, dir: &Path, socket: &Path) -> Re
     Ok(())
 }
 
-fn ours(
+fn configure_rota_bmc(
     command: &mut Command,
     program: &Path,
     host: &Host,
@@ -95,31 +98,31 @@ fn ours(
 ) -> Result<()> {
     let accounts = dir.join("accounts");
     std::fs::write(&accounts, format!("{BMC_USER}:{BMC_PASSWORD}:administrator\n"))?;
-    command.arg(program).args(["--listen", &format!("{}:623", address(host)), "--accounts"]);
-    command.arg(accounts).arg("--").arg(tool()?).arg("power").arg(socket).arg(host.name());
+    command.arg(program).args(["--listen", &format!("{}:623", bmc_address(host)), "--accounts"]);
+    command.arg(accounts).arg("--").arg(lab_tool_path()?).arg("power").arg(socket).arg(host.name());
     Ok(())
 }
 
 /// The thread that answers the BMCs and, for them, switches hosts on and off.
 #[derive(Debug)]
-pub(crate) struct PowerDesk {
+pub(crate) struct PowerServer {
     socket: PathBuf,
     stop: Arc<AtomicBool>,
     thread: Option<JoinHandle<()>>,
 }
 
-impl PowerDesk {
+impl PowerServer {
     pub(crate) fn open(socket: PathBuf, hosts: Vec<Arc<Host>>) -> Result<Self> {
         let listener = UnixListener::bind(&socket)?;
         let stop = Arc::new(AtomicBool::new(false));
-        let told = Arc::clone(&stop);
+        let stop_flag = Arc::clone(&stop);
         let thread = std::thread::spawn(move || {
             for stream in listener.incoming().flatten() {
-                if told.load(Ordering::Relaxed) {
+                if stop_flag.load(Ordering::Relaxed) {
                     break;
                 }
                 // The request takes effect even if the client has disconnected.
-                let _ = answer(&stream, &hosts);
+                let _ = handle_request(&stream, &hosts);
             }
             // The hosts that this thread switched on are bound to it.
             for host in hosts {
@@ -134,7 +137,7 @@ impl PowerDesk {
     }
 }
 
-impl Drop for PowerDesk {
+impl Drop for PowerServer {
     fn drop(&mut self) {
         self.stop.store(true, Ordering::Relaxed);
         // Wakes the thread; when that fails it has ended already.
@@ -145,14 +148,14 @@ impl Drop for PowerDesk {
     }
 }
 
-fn answer(mut stream: &UnixStream, hosts: &[Arc<Host>]) -> Result<()> {
+fn handle_request(mut stream: &UnixStream, hosts: &[Arc<Host>]) -> Result<()> {
     stream.set_read_timeout(Some(Duration::from_secs(5)))?;
     let mut line = String::new();
     BufReader::new(stream).read_line(&mut line)?;
-    let words: Vec<&str> = line.split_whitespace().collect();
-    let text = match words.as_slice() {
-        [name, words @ ..] => match hosts.iter().find(|host| host.name() == *name) {
-            Some(host) => carry_out(host, words)?,
+    let args: Vec<&str> = line.split_whitespace().collect();
+    let text = match args.as_slice() {
+        [name, args @ ..] => match hosts.iter().find(|host| host.name() == *name) {
+            Some(host) => run_chassis_command(host, args)?,
             None => "error".to_owned(),
         },
         [] => "error".to_owned(),
@@ -162,12 +165,12 @@ fn answer(mut stream: &UnixStream, hosts: &[Arc<Host>]) -> Result<()> {
 }
 
 /// Executes a chassis control command of `ipmi_sim`: get, set or check, with parameters.
-fn carry_out(host: &Host, words: &[&str]) -> Result<String> {
-    Ok(match words {
+fn run_chassis_command(host: &Host, args: &[&str]) -> Result<String> {
+    Ok(match args {
         ["get", "power", ..] => format!("power:{}", u8::from(host.is_on())),
         ["get", "boot", ..] => "boot:none".into(),
         // Not a BMC command: used to enter the host's namespaces.
-        ["get", "pid"] => host.first_pid()?.to_string(),
+        ["get", "pid"] => host.init_pid_raw()?.to_string(),
         ["set", "power", value, ..] => {
             if value.trim_matches('"') == "1" {
                 host.power_on()?

@@ -9,11 +9,11 @@ use serde_json::Value;
 
 use crate::host::Host;
 use crate::lab::Lab;
-use crate::process::{bin_dir, tool, wait_until};
+use crate::process::{bin_dir, lab_tool_path, wait_until};
 use crate::{BMC_PASSWORD, BMC_USER, SERVICE_PORT, VIP};
 
 /// Each host's boot script, which supervises the daemon in place of an init system.
-const BOOT: &str = r#"#!/bin/bash
+const BOOT_SCRIPT: &str = r#"#!/bin/bash
 [ -e /etc/rota/rotad.toml ] || exit 0
 mkdir -p -m 1755 /run/resource-agents
 mkdir -p /var/log/rota
@@ -31,7 +31,7 @@ done
 
 /// Options for creating a cluster.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Founding<'a> {
+pub struct BootstrapOptions<'a> {
     /// The daemon that all hosts begin with, in place of the one under test.
     pub daemon: Option<&'a Path>,
     /// Whether the last host joins as a witness.
@@ -44,7 +44,7 @@ pub struct Founding<'a> {
 #[derive(Debug)]
 pub struct Cluster<'a> {
     lab: &'a Lab,
-    bin: PathBuf,
+    bin_dir: PathBuf,
 }
 
 impl<'a> Cluster<'a> {
@@ -59,24 +59,24 @@ impl<'a> Cluster<'a> {
     ///
     /// # Errors
     /// A command fails, or the nodes do not come together.
-    pub fn form(lab: &'a Lab) -> Result<Self> {
-        Self::form_as(lab, Founding::default())
+    pub fn bootstrap(lab: &'a Lab) -> Result<Self> {
+        Self::bootstrap_with(lab, BootstrapOptions::default())
     }
 
     /// The same with another daemon, or a witness.
     ///
     /// # Errors
-    /// As [`Cluster::form`].
-    pub fn form_as(lab: &'a Lab, founding: Founding<'_>) -> Result<Self> {
-        Self::create(Self::attach(lab)?, founding)
+    /// As [`Cluster::bootstrap`].
+    pub fn bootstrap_with(lab: &'a Lab, options: BootstrapOptions<'_>) -> Result<Self> {
+        Self::create(Self::attach(lab)?, options)
     }
 
-    /// [`Cluster::form`] with the programs of another release.
+    /// [`Cluster::bootstrap`] with the programs of another release.
     ///
     /// # Errors
-    /// As [`Cluster::form`].
-    pub fn form_with(lab: &'a Lab, programs: &Path) -> Result<Self> {
-        Self::create(Self { lab, bin: programs.to_owned() }, Founding::default())
+    /// As [`Cluster::bootstrap`].
+    pub fn bootstrap_release(lab: &'a Lab, programs: &Path) -> Result<Self> {
+        Self::create(Self { lab, bin_dir: programs.to_owned() }, BootstrapOptions::default())
     }
 
     /// Uses the programs under test on a cluster that exists already.
@@ -84,33 +84,34 @@ impl<'a> Cluster<'a> {
     /// # Errors
     /// The build directory is unknown.
     pub fn attach(lab: &'a Lab) -> Result<Self> {
-        Ok(Self { lab, bin: bin_dir()? })
+        Ok(Self { lab, bin_dir: bin_dir()? })
     }
 
-    fn create(cluster: Self, founding: Founding<'_>) -> Result<Self> {
+    fn create(cluster: Self, options: BootstrapOptions<'_>) -> Result<Self> {
         let lab = cluster.lab;
         cluster.install_tools()?;
         for host in lab.hosts() {
-            cluster.install(host, founding.daemon)?;
+            cluster.install(host, options.daemon)?;
         }
-        let (first, others) = lab.hosts()[..lab.hosts().len() - founding.remotes]
-            .split_first()
-            .context("no hosts")?;
-        let mut init = words(&["cluster", "init", "lab", "--no-start", "--node", first.name()]);
-        init.extend(links(first));
-        cluster.rota(first, &init)?;
-        cluster.boot(first)?;
+        let (first, others) =
+            lab.hosts()[..lab.hosts().len() - options.remotes].split_first().context("no hosts")?;
+        let mut init =
+            owned_args(&["cluster", "init", "lab", "--no-start", "--node", first.name()]);
+        init.extend(link_args(first));
+        cluster.run_rota(first, &init)?;
+        cluster.start_daemon(first)?;
         cluster.wait_online(first, 1)?;
         for (count, host) in (2..).zip(others) {
-            let line = cluster.rota(first, &words(&["cluster", "token"]))?;
+            let line = cluster.run_rota(first, &owned_args(&["cluster", "token"]))?;
             let token = line.split_whitespace().last().context("no token")?.to_owned();
-            let mut join = words(&["cluster", "join", &token, "--no-start", "--node", host.name()]);
-            join.extend(links(host));
-            if founding.witness && count == lab.hosts().len() {
+            let mut join =
+                owned_args(&["cluster", "join", &token, "--no-start", "--node", host.name()]);
+            join.extend(link_args(host));
+            if options.witness && count == lab.hosts().len() {
                 join.push("--witness".to_owned());
             }
-            cluster.rota(host, &join)?;
-            cluster.boot(host)?;
+            cluster.run_rota(host, &join)?;
+            cluster.start_daemon(host)?;
             cluster.wait_online(first, count)?;
         }
         Ok(cluster)
@@ -121,19 +122,20 @@ impl<'a> Cluster<'a> {
     /// # Errors
     /// It is refused.
     pub fn configure(&self) -> Result<()> {
-        let via = self.first()?;
+        let via = self.first_powered_host()?;
         let members = self.status(via)?["nodes"].as_array().map_or(0, Vec::len);
-        let xml = configuration(self.lab.hosts(), members, &tool()?);
+        let xml = configuration(self.lab.hosts(), members, &lab_tool_path()?);
         via.sh(&format!("cat > /run/configuration.xml <<'END'\n{xml}\nEND"))?;
-        self.rota(via, &words(&["cib", "replace", "/run/configuration.xml", "--force"])).map(drop)
+        self.run_rota(via, &owned_args(&["cib", "replace", "/run/configuration.xml", "--force"]))
+            .map(drop)
     }
 
     /// Runs `rota` on a host, and returns its output.
     ///
     /// # Errors
     /// The host is off, or the command fails.
-    pub fn rota(&self, host: &Host, args: &[String]) -> Result<String> {
-        let mut line = vec![self.bin.join("rota").display().to_string()];
+    pub fn run_rota(&self, host: &Host, args: &[String]) -> Result<String> {
+        let mut line = vec![self.bin_dir.join("rota").display().to_string()];
         line.extend_from_slice(args);
         let output = host.exec(&line)?;
         let said = String::from_utf8_lossy(&output.stdout).into_owned();
@@ -144,12 +146,12 @@ impl<'a> Cluster<'a> {
         Ok(said)
     }
 
-    /// Like [`Cluster::rota`], with whitespace-separated arguments.
+    /// Like [`Cluster::run_rota`], with whitespace-separated arguments.
     ///
     /// # Errors
-    /// As [`Cluster::rota`].
+    /// As [`Cluster::run_rota`].
     pub fn run(&self, host: &Host, line: &str) -> Result<String> {
-        self.rota(host, &words(&line.split_whitespace().collect::<Vec<_>>()))
+        self.run_rota(host, &owned_args(&line.split_whitespace().collect::<Vec<_>>()))
     }
 
     /// Installs a daemon binary, by default the one under test. The running daemon is not affected.
@@ -157,7 +159,7 @@ impl<'a> Cluster<'a> {
     /// # Errors
     /// The host is off.
     pub fn install(&self, host: &Host, daemon: Option<&Path>) -> Result<()> {
-        let daemon = daemon.map_or_else(|| self.bin.join("rotad"), Path::to_owned);
+        let daemon = daemon.map_or_else(|| self.bin_dir.join("rotad"), Path::to_owned);
         let link = format!("ln -sfn {} /etc/rota-lab/rotad", daemon.display());
         host.sh(&format!("mkdir -p /etc/rota-lab && {link}")).map(drop)
     }
@@ -167,8 +169,8 @@ impl<'a> Cluster<'a> {
     /// # Errors
     /// It does not answer, or not in JSON.
     pub fn status(&self, host: &Host) -> Result<Value> {
-        let said = self.rota(host, &words(&["status", "--output-format", "json"]))?;
-        Ok(serde_json::from_str(&said)?)
+        let output = self.run_rota(host, &owned_args(&["status", "--output-format", "json"]))?;
+        Ok(serde_json::from_str(&output)?)
     }
 
     /// Waits until nothing is left to do.
@@ -176,7 +178,7 @@ impl<'a> Cluster<'a> {
     /// # Errors
     /// Something is left to do after a minute.
     pub fn settle(&self, host: &Host) -> Result<()> {
-        self.rota(host, &words(&["wait", "--timeout", "60"])).map(drop)
+        self.run_rota(host, &owned_args(&["wait", "--timeout", "60"])).map(drop)
     }
 
     /// Waits until a host's daemon answers and sees this many nodes online.
@@ -202,7 +204,7 @@ impl<'a> Cluster<'a> {
     /// # Errors
     /// It does not answer.
     pub fn state_of(&self, node: &str, via: &Host) -> Result<Option<String>> {
-        let all = states(&self.status(via)?);
+        let all = node_states(&self.status(via)?);
         Ok(all.into_iter().find(|(name, _)| name == node).map(|(_, state)| state))
     }
 
@@ -210,7 +212,7 @@ impl<'a> Cluster<'a> {
     ///
     /// # Errors
     /// It does not answer.
-    pub fn view(&self, via: &Host) -> Result<u64> {
+    pub fn membership_id(&self, via: &Host) -> Result<u64> {
         self.status(via)?["view"].as_u64().context("no view in the status")
     }
 
@@ -226,13 +228,13 @@ impl<'a> Cluster<'a> {
     ///
     /// # Errors
     /// The host is off, or no daemon runs there.
-    pub fn replace_daemon(&self, host: &Host) -> Result<()> {
+    pub fn reload_daemon(&self, host: &Host) -> Result<()> {
         host.sh("kill -HUP $(cat /run/rotad-supervised.pid)").map(drop)
     }
 
     /// The path of one of the programs under test.
-    pub fn program(&self, name: &str) -> String {
-        self.bin.join(name).display().to_string()
+    pub fn program_path(&self, name: &str) -> String {
+        self.bin_dir.join(name).display().to_string()
     }
 
     /// Makes a host a remote node with these options, and starts its daemon now and at each boot.
@@ -240,7 +242,8 @@ impl<'a> Cluster<'a> {
     /// # Errors
     /// A command fails, or the node does not come online.
     pub fn add_remote(&self, host: &Host, options: &str) -> Result<()> {
-        let (via, name, daemon) = (self.first()?, host.name(), self.program("rota-remoted"));
+        let (via, name, daemon) =
+            (self.first_powered_host()?, host.name(), self.program_path("rota-remoted"));
         let join = self.run(via, &format!("cluster node add-remote {name} {options}"))?;
         host.sh(&format!(
             "{}\ncat > /etc/rota-lab/boot <<'END'\n#!/bin/sh\nmkdir -p -m 1755 /run/resource-agents\n\
@@ -256,16 +259,19 @@ impl<'a> Cluster<'a> {
     /// # Errors
     /// It does not within a minute.
     pub fn wait_state(&self, node: &str, state: &str) -> Result<()> {
-        let is_so =
-            || Ok(self.state_of(node, self.first()?).is_ok_and(|it| it.as_deref() == Some(state)));
-        wait_until(&format!("{node} is {state}"), Duration::from_secs(60), is_so).map(drop)
+        let predicate = || {
+            Ok(self
+                .state_of(node, self.first_powered_host()?)
+                .is_ok_and(|it| it.as_deref() == Some(state)))
+        };
+        wait_until(&format!("{node} is {state}"), Duration::from_secs(60), predicate).map(drop)
     }
 
     /// The first host that is on.
     ///
     /// # Errors
     /// All are off.
-    pub fn first(&self) -> Result<&'a Host> {
+    pub fn first_powered_host(&self) -> Result<&'a Host> {
         let found = self.lab.hosts().iter().find(|host| host.is_on());
         found.map(AsRef::as_ref).context("all hosts are off")
     }
@@ -273,20 +279,21 @@ impl<'a> Cluster<'a> {
     /// Installs the compatibility tools beside the programs, where `init` and `join` find them. The lock is needed
     /// because concurrent labs create the same links.
     fn install_tools(&self) -> Result<()> {
-        let lock = std::fs::File::open(&self.bin)?;
+        let lock = std::fs::File::open(&self.bin_dir)?;
         lock.lock()?;
-        let directory = self.bin.join("tools").display().to_string();
-        self.rota(self.first()?, &words(&["compat", "install", &directory])).map(drop)
+        let directory = self.bin_dir.join("tools").display().to_string();
+        self.run_rota(self.first_powered_host()?, &owned_args(&["compat", "install", &directory]))
+            .map(drop)
     }
 
     /// Starts the daemon of a host below its supervisor, now and at each boot.
     ///
     /// # Errors
     /// The host is off.
-    pub fn boot(&self, host: &Host) -> Result<()> {
+    pub fn start_daemon(&self, host: &Host) -> Result<()> {
         // Written from inside: an overlay's upper directory must not be changed from outside.
         host.sh(&format!(
-            "cat > /etc/rota-lab/boot <<'END'\n{BOOT}END\nchmod 755 /etc/rota-lab/boot\n\
+            "cat > /etc/rota-lab/boot <<'END'\n{BOOT_SCRIPT}END\nchmod 755 /etc/rota-lab/boot\n\
              setsid /etc/rota-lab/boot </dev/null >>/var/log/boot.log 2>&1 &"
         ))
         .map(drop)
@@ -294,7 +301,7 @@ impl<'a> Cluster<'a> {
 }
 
 fn configuration(hosts: &[Arc<Host>], members: usize, tool: &Path) -> String {
-    let (mut nodes, mut devices, mut places) = (String::new(), String::new(), String::new());
+    let (mut nodes, mut devices, mut locations) = (String::new(), String::new(), String::new());
     for host in hosts {
         let (name, number) = (host.name(), host.number());
         if usize::from(number) <= members {
@@ -309,7 +316,7 @@ fn configuration(hosts: &[Arc<Host>], members: usize, tool: &Path) -> String {
         ];
         let id = format!("fence-{name}");
         devices += &primitive(&id, "class=\"stonith\" type=\"fence_rota_ipmi\"", &params, "60s");
-        places += &format!(
+        locations += &format!(
             "<rsc_location id=\"{id}-not-self\" rsc=\"{id}\" node=\"{name}\" score=\"-INFINITY\"/>\n"
         );
     }
@@ -326,7 +333,7 @@ fn configuration(hosts: &[Arc<Host>], members: usize, tool: &Path) -> String {
          <configuration>\n<crm_config><cluster_property_set id=\"options\">\n{}\
          </cluster_property_set></crm_config>\n<nodes>\n{nodes}</nodes>\n<resources>\n{devices}\
          <group id=\"front\">\n{vip}{svc}</group></resources>\n\
-         <constraints>\n{places}</constraints>\n\
+         <constraints>\n{locations}</constraints>\n\
          <rsc_defaults><meta_attributes id=\"defaults\">\n{}</meta_attributes></rsc_defaults>\n\
          </configuration><status/></cib>",
         nvpair("options", "stonith-enabled", "true"),
@@ -348,17 +355,17 @@ fn nvpair(set: &str, name: &str, value: &str) -> String {
     format!("<nvpair id=\"{set}-{name}\" name=\"{name}\" value=\"{value}\"/>\n")
 }
 
-fn words(words: &[&str]) -> Vec<String> {
-    words.iter().map(|word| (*word).to_owned()).collect()
+fn owned_args(args: &[&str]) -> Vec<String> {
+    args.iter().map(|word| (*word).to_owned()).collect()
 }
 
-fn links(host: &Host) -> Vec<String> {
+fn link_args(host: &Host) -> Vec<String> {
     let address = 10 + host.number();
-    words(&["--link", &format!("10.10.0.{address}"), "--link", &format!("10.10.1.{address}")])
+    owned_args(&["--link", &format!("10.10.0.{address}"), "--link", &format!("10.10.1.{address}")])
 }
 
 /// (name, state) of every node in what `rota status` says.
-fn states(status: &Value) -> Vec<(String, String)> {
+fn node_states(status: &Value) -> Vec<(String, String)> {
     let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
     let nodes = ["nodes", "remotes"].into_iter().flat_map(|kind| status[kind].as_array()).flatten();
     nodes.map(|node| (text(&node["name"]), text(&node["state"]))).collect()

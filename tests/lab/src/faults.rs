@@ -39,7 +39,7 @@ pub(crate) enum Fault {
     /// Nothing passes this port.
     Cut(String),
     /// Nothing passes from the first port to the second.
-    Apart(String, String),
+    DropBetween(String, String),
     /// This many percent are lost at this port, each way.
     Loss(String, u8),
 }
@@ -51,8 +51,8 @@ impl Faults {
         }
     }
 
-    pub(crate) fn remove(&mut self, which: impl Fn(&Fault) -> bool) {
-        self.0.retain(|fault| !which(fault));
+    pub(crate) fn remove(&mut self, predicate: impl Fn(&Fault) -> bool) {
+        self.0.retain(|fault| !predicate(fault));
     }
 
     /// Loads all rules in one step.
@@ -71,7 +71,9 @@ impl Faults {
                 Fault::Cut(port) | Fault::Loss(port, 100..) => {
                     format!("iifname \"{port}\" drop\noifname \"{port}\" drop\n")
                 }
-                Fault::Apart(from, to) => format!("iifname \"{from}\" oifname \"{to}\" drop\n"),
+                Fault::DropBetween(from, to) => {
+                    format!("iifname \"{from}\" oifname \"{to}\" drop\n")
+                }
                 Fault::Loss(port, percent) => format!(
                     "iifname \"{port}\" numgen random mod 100 < {percent} drop\n\
                      oifname \"{port}\" numgen random mod 100 < {percent} drop\n"
@@ -84,23 +86,23 @@ impl Faults {
 
 impl Fault {
     pub(crate) fn cut(host: &Host, link: Link) -> Self {
-        Self::Cut(host.port(link.as_str()))
+        Self::Cut(host.switch_port(link.as_str()))
     }
 
     pub(crate) fn loss(host: &Host, link: Link, percent: u8) -> Self {
-        Self::Loss(host.port(link.as_str()), percent)
+        Self::Loss(host.switch_port(link.as_str()), percent)
     }
 
-    pub(crate) fn apart(a: &Host, b: &Host, link: Link) -> Self {
-        Self::Apart(a.port(link.as_str()), b.port(link.as_str()))
+    pub(crate) fn drop_between(a: &Host, b: &Host, link: Link) -> Self {
+        Self::DropBetween(a.switch_port(link.as_str()), b.switch_port(link.as_str()))
     }
 
     /// Whether it is at a port of this host.
-    pub(crate) fn touches(&self, host: &Host) -> bool {
+    pub(crate) fn affects(&self, host: &Host) -> bool {
         let own = |port: &str| port.rsplit_once('-').is_some_and(|(name, _)| name == host.name());
         match self {
             Self::Cut(port) | Self::Loss(port, _) => own(port),
-            Self::Apart(a, b) => own(a) || own(b),
+            Self::DropBetween(a, b) => own(a) || own(b),
         }
     }
 }

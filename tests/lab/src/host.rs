@@ -12,8 +12,10 @@ use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 
 use crate::NAME_PORT;
-use crate::namespaces::{NetNs, in_net};
-use crate::process::{Bound, bound_to_us, run, run_with_input, tool, wait_until};
+use crate::namespaces::{NetNs, command_in_netns};
+use crate::process::{
+    ChildGuard, command_with_pdeathsig, lab_tool_path, run, run_with_input, wait_until,
+};
 
 /// A host's init process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -24,19 +26,19 @@ pub enum Init {
     Systemd,
 }
 
-const INIT: &str = include_str!("host-init.sh");
+const INIT_SCRIPT: &str = include_str!("host-init.sh");
 
-/// Before [`INIT`]: systemd wants a control group of its own.
-const IN_GROUP: &str = r#"mkdir -p "$DIR/groups" && mount -t cgroup2 groups "$DIR/groups" &&
+/// Before [`INIT_SCRIPT`]: systemd wants a control group of its own.
+const ENTER_CGROUP_SCRIPT: &str = r#"mkdir -p "$DIR/groups" && mount -t cgroup2 groups "$DIR/groups" &&
 mkdir -p "$DIR/groups/$GROUP" && echo $$ > "$DIR/groups/$GROUP/cgroup.procs" &&
 umount "$DIR/groups" && exec unshare --cgroup "$@""#;
 
 /// Removes the host's empty control groups after a power cut.
-const NO_GROUP: &str = r#"mount -t cgroup2 groups "$DIR/groups" &&
+const REMOVE_CGROUP_SCRIPT: &str = r#"mount -t cgroup2 groups "$DIR/groups" &&
 find "$DIR/groups/$GROUP" -depth -type d -exec rmdir {} + ; umount "$DIR/groups""#;
 
 /// Diagnostic commands for a host with systemd.
-const WHAT_IT_DOES: &str = "ps -eo pid,stat,args; timeout 5 systemctl list-jobs; \
+const DIAGNOSTICS_SCRIPT: &str = "ps -eo pid,stat,args; timeout 5 systemctl list-jobs; \
     journalctl --no-pager --output short-precise --lines 60 | cut -c1-240";
 
 /// A host of the lab. It can be off.
@@ -45,16 +47,16 @@ pub struct Host {
     name: String,
     number: u8,
     dir: PathBuf,
-    switch: u32,
+    switch_pid: u32,
     pid_1: Init,
-    machine: Mutex<Option<Machine>>,
-    boots: AtomicU32,
+    processes: Mutex<Option<HostProcesses>>,
+    boot_count: AtomicU32,
 }
 
 #[derive(Debug)]
-struct Machine {
+struct HostProcesses {
     /// `unshare`, which waits for pid 1 and takes it along when it is killed.
-    parent: Bound,
+    parent: ChildGuard,
     init: Pid,
 }
 
@@ -67,10 +69,10 @@ impl Host {
             name,
             number,
             dir,
-            switch: switch.pid(),
+            switch_pid: switch.pid(),
             pid_1,
-            machine: Mutex::new(None),
-            boots: AtomicU32::new(0),
+            processes: Mutex::new(None),
+            boot_count: AtomicU32::new(0),
         })
     }
 
@@ -85,18 +87,18 @@ impl Host {
     }
 
     /// The directory behind a path below /etc or /var that survives power-cuts.
-    pub fn disk(&self, path: &str) -> PathBuf {
+    pub fn disk_path(&self, path: &str) -> PathBuf {
         self.dir.join("disk").join(path.trim_start_matches('/'))
     }
 
     /// Whether it has power.
     pub fn is_on(&self) -> bool {
-        self.machine().is_some()
+        self.lock_processes().is_some()
     }
 
     /// How often it was switched on: one more after each fencing.
-    pub fn boots(&self) -> u32 {
-        self.boots.load(Ordering::Relaxed)
+    pub fn boot_count(&self) -> u32 {
+        self.boot_count.load(Ordering::Relaxed)
     }
 
     /// Powers the host on, and returns when its network and services are up.
@@ -104,7 +106,7 @@ impl Host {
     /// # Errors
     /// It does not boot; see `console.log`.
     pub fn power_on(&self) -> Result<()> {
-        let mut machine = self.machine();
+        let mut machine = self.lock_processes();
         if machine.is_some() {
             return Ok(());
         }
@@ -113,40 +115,40 @@ impl Host {
             .append(true)
             .open(self.dir.join("console.log"))?;
         let mut parent = match self.pid_1 {
-            Init::Script => bound_to_us("unshare"),
+            Init::Script => command_with_pdeathsig("unshare"),
             Init::Systemd => {
-                let mut command = bound_to_us("unshare");
-                command.args(["--mount", "bash", "-c", IN_GROUP, "host"]);
+                let mut command = command_with_pdeathsig("unshare");
+                command.args(["--mount", "bash", "-c", ENTER_CGROUP_SCRIPT, "host"]);
                 command
             }
         };
         let mut parent = parent
             .args(["--net", "--pid", "--mount", "--uts", "--ipc", "--fork", "--kill-child", "--"])
-            .args(["bash", "-c", INIT])
+            .args(["bash", "-c", INIT_SCRIPT])
             .env_clear()
             .env("PATH", "/usr/sbin:/usr/bin:/sbin:/bin")
             .env("HOST", &self.name)
             .env("DIR", &self.dir)
-            .env("GROUP", self.group())
+            .env("GROUP", self.cgroup_name())
             .env("SYSTEMD", if self.pid_1 == Init::Systemd { "1" } else { "" })
-            .env("TOOL", tool()?)
+            .env("TOOL", lab_tool_path()?)
             .env("PORT", NAME_PORT.to_string())
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .stderr(console)
             .spawn()?;
         let (stdin, stdout) = (parent.stdin.take(), parent.stdout.take());
-        let parent = Bound(parent);
-        let init = self.init_of(&parent)?;
-        self.plug(parent.0.id())?;
+        let parent = ChildGuard(parent);
+        let init = self.wait_for_init(&parent)?;
+        self.connect_to_switch(parent.0.id())?;
         stdin.context("no stdin")?.write_all(b"go\n")?;
         let mut answer = String::new();
         BufReader::new(stdout.context("no stdout")?).read_line(&mut answer)?;
         if answer != "up\n" {
             bail!("{} does not boot, see {}", self.name, self.dir.join("console.log").display());
         }
-        self.boots.fetch_add(1, Ordering::Relaxed);
-        *machine = Some(Machine { parent, init });
+        self.boot_count.fetch_add(1, Ordering::Relaxed);
+        *machine = Some(HostProcesses { parent, init });
         Ok(())
     }
 
@@ -157,16 +159,16 @@ impl Host {
     pub fn power_off(&self) -> Result<()> {
         // Hold the lock throughout: a concurrent power-on would lose its new links, and a status query would report
         // "off" too early.
-        let mut place = self.machine();
-        let Some(mut machine) = place.take() else { return Ok(()) };
-        let callers = callers(machine.init);
+        let mut guard = self.lock_processes();
+        let Some(mut machine) = guard.take() else { return Ok(()) };
+        let pids = nsenter_pids(machine.init);
         // Unplug first: the shared kernel would close connections, which a host without power does not.
         self.for_each_port(|port| format!("link set {port} nomaster\n"));
         // ESRCH: pid 1 ended by itself, and everything with it.
         let _ = kill(machine.init, Signal::SIGKILL);
-        wake(&callers);
+        resume_processes(&pids);
         machine.parent.0.wait()?;
-        self.has_ended();
+        self.release_cgroup_and_ports();
         Ok(())
     }
 
@@ -174,59 +176,63 @@ impl Host {
     ///
     /// # Errors
     /// It does not shut down in time, or does not boot.
-    pub fn reboot(&self, within: Duration) -> Result<()> {
-        let boots = self.boots();
+    pub fn reboot(&self, timeout: Duration) -> Result<()> {
+        let boots = self.boot_count();
         self.sh("systemctl reboot")?;
         let is_down = || {
-            let mut machine = self.machine();
-            match machine.as_mut().filter(|_| self.boots() == boots) {
+            let mut machine = self.lock_processes();
+            match machine.as_mut().filter(|_| self.boot_count() == boots) {
                 Some(machine) => Ok(machine.parent.0.try_wait()?.is_some()),
                 None => bail!("it was fenced while it shut down"),
             }
         };
         // Include diagnostics, since the host's files may be deleted before they are read.
-        wait_until("the host is down", within, is_down)
-            .with_context(|| self.sh(WHAT_IT_DOES).unwrap_or_else(|error| error.to_string()))?;
-        let mut place = self.machine();
-        place.take();
-        self.has_ended();
-        drop(place);
+        wait_until("the host is down", timeout, is_down).with_context(|| {
+            self.sh(DIAGNOSTICS_SCRIPT).unwrap_or_else(|error| error.to_string())
+        })?;
+        let mut guard = self.lock_processes();
+        guard.take();
+        self.release_cgroup_and_ports();
+        drop(guard);
         self.power_on()
     }
 
     /// Removes the control groups and switch ports of a host whose processes are gone.
-    fn has_ended(&self) {
+    fn release_cgroup_and_ports(&self) {
         if self.pid_1 == Init::Systemd {
             let mut command = Command::new("unshare");
-            command.args(["--mount", "bash", "-c", NO_GROUP]).env("DIR", &self.dir);
-            let _ = run(command.env("GROUP", self.group()));
+            command.args(["--mount", "bash", "-c", REMOVE_CGROUP_SCRIPT]).env("DIR", &self.dir);
+            let _ = run(command.env("GROUP", self.cgroup_name()));
         }
         self.for_each_port(|port| format!("link del {port}\n"));
     }
 
     /// Runs an `ip` command for each of the host's switch ports, ignoring missing ones.
     fn for_each_port(&self, line: impl Fn(String) -> String) {
-        let batch = ["ring0", "ring1", "bmc"].map(|link| line(self.port(link))).concat();
-        let _ = run_with_input(in_net(self.switch, "ip").args(["-force", "-batch", "-"]), &batch);
+        let batch = ["ring0", "ring1", "bmc"].map(|link| line(self.switch_port(link))).concat();
+        let _ = run_with_input(
+            command_in_netns(self.switch_pid, "ip").args(["-force", "-batch", "-"]),
+            &batch,
+        );
     }
 
     /// The name of its control group.
-    fn group(&self) -> String {
-        format!("rota-lab-{}-{}", std::process::id(), self.port("systemd"))
+    fn cgroup_name(&self) -> String {
+        format!("rota-lab-{}-{}", std::process::id(), self.switch_port("systemd"))
     }
 
     /// The directory of its first process in `/proc`: its files and networks can be read there.
     /// None when it is off.
-    pub fn first_process(&self) -> Option<PathBuf> {
-        self.init().ok().map(|pid| PathBuf::from(format!("/proc/{pid}")))
+    pub fn init_proc_dir(&self) -> Option<PathBuf> {
+        self.init_pid().ok().map(|pid| PathBuf::from(format!("/proc/{pid}")))
     }
 
     /// The pid of the host's init as seen from outside, for `nsenter -t`.
     ///
     /// # Errors
     /// The host is off.
-    pub fn first_pid(&self) -> Result<i32> {
-        Ok(self.init()?.as_raw())
+    pub fn init_pid_raw(&self) -> Result<i32> {
+        Ok(self.init_pid()?.as_raw())
     }
 
     /// Runs a command inside; the output is given back whatever its exit code is.
@@ -261,7 +267,7 @@ impl Host {
     /// The host is off.
     pub fn resume(&self) -> Result<()> {
         self.signal_all(Signal::SIGCONT)?;
-        wake(&callers(self.init()?));
+        resume_processes(&nsenter_pids(self.init_pid()?));
         Ok(())
     }
 
@@ -270,26 +276,29 @@ impl Host {
     /// # Errors
     /// The host is off.
     pub fn pids(&self) -> Result<Vec<i32>> {
-        members(self.init()?, "pid")
+        namespace_pids(self.init_pid()?, "pid")
     }
 
-    pub(crate) fn port(&self, link: &str) -> String {
+    pub(crate) fn switch_port(&self, link: &str) -> String {
         format!("{}-{link}", self.name)
     }
 
-    fn machine(&self) -> MutexGuard<'_, Option<Machine>> {
-        self.machine.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock_processes(&self) -> MutexGuard<'_, Option<HostProcesses>> {
+        self.processes.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn init(&self) -> Result<Pid> {
-        self.machine().as_ref().map(|m| m.init).with_context(|| format!("{} is off", self.name))
+    fn init_pid(&self) -> Result<Pid> {
+        self.lock_processes()
+            .as_ref()
+            .map(|m| m.init)
+            .with_context(|| format!("{} is off", self.name))
     }
 
     fn command(&self) -> Result<Command> {
         let mut command = Command::new("nsenter");
         command.args([
             "-t",
-            &self.init()?.to_string(),
+            &self.init_pid()?.to_string(),
             "-n",
             "-p",
             "-m",
@@ -317,7 +326,7 @@ impl Host {
         Ok(())
     }
 
-    fn init_of(&self, parent: &Bound) -> Result<Pid> {
+    fn wait_for_init(&self, parent: &ChildGuard) -> Result<Pid> {
         let path = format!("/proc/{0}/task/{0}/children", parent.0.id());
         let mut found = None;
         wait_until("pid 1 of a host", Duration::from_secs(10), || {
@@ -334,13 +343,13 @@ impl Host {
         Ok(Pid::from_raw(found.context("pid 1")?))
     }
 
-    fn plug(&self, pid: u32) -> Result<()> {
+    fn connect_to_switch(&self, pid: u32) -> Result<()> {
         let number = self.number;
         let (mut outside, mut inside) = (String::new(), "link set lo up\n".to_owned());
         for (net, link, address) in
             [(0, "ring0", 10 + number), (1, "ring1", 10 + number), (9, "bmc", 100 + number)]
         {
-            let port = self.port(link);
+            let port = self.switch_port(link);
             outside += &format!(
                 "link add {port} type veth peer name {link} address 02:0a:0a:0{net}:00:{number:02x} netns {pid}\n\
                  link set {port} master br-{link} up\n"
@@ -348,14 +357,14 @@ impl Host {
             inside +=
                 &format!("addr add 10.10.{net}.{address}/24 dev {link}\nlink set {link} up\n");
         }
-        run_with_input(in_net(self.switch, "ip").args(["-batch", "-"]), &outside)?;
-        run_with_input(in_net(pid, "ip").args(["-batch", "-"]), &inside)?;
+        run_with_input(command_in_netns(self.switch_pid, "ip").args(["-batch", "-"]), &outside)?;
+        run_with_input(command_in_netns(pid, "ip").args(["-batch", "-"]), &inside)?;
         Ok(())
     }
 }
 
 /// The processes whose `namespace` link is the pid namespace of `init`.
-fn members(init: Pid, namespace: &str) -> Result<Vec<i32>> {
+fn namespace_pids(init: Pid, namespace: &str) -> Result<Vec<i32>> {
     let own = std::fs::read_link(format!("/proc/{init}/ns/pid"))?;
     let all = std::fs::read_dir("/proc")?.flatten();
     let numbers = all.filter_map(|entry| entry.file_name().to_str()?.parse::<i32>().ok());
@@ -367,12 +376,12 @@ fn members(init: Pid, namespace: &str) -> Result<Vec<i32>> {
 
 /// The `nsenter` processes that wait for commands in a host. They stop when their command stops, and must be resumed to
 /// reap it, or the namespace never ends.
-fn callers(init: Pid) -> Vec<i32> {
-    members(init, "pid_for_children").unwrap_or_default()
+fn nsenter_pids(init: Pid) -> Vec<i32> {
+    namespace_pids(init, "pid_for_children").unwrap_or_default()
 }
 
-fn wake(callers: &[i32]) {
-    for caller in callers {
+fn resume_processes(pids: &[i32]) {
+    for caller in pids {
         // ESRCH: it has ended.
         let _ = kill(Pid::from_raw(*caller), Signal::SIGCONT);
     }

@@ -7,31 +7,31 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use anyhow::{Context, Result};
 
-use crate::bmc::{PowerDesk, Simulator};
+use crate::bmc::{BmcSimulator, PowerServer};
 use crate::faults::{Fault, Faults, Link};
 use crate::host::{Host, Init};
-use crate::namespaces::{NetNs, plug, switch};
-use crate::probe::Probe;
-use crate::process::{Bound, build_dir, installed};
+use crate::namespaces::{NetNs, connect_to_bridge, create_switch};
+use crate::probe::AvailabilityProbe;
+use crate::process::{ChildGuard, build_dir, is_installed};
 
 /// Several hosts on one machine, gone without a trace when dropped.
 #[derive(Debug)]
 pub struct Lab {
     // In drop order: the power thread, BMCs, hosts, networks, files.
-    desk: PowerDesk,
-    bmcs: Vec<Mutex<Option<Bound>>>,
+    power_server: PowerServer,
+    bmcs: Vec<Mutex<Option<ChildGuard>>>,
     hosts: Vec<Arc<Host>>,
     client: NetNs,
     bmc_net: NetNs,
     faults: Mutex<Faults>,
     switch: NetNs,
-    dir: Dir,
+    dir: LabDir,
 }
 
 #[derive(Debug)]
-struct Dir(PathBuf);
+struct LabDir(PathBuf);
 
-impl Drop for Dir {
+impl Drop for LabDir {
     fn drop(&mut self) {
         // Keep the hosts' logs of a failed test.
         if !std::thread::panicking() && std::env::var_os("ROTA_LAB_KEEP").is_none() {
@@ -48,7 +48,7 @@ pub fn skip_reason() -> Option<String> {
         return Some("needs root".into());
     }
     let needed = ["ip", "nft", "unshare", "nsenter", "setpriv", "bash", "mount"];
-    needed.into_iter().find(|program| !installed(program)).map(|p| format!("needs {p}"))
+    needed.into_iter().find(|program| !is_installed(program)).map(|p| format!("needs {p}"))
 }
 
 impl Lab {
@@ -56,37 +56,37 @@ impl Lab {
     ///
     /// # Errors
     /// A system call or tool fails. Nothing is left behind.
-    pub fn up(count: u8) -> Result<Self> {
-        Self::up_with(count, Init::Script)
+    pub fn start(count: u8) -> Result<Self> {
+        Self::start_with_init(count, Init::Script)
     }
 
-    /// Like [`Lab::up`], with this init on each host.
+    /// Like [`Lab::start`], with this init on each host.
     ///
     /// # Errors
-    /// As [`Lab::up`].
-    pub fn up_with(count: u8, pid_1: Init) -> Result<Self> {
+    /// As [`Lab::start`].
+    pub fn start_with_init(count: u8, pid_1: Init) -> Result<Self> {
         static NUMBER: AtomicU32 = AtomicU32::new(0);
         let number = NUMBER.fetch_add(1, Ordering::Relaxed);
         let dir = build_dir()?.join(format!("lab-{}-{number}", std::process::id()));
         std::fs::create_dir_all(&dir)?;
-        let dir = Dir(dir);
-        let switch = switch()?;
+        let dir = LabDir(dir);
+        let switch = create_switch()?;
         let (client, bmc_net) = (NetNs::new()?, NetNs::new()?);
-        plug(&switch, "client", "ring0", &client)?;
-        client.ip("addr add 10.10.0.200/24 dev eth0\n")?;
-        plug(&switch, "bmcs", "bmc", &bmc_net)?;
+        connect_to_bridge(&switch, "client", "ring0", &client)?;
+        client.ip_batch("addr add 10.10.0.200/24 dev eth0\n")?;
+        connect_to_bridge(&switch, "bmcs", "bmc", &bmc_net)?;
         let mut names = String::from("127.0.0.1 localhost\n");
         let mut hosts = Vec::new();
         for number in 1..=count {
             names += &format!("10.10.0.{} node{number}\n", 10 + number);
-            bmc_net.ip(&format!("addr add 10.10.9.{}/24 dev eth0\n", 10 + number))?;
+            bmc_net.ip_batch(&format!("addr add 10.10.9.{}/24 dev eth0\n", 10 + number))?;
             hosts.push(Arc::new(Host::new(number, &dir.0, &switch, pid_1)?));
         }
         std::fs::write(dir.0.join("hosts"), names)?;
-        let desk = PowerDesk::open(dir.0.join("power"), hosts.clone())?;
+        let power_server = PowerServer::open(dir.0.join("power"), hosts.clone())?;
         let bmcs = hosts.iter().map(|_| Mutex::new(None)).collect();
         let faults = Mutex::new(Faults::default());
-        let lab = Self { desk, bmcs, hosts, client, bmc_net, faults, switch, dir };
+        let lab = Self { power_server, bmcs, hosts, client, bmc_net, faults, switch, dir };
         for host in &lab.hosts {
             host.power_on()?;
             lab.bmc_on(host)?;
@@ -109,8 +109,8 @@ impl Lab {
     }
 
     /// How often each host was switched on, node1 first.
-    pub fn boots(&self) -> Vec<u32> {
-        self.hosts.iter().map(|host| host.boots()).collect()
+    pub fn boot_counts(&self) -> Vec<u32> {
+        self.hosts.iter().map(|host| host.boot_count()).collect()
     }
 
     /// Where the hosts' disks and logs are while the lab lives.
@@ -120,7 +120,7 @@ impl Lab {
 
     /// Where `rota-lab-tool power` asks for hosts' power and first processes.
     pub fn power_socket(&self) -> &Path {
-        self.desk.socket()
+        self.power_server.socket()
     }
 
     /// The network namespace of the client, a file.
@@ -143,13 +143,13 @@ impl Lab {
     ///
     /// # Errors
     /// The client's namespace cannot be entered.
-    pub fn probe(&self, address: SocketAddr) -> Result<Probe> {
-        Probe::start(self.client.path(), address)
+    pub fn probe(&self, address: SocketAddr) -> Result<AvailabilityProbe> {
+        AvailabilityProbe::start(self.client.path(), address)
     }
 
     /// Whether this machine can simulate BMCs.
     pub fn has_bmcs() -> bool {
-        Simulator::find().is_some()
+        BmcSimulator::find().is_some()
     }
 
     /// Starts a host's BMC. Does nothing without a simulator.
@@ -157,8 +157,9 @@ impl Lab {
     /// # Errors
     /// It cannot be started.
     pub fn bmc_on(&self, host: &Host) -> Result<()> {
-        if let Some(simulator) = Simulator::find() {
-            let bmc = simulator.start(&self.bmc_net, host, &self.dir.0, self.desk.socket())?;
+        if let Some(simulator) = BmcSimulator::find() {
+            let bmc =
+                simulator.start(&self.bmc_net, host, &self.dir.0, self.power_server.socket())?;
             self.set_bmc(host, Some(bmc));
         }
         Ok(())
@@ -169,7 +170,7 @@ impl Lab {
         self.set_bmc(host, None);
     }
 
-    fn set_bmc(&self, host: &Host, bmc: Option<Bound>) {
+    fn set_bmc(&self, host: &Host, bmc: Option<ChildGuard>) {
         if let Some(place) = self.bmcs.get(usize::from(host.number()) - 1) {
             *place.lock().unwrap_or_else(PoisonError::into_inner) = bmc;
         }
@@ -180,7 +181,7 @@ impl Lab {
     /// # Errors
     /// The nftables rules cannot be loaded.
     pub fn cut(&self, host: &Host, link: Link) -> Result<()> {
-        self.change(|faults| faults.add(Fault::cut(host, link)))
+        self.update_faults(|faults| faults.add(Fault::cut(host, link)))
     }
 
     /// Drops all traffic of a host. Its BMC stays reachable.
@@ -188,15 +189,15 @@ impl Lab {
     /// # Errors
     /// The nftables rules cannot be loaded.
     pub fn isolate(&self, host: &Host) -> Result<()> {
-        self.change(|faults| Link::ALL.map(|link| faults.add(Fault::cut(host, link))))
+        self.update_faults(|faults| Link::ALL.map(|link| faults.add(Fault::cut(host, link))))
     }
 
     /// Random loss at a port, each way; 0 ends it.
     ///
     /// # Errors
     /// The nftables rules cannot be loaded.
-    pub fn loss(&self, host: &Host, link: Link, percent: u8) -> Result<()> {
-        self.change(|faults| {
+    pub fn set_packet_loss(&self, host: &Host, link: Link, percent: u8) -> Result<()> {
+        self.update_faults(|faults| {
             faults.remove(|old| {
                 matches!((old, Fault::loss(host, link, 0)),
                     (Fault::Loss(old, _), Fault::Loss(new, _)) if *old == new)
@@ -211,7 +212,7 @@ impl Lab {
     ///
     /// # Errors
     /// The nftables rules cannot be loaded.
-    pub fn part(&self, a: &Host, b: &Host) -> Result<()> {
+    pub fn disconnect(&self, a: &Host, b: &Host) -> Result<()> {
         self.drop_ring_traffic(&[(a, b), (b, a)])
     }
 
@@ -220,10 +221,10 @@ impl Lab {
     /// # Errors
     /// The nftables rules cannot be loaded.
     pub fn drop_ring_traffic(&self, directions: &[(&Host, &Host)]) -> Result<()> {
-        self.change(|faults| {
+        self.update_faults(|faults| {
             for (from, to) in directions {
                 for link in [Link::Ring0, Link::Ring1] {
-                    faults.add(Fault::apart(from, to, link));
+                    faults.add(Fault::drop_between(from, to, link));
                 }
             }
         })
@@ -237,7 +238,7 @@ impl Lab {
         for (at, group) in groups.iter().enumerate() {
             for other in groups[at + 1..].iter().flat_map(|group| group.iter()) {
                 for host in *group {
-                    self.part(host, other)?;
+                    self.disconnect(host, other)?;
                 }
             }
         }
@@ -248,8 +249,8 @@ impl Lab {
     ///
     /// # Errors
     /// The nftables rules cannot be loaded.
-    pub fn mend(&self, host: &Host, link: Link) -> Result<()> {
-        self.change(|faults| faults.remove(|fault| *fault == Fault::cut(host, link)))
+    pub fn restore_link(&self, host: &Host, link: Link) -> Result<()> {
+        self.update_faults(|faults| faults.remove(|fault| *fault == Fault::cut(host, link)))
     }
 
     /// Ends all faults of the network.
@@ -257,7 +258,7 @@ impl Lab {
     /// # Errors
     /// The nftables rules cannot be loaded.
     pub fn heal(&self) -> Result<()> {
-        self.change(|faults| faults.remove(|_| true))
+        self.update_faults(|faults| faults.remove(|_| true))
     }
 
     /// Ends all faults at one host.
@@ -265,10 +266,10 @@ impl Lab {
     /// # Errors
     /// The nftables rules cannot be loaded.
     pub fn heal_host(&self, host: &Host) -> Result<()> {
-        self.change(|faults| faults.remove(|fault| fault.touches(host)))
+        self.update_faults(|faults| faults.remove(|fault| fault.affects(host)))
     }
 
-    fn change<T>(&self, change: impl FnOnce(&mut Faults) -> T) -> Result<()> {
+    fn update_faults<T>(&self, change: impl FnOnce(&mut Faults) -> T) -> Result<()> {
         let mut faults = self.faults.lock().unwrap_or_else(PoisonError::into_inner);
         change(&mut faults);
         faults.apply(&self.switch)
@@ -281,6 +282,6 @@ impl Drop for Lab {
             // A host that fails to power off dies with the power thread.
             let _ = host.power_off();
         }
-        self.switch.ip_forced("link del client\nlink del bmcs\n");
+        self.switch.ip_batch_ignoring_errors("link del client\nlink del bmcs\n");
     }
 }

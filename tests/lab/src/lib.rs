@@ -17,22 +17,24 @@
 
 mod bmc;
 mod cluster;
+mod compat;
+mod exclusivity;
 mod faults;
 mod host;
-pub mod hostile;
+pub mod invalid_datagrams;
 mod lab;
 mod namespaces;
 mod probe;
 mod process;
-mod watch;
 
-pub use cluster::{Cluster, Founding};
+pub use crate::compat::root_aliases::*;
+pub use cluster::{BootstrapOptions, Cluster};
+pub use exclusivity::{ExclusivityMonitor, IsActiveFn};
 pub use faults::Link;
 pub use host::{Host, Init};
 pub use lab::{Lab, skip_reason};
-pub use probe::Probe;
+pub use probe::AvailabilityProbe;
 pub use process::wait_until;
-pub use watch::{Holds, Watch};
 
 /// The test cluster's virtual IP.
 pub const VIP: &str = "10.10.0.100";

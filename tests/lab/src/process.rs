@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, bail};
 
 /// A command that the kernel kills when the thread that started it ends.
-pub(crate) fn bound_to_us(program: impl AsRef<std::ffi::OsStr>) -> Command {
+pub(crate) fn command_with_pdeathsig(program: impl AsRef<std::ffi::OsStr>) -> Command {
     let mut command = Command::new("setpriv");
     command.args(["--pdeathsig", "KILL", "--"]).arg(program);
     command
@@ -17,7 +17,7 @@ pub(crate) fn bound_to_us(program: impl AsRef<std::ffi::OsStr>) -> Command {
 /// Runs a command, and returns its output. A failure includes the output.
 pub(crate) fn run(command: &mut Command) -> Result<String> {
     let output = command.stdin(Stdio::null()).output().with_context(|| format!("{command:?}"))?;
-    checked(output, command)
+    stdout_or_error(output, command)
 }
 
 /// Runs a command with this text on its standard input.
@@ -27,10 +27,10 @@ pub(crate) fn run_with_input(command: &mut Command, input: &str) -> Result<Strin
     if let Some(mut stdin) = child.stdin.take() {
         stdin.write_all(input.as_bytes())?;
     }
-    checked(child.wait_with_output()?, command)
+    stdout_or_error(child.wait_with_output()?, command)
 }
 
-fn checked(output: Output, command: &Command) -> Result<String> {
+fn stdout_or_error(output: Output, command: &Command) -> Result<String> {
     let text = String::from_utf8_lossy(&output.stdout).into_owned();
     if !output.status.success() {
         let errors = String::from_utf8_lossy(&output.stderr);
@@ -41,9 +41,9 @@ fn checked(output: Output, command: &Command) -> Result<String> {
 
 /// A child that is killed and reaped when dropped.
 #[derive(Debug)]
-pub(crate) struct Bound(pub(crate) Child);
+pub(crate) struct ChildGuard(pub(crate) Child);
 
-impl Drop for Bound {
+impl Drop for ChildGuard {
     fn drop(&mut self) {
         // Errors mean that it is gone already.
         let _ = self.0.kill();
@@ -51,16 +51,16 @@ impl Drop for Bound {
     }
 }
 
-/// Polls until `fact` holds, and returns the time taken. Fails after `limit`.
+/// Polls until `condition` holds, and returns the time taken. Fails after `timeout`.
 pub fn wait_until(
-    what: &str,
-    limit: Duration,
-    mut fact: impl FnMut() -> Result<bool>,
+    description: &str,
+    timeout: Duration,
+    mut condition: impl FnMut() -> Result<bool>,
 ) -> Result<Duration> {
     let begun = Instant::now();
-    while !fact()? {
-        if begun.elapsed() > limit {
-            bail!("not within {limit:?}: {what}");
+    while !condition()? {
+        if begun.elapsed() > timeout {
+            bail!("not within {timeout:?}: {description}");
         }
         std::thread::sleep(Duration::from_millis(5));
     }
@@ -84,7 +84,7 @@ pub(crate) fn bin_dir() -> Result<PathBuf> {
 }
 
 /// The helper program of this crate.
-pub(crate) fn tool() -> Result<PathBuf> {
+pub(crate) fn lab_tool_path() -> Result<PathBuf> {
     let path = build_dir()?.join("rota-lab-tool");
     if !path.exists() {
         bail!("{} is missing: build the package rota-lab", path.display());
@@ -93,7 +93,7 @@ pub(crate) fn tool() -> Result<PathBuf> {
 }
 
 /// Whether a program can be found.
-pub(crate) fn installed(program: &str) -> bool {
+pub(crate) fn is_installed(program: &str) -> bool {
     ["/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin"]
         .iter()
         .any(|dir| Path::new(dir).join(program).exists())

@@ -7,25 +7,26 @@ use std::time::{Duration, Instant};
 
 use rota_lab::{BMC_PASSWORD, Init, Lab, NAME_PORT, VIP, wait_until};
 
-use crate::common::skip::{skip, skipped};
-use crate::installed::{is_whole, package};
+use crate::common::skip::{record_skip, should_skip};
+use crate::debian_package::{build_package, is_healthy};
 
 /// Stands in for ssh. Its last two arguments are the host, here a process ID, and the command.
-const SSH: &str = "#!/bin/bash\nexec nsenter --all --target \"${*: -2:1}\" sh -c \"${*: -1}\"\n";
+const FAKE_SSH_SCRIPT: &str =
+    "#!/bin/bash\nexec nsenter --all --target \"${*: -2:1}\" sh -c \"${*: -1}\"\n";
 
 /// Runs the playbook, and returns its recap.
-fn play(lab: &Lab, package: &str) -> String {
+fn run_playbook(lab: &Lab, package: &str) -> String {
     let top = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
     let guide = std::fs::read_to_string(top.join("docs/ansible.md")).unwrap();
     let inventory = guide.split("```yaml\n").nth(1).unwrap().split("```").next().unwrap();
     let addresses: String = lab
         .hosts()
         .iter()
-        .map(|host| format!("{} ansible_host={}\n", host.name(), host.first_pid().unwrap()))
+        .map(|host| format!("{} ansible_host={}\n", host.name(), host.init_pid_raw().unwrap()))
         .collect();
     let [ssh, documented, local] =
         ["ssh", "inventory.yml", "hosts"].map(|name| lab.dir().join(name));
-    std::fs::write(&ssh, SSH).unwrap();
+    std::fs::write(&ssh, FAKE_SSH_SCRIPT).unwrap();
     std::fs::set_permissions(&ssh, std::fs::Permissions::from_mode(0o755)).unwrap();
     std::fs::write(&documented, inventory).unwrap();
     std::fs::write(&local, addresses).unwrap();
@@ -56,16 +57,16 @@ fn play(lab: &Lab, package: &str) -> String {
 #[test]
 fn the_role_builds_a_fenced_virtual_ip_and_a_second_run_changes_nothing() {
     let is_missing = Command::new("ansible-playbook").arg("--version").output().is_err();
-    if skipped() || skip(is_missing.then(|| "needs ansible-core".into())) {
+    if should_skip() || record_skip(is_missing.then(|| "needs ansible-core".into())) {
         return;
     }
-    let lab = Lab::up_with(3, Init::Systemd).unwrap();
-    let package = package(lab.dir());
+    let lab = Lab::start_with_init(3, Init::Systemd).unwrap();
+    let package = build_package(lab.dir());
     for host in lab.hosts() {
         host.sh("systemctl is-system-running --wait || true").unwrap();
     }
-    assert!(!play(&lab, &package).contains("changed=0"));
-    let recap = play(&lab, &package);
+    assert!(!run_playbook(&lab, &package).contains("changed=0"));
+    let recap = run_playbook(&lab, &package);
     assert_eq!(recap.matches("changed=0").count(), 3, "{recap}");
     for host in lab.hosts() {
         let listening = host.sh("ss -Hltn 'sport = :9611'").unwrap();
@@ -73,10 +74,11 @@ fn the_role_builds_a_fenced_virtual_ip_and_a_second_run_changes_nothing() {
     }
 
     let probe = lab.probe(format!("{VIP}:{NAME_PORT}").parse().unwrap()).unwrap();
-    let (holder, from) = (probe.steady(Duration::from_secs(20)).unwrap(), Instant::now());
+    let (holder, from) =
+        (probe.wait_until_stable(Duration::from_secs(20)).unwrap(), Instant::now());
     lab.host(&holder).unwrap().power_off().unwrap();
-    probe.moved(&holder, from, Duration::from_secs(30)).unwrap();
-    let all_are_back = || Ok(lab.hosts().iter().all(|host| is_whole(host)));
+    probe.wait_for_failover(&holder, from, Duration::from_secs(30)).unwrap();
+    let all_are_back = || Ok(lab.hosts().iter().all(|host| is_healthy(host)));
     wait_until("the fenced host has rebooted", Duration::from_secs(90), all_are_back).unwrap();
 
     let host = lab.host(&holder).unwrap();

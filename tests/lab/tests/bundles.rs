@@ -4,12 +4,12 @@ use std::time::Duration;
 
 use rota_lab::{Cluster, Host, Lab, wait_until};
 
-use crate::common::skipped;
+use crate::common::should_skip;
 
-const PATIENCE: Duration = Duration::from_secs(240);
+const WAIT_TIMEOUT: Duration = Duration::from_secs(240);
 
 /// Makes podman work in a lab host, at each boot. The image has little more than `/etc`; programs are mounted from the host.
-const PODMAN: &str = r#"mkdir -p /etc/containers /var/image && cd /var/image && mkdir -p etc tmp run root var/log var/lib/mysql usr/lib
+const PODMAN_SETUP_SCRIPT: &str = r#"mkdir -p /etc/containers /var/image && cd /var/image && mkdir -p etc tmp run root var/log var/lib/mysql usr/lib
 cat >/etc/containers/containers.conf <<END
 [containers]
 cgroups = "disabled"
@@ -56,9 +56,9 @@ tar -c . | podman import -q - localhost/base
 mkdir -p /var/db /var/db-run && chown mysql: /var/db /var/db-run
 mariadb-install-db --defaults-file=/dev/null --user=mysql --datadir=/var/db --innodb-log-file-size=8M --skip-test-db >/dev/null"#;
 
-const MOUNTED: &str = "bin sbin lib64 share lib/x86_64-linux-gnu lib/ocf lib/mysql";
+const BIND_MOUNT_DIRS: &str = "bin sbin lib64 share lib/x86_64-linux-gnu lib/ocf lib/mysql";
 
-fn sql(host: &Host, statement: &str) -> anyhow::Result<String> {
+fn run_sql(host: &Host, statement: &str) -> anyhow::Result<String> {
     host.sh(&format!(
         "timeout 10 mariadb --no-defaults -S /var/db-run/mysqld.sock -N -e '{statement}'"
     ))
@@ -66,16 +66,18 @@ fn sql(host: &Host, statement: &str) -> anyhow::Result<String> {
 
 #[test]
 fn a_killed_container_and_a_lost_host_are_recovered_without_losing_a_row() {
-    if skipped() {
+    if should_skip() {
         return;
     }
-    let lab = Lab::up(3).unwrap();
-    let cluster = Cluster::form(&lab).unwrap();
+    let lab = Lab::start(3).unwrap();
+    let cluster = Cluster::bootstrap(&lab).unwrap();
     cluster.configure().unwrap();
-    lab.hosts().iter().for_each(|host| drop(host.sh(&format!("set -e\n{PODMAN}")).unwrap()));
+    lab.hosts()
+        .iter()
+        .for_each(|host| drop(host.sh(&format!("set -e\n{PODMAN_SETUP_SCRIPT}")).unwrap()));
     let via = lab.host("node1").unwrap();
     let run = |line: &str| cluster.run(via, line).unwrap();
-    let mounts: String = MOUNTED
+    let mounts: String = BIND_MOUNT_DIRS
         .split(' ')
         .map(|it| format!(" storage-map source-dir=/usr/{it} target-dir=/usr/{it} options=ro"))
         .collect();
@@ -83,7 +85,7 @@ fn a_killed_container_and_a_lost_host_are_recovered_without_losing_a_row() {
     let proxy = format!("resource bundle create proxy {container}{mounts}");
     let mut proxy: Vec<String> = proxy.split(' ').map(str::to_owned).collect();
     proxy.insert(6, "run-command=/usr/sbin/haproxy -db -f /etc/haproxy.cfg".into());
-    cluster.rota(via, &proxy).unwrap();
+    cluster.run_rota(via, &proxy).unwrap();
     run(&format!(
         "resource bundle create db {container} promoted-max=3 network control-port=3123{mounts} \
          storage-map source-dir=/var/db target-dir=/var/lib/mysql storage-map source-dir=/var/db-run target-dir=/run/mysqld \
@@ -95,30 +97,30 @@ fn a_killed_container_and_a_lost_host_are_recovered_without_losing_a_row() {
          op monitor interval=3s role=Promoted monitor interval=4s role=Unpromoted bundle db",
     );
     run("resource enable db");
-    let is_whole = |what: &str| {
+    let wait_healthy = |description: &str| {
         let serves = |host: &Host| {
-            sql(host, "select variable_value from information_schema.global_status where variable_name in (\"wsrep_cluster_size\", \"wsrep_ready\")").is_ok_and(|it| it.contains('3') && it.contains("ON"))
+            run_sql(host, "select variable_value from information_schema.global_status where variable_name in (\"wsrep_cluster_size\", \"wsrep_ready\")").is_ok_and(|it| it.contains('3') && it.contains("ON"))
                 && host.sh("bash -c 'head -1 </dev/tcp/127.0.0.1/8000'").is_ok_and(|it| it.contains(host.name()))
         };
-        let whole = wait_until(what, PATIENCE, || {
+        let healthy = wait_until(description, WAIT_TIMEOUT, || {
             std::thread::sleep(Duration::from_secs(1));
             Ok(lab.hosts().iter().all(|host| serves(host)))
         });
         assert!(
-            whole.is_ok(),
-            "{what}\n{}{}{:?}",
+            healthy.is_ok(),
+            "{description}\n{}{}{:?}",
             run("status"),
             run("events"),
             via.sh("tail -30 /var/db-run/log; podman logs -l")
         );
         run("wait --timeout 240");
     };
-    is_whole("the bundles start");
-    sql(via, "create database t; create table t.rows_ (id int primary key)").unwrap();
+    wait_healthy("the bundles start");
+    run_sql(via, "create database t; create table t.rows_ (id int primary key)").unwrap();
 
     let mut acknowledged = Vec::new();
     let mut next = 0;
-    let mut write_through = |what: &str, victim: &Host, fault: &dyn Fn()| {
+    let mut write_through = |description: &str, victim: &Host, fault: &dyn Fn()| {
         for step in 0..30 {
             if step == 10 {
                 fault();
@@ -126,15 +128,17 @@ fn a_killed_container_and_a_lost_host_are_recovered_without_losing_a_row() {
             next += 1;
             let host = if step < 10 { victim } else { via };
             acknowledged.extend(
-                sql(host, &format!("insert into t.rows_ values ({next})")).is_ok().then_some(next),
+                run_sql(host, &format!("insert into t.rows_ values ({next})"))
+                    .is_ok()
+                    .then_some(next),
             );
         }
-        is_whole(what);
+        wait_healthy(description);
     };
     let (node2, node3, boots) =
-        (lab.host("node2").unwrap(), lab.host("node3").unwrap(), lab.boots());
+        (lab.host("node2").unwrap(), lab.host("node3").unwrap(), lab.boot_counts());
     write_through("containers are killed", node2, &|| drop(node2.sh("podman kill --all").unwrap()));
-    assert_eq!(lab.boots(), boots);
+    assert_eq!(lab.boot_counts(), boots);
     let processes = || node3.sh("pgrep 'mariadbd|mysqld|haproxy'").unwrap();
     let before = processes();
     cluster.kill_daemon(node3).unwrap();
@@ -143,7 +147,7 @@ fn a_killed_container_and_a_lost_host_are_recovered_without_losing_a_row() {
     write_through("a host loses power", node3, &|| node3.power_off().unwrap());
     assert!(acknowledged.len() >= 40, "{acknowledged:?}");
     for host in lab.hosts() {
-        let rows: Vec<u32> = sql(host, "select id from t.rows_")
+        let rows: Vec<u32> = run_sql(host, "select id from t.rows_")
             .unwrap()
             .lines()
             .map(|it| it.parse().unwrap())

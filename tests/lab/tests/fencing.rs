@@ -8,12 +8,12 @@ use std::time::{Duration, Instant};
 
 use rota_lab::{Cluster, Host, Lab, wait_until};
 
-use crate::common::{ready, skipped};
+use crate::common::{should_skip, start_vip_cluster};
 
-const SOON: Duration = Duration::from_secs(60);
+const WAIT_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The fence agent of a simulated PDU. It hangs while `/run/hangs` exists, and is slow while `/run/slow` does.
-const STRIP: &str = r#"#!/bin/sh
+const PDU_AGENT: &str = r#"#!/bin/sh
 if [ "$1" = -o ]; then
     echo '<resource-agent name="fence_lab"><parameters><parameter name="port"/><parameter name="passwd"/></parameters><actions>'
     for action in on off status monitor; do echo "<action name=\"$action\"/>"; done
@@ -33,7 +33,7 @@ esac
 "#;
 
 /// One of a host's two supplies. The host is on while either is.
-const SUPPLY: &str = r#"#!/bin/sh
+const POWER_SUPPLY_AGENT: &str = r#"#!/bin/sh
 if [ "$1" = -o ]; then
     echo '<resource-agent name="fence_supply"><parameters><parameter name="port"/><parameter name="side"/></parameters><actions>'
     for action in on off status monitor; do echo "<action name=\"$action\"/>"; done
@@ -52,16 +52,16 @@ on) touch "SUPPLIES/$port.$side"; power 1;;
 esac
 "#;
 
-fn words(line: &str) -> Vec<String> {
+fn split_args(line: &str) -> Vec<String> {
     line.split_whitespace().map(str::to_owned).collect()
 }
 
-fn rota(cluster: &Cluster<'_>, line: &str) -> String {
-    cluster.rota(cluster.first().expect("a host"), &words(line)).expect(line)
+fn run_rota(cluster: &Cluster<'_>, line: &str) -> String {
+    cluster.run_rota(cluster.first_powered_host().expect("a host"), &split_args(line)).expect(line)
 }
 
 /// Installs an agent on all hosts.
-fn install(lab: &Lab, name: &str, agent: &str) {
+fn install_agent(lab: &Lab, name: &str, agent: &str) {
     let agent = agent
         .replace("TOOL", env!("CARGO_BIN_EXE_rota-lab-tool"))
         .replace("SOCKET", &lab.power_socket().display().to_string());
@@ -75,118 +75,122 @@ fn install(lab: &Lab, name: &str, agent: &str) {
     }
 }
 
-/// Adds the PDU as fencing level `strip` for all hosts, and the BMCs as the other level.
-fn levels(lab: &Lab, cluster: &Cluster<'_>, strip: u8, options: &str) {
-    install(lab, "fence_lab", STRIP);
-    rota(
+/// Adds the PDU as fencing level `pdu_level` for all hosts, and the BMCs as the other level.
+fn configure_fencing_levels(lab: &Lab, cluster: &Cluster<'_>, pdu_level: u8, options: &str) {
+    install_agent(lab, "fence_lab", PDU_AGENT);
+    run_rota(
         cluster,
         &format!("stonith create strip fence_lab pcmk_host_list=node1,node2,node3 {options}"),
     );
     for host in lab.hosts() {
         let name = host.name();
-        rota(cluster, &format!("stonith level add {strip} {name} strip"));
-        rota(cluster, &format!("stonith level add {} {name} fence-{name}", 3 - strip));
+        run_rota(cluster, &format!("stonith level add {pdu_level} {name} strip"));
+        run_rota(cluster, &format!("stonith level add {} {name} fence-{name}", 3 - pdu_level));
     }
-    rota(cluster, "wait --timeout 60");
+    run_rota(cluster, "wait --timeout 60");
 }
 
 /// Asserts that the lost host rebooted exactly once, and no other host did.
-fn fenced_once(lab: &Lab, cluster: &Cluster<'_>, lost: &Host, before: &[u32]) {
-    wait_until("the fenced host is on again", SOON, || Ok(lost.is_on())).expect("on");
-    cluster.wait_online(cluster.first().expect("a host"), 3).expect("all online");
+fn assert_fenced_once(lab: &Lab, cluster: &Cluster<'_>, lost: &Host, boots_before: &[u32]) {
+    wait_until("the fenced host is on again", WAIT_TIMEOUT, || Ok(lost.is_on())).expect("on");
+    cluster.wait_online(cluster.first_powered_host().expect("a host"), 3).expect("all online");
     let expected: Vec<u32> = lab
         .hosts()
         .iter()
-        .zip(before)
+        .zip(boots_before)
         .map(|(host, boots)| boots + u32::from(host.name() == lost.name()))
         .collect();
-    assert_eq!(lab.boots(), expected, "{}", rota(cluster, "stonith history"));
+    assert_eq!(lab.boot_counts(), expected, "{}", run_rota(cluster, "stonith history"));
 }
 
 #[test]
 fn a_dead_bmc_leads_to_the_second_level() {
-    if skipped() {
+    if should_skip() {
         return;
     }
-    let lab = Lab::up(3).unwrap();
-    let (cluster, probe, holder) = ready(&lab);
-    levels(&lab, &cluster, 2, "");
-    let (lost, boots) = (lab.host(&holder).unwrap(), lab.boots());
+    let lab = Lab::start(3).unwrap();
+    let (cluster, probe, holder) = start_vip_cluster(&lab);
+    configure_fencing_levels(&lab, &cluster, 2, "");
+    let (lost, boots) = (lab.host(&holder).unwrap(), lab.boot_counts());
     lab.bmc_off(lost);
     let from = Instant::now();
     lab.isolate(lost).unwrap();
-    let (new, outage) = probe.moved(&holder, from, SOON).unwrap();
+    let (new, outage) = probe.wait_for_failover(&holder, from, WAIT_TIMEOUT).unwrap();
     println!("{holder} -> {new} after {outage:?}");
     lab.heal().unwrap();
-    fenced_once(&lab, &cluster, lost, &boots);
-    let history = rota(&cluster, &format!("stonith history {holder}"));
+    assert_fenced_once(&lab, &cluster, lost, &boots);
+    let history = run_rota(&cluster, &format!("stonith history {holder}"));
     assert!(history.contains("fenced: strip (fence_lab)"), "{history}");
 }
 
 #[test]
 fn hanging_device_times_out_and_the_next_level_is_used() {
-    if skipped() {
+    if should_skip() {
         return;
     }
-    let lab = Lab::up(3).unwrap();
-    let (cluster, probe, holder) = ready(&lab);
-    levels(&lab, &cluster, 1, "pcmk_off_timeout=2s pcmk_off_retries=1");
+    let lab = Lab::start(3).unwrap();
+    let (cluster, probe, holder) = start_vip_cluster(&lab);
+    configure_fencing_levels(&lab, &cluster, 1, "pcmk_off_timeout=2s pcmk_off_retries=1");
     for host in lab.hosts() {
         host.sh("touch /run/hangs").unwrap();
     }
-    let (lost, boots) = (lab.host(&holder).unwrap(), lab.boots());
+    let (lost, boots) = (lab.host(&holder).unwrap(), lab.boot_counts());
     let from = Instant::now();
     lab.isolate(lost).unwrap();
-    let (new, outage) = probe.moved(&holder, from, SOON).unwrap();
+    let (new, outage) = probe.wait_for_failover(&holder, from, WAIT_TIMEOUT).unwrap();
     println!("{holder} -> {new} after {outage:?}");
     lab.heal().unwrap();
-    fenced_once(&lab, &cluster, lost, &boots);
-    let history = rota(&cluster, &format!("stonith history {holder}"));
+    assert_fenced_once(&lab, &cluster, lost, &boots);
+    let history = run_rota(&cluster, &format!("stonith history {holder}"));
     assert!(history.contains(&format!("fenced: fence-{holder}")), "{history}");
 }
 
 #[test]
 fn two_supplies_are_off_together_and_both_on_again() {
-    if skipped() {
+    if should_skip() {
         return;
     }
-    let lab = Lab::up(3).unwrap();
-    let (cluster, probe, holder) = ready(&lab);
+    let lab = Lab::start(3).unwrap();
+    let (cluster, probe, holder) = start_vip_cluster(&lab);
     let supplies = lab.dir().join("supplies");
     std::fs::create_dir(&supplies).unwrap();
-    install(&lab, "fence_supply", &SUPPLY.replace("SUPPLIES", &supplies.display().to_string()));
+    install_agent(
+        &lab,
+        "fence_supply",
+        &POWER_SUPPLY_AGENT.replace("SUPPLIES", &supplies.display().to_string()),
+    );
     let of_holder = ["a", "b"].map(|side| supplies.join(format!("{holder}.{side}")));
     for side in ["a", "b"] {
         for host in lab.hosts() {
             std::fs::write(supplies.join(format!("{}.{side}", host.name())), "").unwrap();
         }
         let create = format!("stonith create {side} fence_supply side={side}");
-        rota(&cluster, &format!("{create} pcmk_host_list=node1,node2,node3"));
+        run_rota(&cluster, &format!("{create} pcmk_host_list=node1,node2,node3"));
     }
-    rota(&cluster, &format!("stonith level add 1 {holder} a b"));
-    rota(&cluster, "wait --timeout 60");
-    let (lost, boots) = (lab.host(&holder).unwrap(), lab.boots());
+    run_rota(&cluster, &format!("stonith level add 1 {holder} a b"));
+    run_rota(&cluster, "wait --timeout 60");
+    let (lost, boots) = (lab.host(&holder).unwrap(), lab.boot_counts());
     let from = Instant::now();
     lab.isolate(lost).unwrap();
-    let (new, outage) = probe.moved(&holder, from, SOON).unwrap();
+    let (new, outage) = probe.wait_for_failover(&holder, from, WAIT_TIMEOUT).unwrap();
     println!("{holder} -> {new} after {outage:?}");
     lab.heal().unwrap();
-    fenced_once(&lab, &cluster, lost, &boots);
+    assert_fenced_once(&lab, &cluster, lost, &boots);
     assert!(of_holder.iter().all(|supply| supply.exists()), "a supply is off");
-    let history = rota(&cluster, &format!("stonith history {holder}"));
+    let history = run_rota(&cluster, &format!("stonith history {holder}"));
     let proof = ["fenced: a (fence_supply)", "; b (fence_supply)"];
     assert!(proof.iter().all(|part| history.contains(part)), "{history}");
 }
 
 #[test]
 fn dc_crash_during_fencing_causes_one_fencing() {
-    if skipped() {
+    if should_skip() {
         return;
     }
-    let lab = Lab::up(3).unwrap();
-    let (cluster, probe, holder) = ready(&lab);
-    levels(&lab, &cluster, 1, "");
-    let (lost, boots) = (lab.host(&holder).unwrap(), lab.boots());
+    let lab = Lab::start(3).unwrap();
+    let (cluster, probe, holder) = start_vip_cluster(&lab);
+    configure_fencing_levels(&lab, &cluster, 1, "");
+    let (lost, boots) = (lab.host(&holder).unwrap(), lab.boot_counts());
     for host in lab.hosts() {
         host.sh("touch /run/slow").unwrap();
     }
@@ -194,7 +198,7 @@ fn dc_crash_during_fencing_causes_one_fencing() {
     lab.isolate(lost).unwrap();
     let via = lab.hosts().iter().find(|host| host.name() != holder).unwrap();
     let mut dc = String::new();
-    wait_until("the fencing is under way", SOON, || {
+    wait_until("the fencing is under way", WAIT_TIMEOUT, || {
         let status = cluster.status(via)?;
         dc = status["dc"].as_str().unwrap_or_default().to_owned();
         let now = status["fencing_now"].as_array().map(Vec::len).unwrap_or_default();
@@ -203,55 +207,56 @@ fn dc_crash_during_fencing_causes_one_fencing() {
     .unwrap();
     println!("{dc} dies while it has {holder} fenced");
     cluster.kill_daemon(lab.host(&dc).unwrap()).unwrap();
-    let (new, outage) = probe.moved(&holder, from, SOON).unwrap();
+    let (new, outage) = probe.wait_for_failover(&holder, from, WAIT_TIMEOUT).unwrap();
     println!("{holder} -> {new} after {outage:?}");
     lab.heal().unwrap();
-    fenced_once(&lab, &cluster, lost, &boots);
+    assert_fenced_once(&lab, &cluster, lost, &boots);
 }
 
 #[test]
 fn rebooted_host_is_not_fenced_for_its_previous_incarnation() {
-    if skipped() {
+    if should_skip() {
         return;
     }
-    let lab = Lab::up(3).unwrap();
-    let (cluster, probe, holder) = ready(&lab);
-    let (lost, boots) = (lab.host(&holder).unwrap(), lab.boots());
+    let lab = Lab::start(3).unwrap();
+    let (cluster, probe, holder) = start_vip_cluster(&lab);
+    let (lost, boots) = (lab.host(&holder).unwrap(), lab.boot_counts());
     lab.bmc_off(lost);
     let from = Instant::now();
     lost.power_off().unwrap();
-    let via = cluster.first().unwrap();
-    wait_until("it counts as lost", SOON, || {
+    let via = cluster.first_powered_host().unwrap();
+    wait_until("it counts as lost", WAIT_TIMEOUT, || {
         Ok(cluster.state_of(&holder, via)?.is_some_and(|state| state == "unclean"))
     })
     .unwrap();
     // The host is powered on manually, before its BMC returns.
     lost.power_on().unwrap();
-    let (new, outage) =
-        probe.moved(&holder, from, SOON).map_or((holder.clone(), from.elapsed()), |x| x);
+    let (new, outage) = probe
+        .wait_for_failover(&holder, from, WAIT_TIMEOUT)
+        .map_or((holder.clone(), from.elapsed()), |x| x);
     println!("{holder} -> {new} after {outage:?}");
     lab.bmc_on(lost).unwrap();
     cluster.wait_online(via, 3).unwrap();
     cluster.settle(via).unwrap();
     // Long enough to catch a delayed fencing.
     std::thread::sleep(Duration::from_secs(10));
-    fenced_once(&lab, &cluster, lost, &boots);
+    assert_fenced_once(&lab, &cluster, lost, &boots);
 }
 
 #[test]
 fn a_running_node_cannot_be_confirmed_while_its_fencing_is_delayed() {
-    if skipped() {
+    if should_skip() {
         return;
     }
-    let lab = Lab::up(3).unwrap();
-    let (cluster, _, holder) = ready(&lab);
-    rota(&cluster, &format!("stonith update fence-{holder} pcmk_delay_base=120"));
-    rota(&cluster, "wait --timeout 60");
+    let lab = Lab::start(3).unwrap();
+    let (cluster, _, holder) = start_vip_cluster(&lab);
+    run_rota(&cluster, &format!("stonith update fence-{holder} pcmk_delay_base=120"));
+    run_rota(&cluster, "wait --timeout 60");
     let lost = lab.host(&holder).unwrap();
     let via = lab.hosts().iter().find(|host| host.name() != holder).unwrap();
     lab.isolate(lost).unwrap();
     let is_delayed = || Ok(cluster.status(via)?["fencing_now"][0]["target"] == holder.as_str());
-    wait_until("the fencing waits for its delay", SOON, is_delayed).unwrap();
+    wait_until("the fencing waits for its delay", WAIT_TIMEOUT, is_delayed).unwrap();
 
     let confirm = cluster.run(via, &format!("stonith confirm {holder} --i-verified-it-is-off"));
     let refusal = format!("{:#}", confirm.unwrap_err());
@@ -260,14 +265,14 @@ fn a_running_node_cannot_be_confirmed_while_its_fencing_is_delayed() {
 
 #[test]
 fn the_log_names_nodes_after_a_join_a_fencing_and_a_reboot() {
-    if skipped() {
+    if should_skip() {
         return;
     }
-    let lab = Lab::up(3).unwrap();
-    let (cluster, _, _) = ready(&lab);
-    let boots = lab.boots();
-    rota(&cluster, "stonith fence node3");
-    fenced_once(&lab, &cluster, lab.host("node3").unwrap(), &boots);
+    let lab = Lab::start(3).unwrap();
+    let (cluster, _, _) = start_vip_cluster(&lab);
+    let boots = lab.boot_counts();
+    run_rota(&cluster, "stonith fence node3");
+    assert_fenced_once(&lab, &cluster, lab.host("node3").unwrap(), &boots);
 
     for host in lab.hosts() {
         let events = host.sh("grep logging::events /var/log/rota/rotad.log").unwrap();
@@ -281,11 +286,11 @@ const SECRET: &[u8] = b"only-the-strip-knows-7f3a";
 
 #[test]
 fn a_password_is_seen_by_no_other_user() {
-    if skipped() {
+    if should_skip() {
         return;
     }
-    let lab = Lab::up(3).unwrap();
-    let (cluster, _probe, _) = ready(&lab);
+    let lab = Lab::start(3).unwrap();
+    let (cluster, _probe, _) = start_vip_cluster(&lab);
     let file = lab.dir().join("secret");
     std::fs::write(&file, SECRET).unwrap();
     let is_over = AtomicBool::new(false);
@@ -294,24 +299,29 @@ fn a_password_is_seen_by_no_other_user() {
             let mut seen = Vec::new();
             // The time limit ends the thread if the test fails.
             let began = Instant::now();
-            while !is_over.load(Ordering::Relaxed) && began.elapsed() < 2 * SOON {
-                seen.extend(in_processes());
+            while !is_over.load(Ordering::Relaxed) && began.elapsed() < 2 * WAIT_TIMEOUT {
+                seen.extend(processes_leaking_secret());
             }
             seen
         });
-        levels(&lab, &cluster, 1, &format!("passwd_file={}", file.display()));
-        let found = rota(&cluster, "stonith check");
+        configure_fencing_levels(&lab, &cluster, 1, &format!("passwd_file={}", file.display()));
+        let found = run_rota(&cluster, "stonith check");
         assert!(found.contains("every node can be fenced by 2 others"), "{found}");
-        let done = rota(&cluster, "stonith fence node3");
+        let done = run_rota(&cluster, "stonith fence node3");
         assert!(done.contains("strip (fence_lab)"), "{done}");
         is_over.store(true, Ordering::Relaxed);
         watch.join().unwrap()
     });
     assert_eq!(seen, Vec::<String>::new());
     for host in lab.hosts().iter().filter(|host| host.is_on()) {
-        let root = host.first_process().unwrap().join("root");
-        for place in ["etc/rota", "var/log", "var/lib/rota", "run"] {
-            assert_eq!(in_files(&root.join(place)), Vec::<String>::new(), "{}", host.name());
+        let root = host.init_proc_dir().unwrap().join("root");
+        for path in ["etc/rota", "var/log", "var/lib/rota", "run"] {
+            assert_eq!(
+                files_leaking_secret(&root.join(path)),
+                Vec::<String>::new(),
+                "{}",
+                host.name()
+            );
         }
         // The Raft log and the history do not contain it in clear text either.
         let secret = String::from_utf8_lossy(SECRET);
@@ -320,32 +330,33 @@ fn a_password_is_seen_by_no_other_user() {
             ""
         );
     }
-    let shown =
-        rota(&cluster, "stonith config") + &rota(&cluster, "status") + &rota(&cluster, "history");
-    assert!(!has(shown.as_bytes()), "{shown}");
-    assert!(has(rota(&cluster, "cib query").as_bytes()), "it is not there at all");
+    let shown = run_rota(&cluster, "stonith config")
+        + &run_rota(&cluster, "status")
+        + &run_rota(&cluster, "history");
+    assert!(!contains_secret(shown.as_bytes()), "{shown}");
+    assert!(contains_secret(run_rota(&cluster, "cib query").as_bytes()), "it is not there at all");
 }
 
-fn has(bytes: &[u8]) -> bool {
+fn contains_secret(bytes: &[u8]) -> bool {
     bytes.windows(SECRET.len()).any(|part| part == SECRET)
 }
 
 /// The processes with the secret in their arguments or environment.
-fn in_processes() -> Vec<String> {
+fn processes_leaking_secret() -> Vec<String> {
     let all = std::fs::read_dir("/proc").expect("processes").flatten().map(|entry| entry.path());
     let files = all.flat_map(|dir| [dir.join("cmdline"), dir.join("environ")]);
-    let found = files.filter(|file| std::fs::read(file).is_ok_and(|text| has(&text)));
+    let found = files.filter(|file| std::fs::read(file).is_ok_and(|text| contains_secret(&text)));
     found.map(|file| file.display().to_string()).collect()
 }
 
 /// The files with the secret that other users can read.
-fn in_files(place: &Path) -> Vec<String> {
-    let Ok(found) = std::fs::metadata(place) else { return Vec::new() };
+fn files_leaking_secret(path: &Path) -> Vec<String> {
+    let Ok(found) = std::fs::metadata(path) else { return Vec::new() };
     if found.is_dir() && found.mode() & 0o011 != 0 {
-        let inside = std::fs::read_dir(place).into_iter().flatten().flatten();
-        return inside.flat_map(|entry| in_files(&entry.path())).collect();
+        let inside = std::fs::read_dir(path).into_iter().flatten().flatten();
+        return inside.flat_map(|entry| files_leaking_secret(&entry.path())).collect();
     }
     let is_open = found.is_file() && found.mode() & 0o044 != 0;
-    let leaks = is_open && std::fs::read(place).is_ok_and(|text| has(&text));
-    leaks.then(|| place.display().to_string()).into_iter().collect()
+    let leaks = is_open && std::fs::read(path).is_ok_and(|text| contains_secret(&text));
+    leaks.then(|| path.display().to_string()).into_iter().collect()
 }

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use rota_lab::{Host, Init, Lab, NAME_PORT, VIP, wait_until};
 
-use crate::common::skip::skipped;
-use crate::installed::{found, package};
+use crate::common::skip::should_skip;
+use crate::debian_package::{build_package, install_cluster};
 
 fn warnings(host: &Host) -> String {
     host.sh("journalctl --no-pager -u rotad -p warning").unwrap()
@@ -22,13 +22,13 @@ fn assert_logged(hosts: &[&Host], parts: &[&str]) {
 
 #[test]
 fn a_start_timeout_a_failed_fencing_and_a_lost_quorum_are_warnings() {
-    if skipped() {
+    if should_skip() {
         return;
     }
-    let lab = Lab::up_with(3, Init::Systemd).unwrap();
-    found(&lab, &package(lab.dir()));
+    let lab = Lab::start_with_init(3, Init::Systemd).unwrap();
+    install_cluster(&lab, &build_package(lab.dir()));
     let probe = lab.probe(format!("{VIP}:{NAME_PORT}").parse().unwrap()).unwrap();
-    let lost = lab.host(&probe.steady(Duration::from_secs(20)).unwrap()).unwrap();
+    let lost = lab.host(&probe.wait_until_stable(Duration::from_secs(20)).unwrap()).unwrap();
     let others: Vec<&Host> = lab
         .hosts()
         .iter()

@@ -8,7 +8,7 @@ use rota_lab::{BMC_PASSWORD, BMC_USER, Lab, Link, NAME_PORT, skip_reason, wait_u
 use rota_test_programs::skip;
 
 /// True when no lab can be made here; says why.
-fn skipped() -> bool {
+fn should_skip() -> bool {
     let reason = skip_reason();
     if let Some(reason) = &reason {
         skip::missing(reason);
@@ -16,25 +16,25 @@ fn skipped() -> bool {
     reason.is_some()
 }
 
-const SOON: Duration = Duration::from_secs(10);
+const WAIT_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Waits for a ping to succeed, since ARP may be slow to recover after a fault.
 #[track_caller]
-fn hears_again(lab: &Lab, from: u8, address: &str) {
-    wait_until("an answer", SOON, || Ok(hears(lab, from, address))).expect(address);
+fn wait_for_ping(lab: &Lab, from: u8, address: &str) {
+    wait_until("an answer", WAIT_TIMEOUT, || Ok(can_ping(lab, from, address))).expect(address);
 }
 
-fn hears(lab: &Lab, from: u8, address: &str) -> bool {
+fn can_ping(lab: &Lab, from: u8, address: &str) -> bool {
     let host = &lab.hosts()[usize::from(from) - 1];
     host.sh(&format!("ping -c 1 -W 1 -i 0.2 {address}")).is_ok()
 }
 
 #[test]
 fn hosts_have_separate_names_files_and_processes() {
-    if skipped() {
+    if should_skip() {
         return;
     }
-    let lab = Lab::up(2).unwrap();
+    let lab = Lab::start(2).unwrap();
     let (a, b) = (&lab.hosts()[0], &lab.hosts()[1]);
     assert_eq!(a.sh("hostname").unwrap(), "node1\n");
     for path in ["/etc", "/var", "/run", "/tmp", "/dev/shm"] {
@@ -43,16 +43,16 @@ fn hosts_have_separate_names_files_and_processes() {
         assert!(!Path::new(path).join("rota-lab-mark").exists(), "{path} leaked out");
     }
     assert!(a.sh("ps ax | wc -l").unwrap().trim().parse::<u32>().unwrap() < 20);
-    assert!(hears(&lab, 1, "10.10.0.12") && hears(&lab, 1, "10.10.1.12"));
+    assert!(can_ping(&lab, 1, "10.10.0.12") && can_ping(&lab, 1, "10.10.1.12"));
 }
 
 /// Fencing powers a host on immediately after the power-off.
 #[test]
 fn immediate_power_on_keeps_network_links() {
-    if skipped() {
+    if should_skip() {
         return;
     }
-    let lab = Lab::up(1).unwrap();
+    let lab = Lab::start(1).unwrap();
     let host = &lab.hosts()[0];
     for _ in 0..10 {
         std::thread::scope(|scope| {
@@ -68,10 +68,10 @@ fn immediate_power_on_keeps_network_links() {
 
 #[test]
 fn power_cut_kills_all_processes_and_keeps_only_the_disk() {
-    if skipped() {
+    if should_skip() {
         return;
     }
-    let lab = Lab::up(1).unwrap();
+    let lab = Lab::start(1).unwrap();
     let host = &lab.hosts()[0];
     host.sh("echo kept > /var/mark; echo lost > /run/mark; setsid sleep 300 >/dev/null 2>&1 &")
         .unwrap();
@@ -90,104 +90,109 @@ fn power_cut_kills_all_processes_and_keeps_only_the_disk() {
 
 #[test]
 fn boot_script_runs_at_boot() {
-    if skipped() {
+    if should_skip() {
         return;
     }
-    let lab = Lab::up(1).unwrap();
+    let lab = Lab::start(1).unwrap();
     let host = &lab.hosts()[0];
     host.sh("mkdir /etc/rota-lab; printf '#!/bin/sh\necho booted > /run/mark' > /etc/rota-lab/boot; chmod +x /etc/rota-lab/boot").unwrap();
     host.power_off().unwrap();
     host.power_on().unwrap();
-    wait_until("the boot script ran", SOON, || Ok(host.sh("cat /run/mark").is_ok())).unwrap();
+    wait_until("the boot script ran", WAIT_TIMEOUT, || Ok(host.sh("cat /run/mark").is_ok()))
+        .unwrap();
 }
 
 #[test]
 fn faults_break_what_they_name_and_nothing_else() {
-    if skipped() {
+    if should_skip() {
         return;
     }
-    let lab = Lab::up(3).unwrap();
+    let lab = Lab::start(3).unwrap();
     let [a, b, c] = [0, 1, 2].map(|at| lab.hosts()[at].as_ref());
     lab.cut(a, Link::Ring0).unwrap();
-    assert!(!hears(&lab, 2, "10.10.0.11") && hears(&lab, 2, "10.10.1.11"));
+    assert!(!can_ping(&lab, 2, "10.10.0.11") && can_ping(&lab, 2, "10.10.1.11"));
     // Faults outlive the host's reboot.
     a.power_off().unwrap();
     a.power_on().unwrap();
-    assert!(!hears(&lab, 2, "10.10.0.11") && hears(&lab, 2, "10.10.1.11"));
+    assert!(!can_ping(&lab, 2, "10.10.0.11") && can_ping(&lab, 2, "10.10.1.11"));
     lab.heal_host(a).unwrap();
-    hears_again(&lab, 2, "10.10.0.11");
-    lab.part(a, b).unwrap();
-    assert!(!hears(&lab, 2, "10.10.0.11"));
-    hears_again(&lab, 3, "10.10.0.11");
-    hears_again(&lab, 3, "10.10.0.12");
+    wait_for_ping(&lab, 2, "10.10.0.11");
+    lab.disconnect(a, b).unwrap();
+    assert!(!can_ping(&lab, 2, "10.10.0.11"));
+    wait_for_ping(&lab, 3, "10.10.0.11");
+    wait_for_ping(&lab, 3, "10.10.0.12");
     lab.heal().unwrap();
     lab.partition(&[&[a], &[b, c]]).unwrap();
-    assert!(!hears(&lab, 1, "10.10.0.12") && !hears(&lab, 1, "10.10.1.13"));
-    hears_again(&lab, 2, "10.10.0.13");
+    assert!(!can_ping(&lab, 1, "10.10.0.12") && !can_ping(&lab, 1, "10.10.1.13"));
+    wait_for_ping(&lab, 2, "10.10.0.13");
     lab.heal().unwrap();
     lab.isolate(a).unwrap();
-    assert!(!hears(&lab, 1, "10.10.0.12") && !hears(&lab, 1, "10.10.1.12"));
+    assert!(!can_ping(&lab, 1, "10.10.0.12") && !can_ping(&lab, 1, "10.10.1.12"));
     lab.heal().unwrap();
-    lab.loss(a, Link::Ring0, 100).unwrap();
-    assert!(!hears(&lab, 1, "10.10.0.12"));
-    lab.loss(a, Link::Ring0, 0).unwrap();
-    hears_again(&lab, 1, "10.10.0.12");
+    lab.set_packet_loss(a, Link::Ring0, 100).unwrap();
+    assert!(!can_ping(&lab, 1, "10.10.0.12"));
+    lab.set_packet_loss(a, Link::Ring0, 0).unwrap();
+    wait_for_ping(&lab, 1, "10.10.0.12");
 }
 
 #[test]
 fn a_paused_host_is_silent_and_wakes_up() {
-    if skipped() {
+    if should_skip() {
         return;
     }
-    let lab = Lab::up(1).unwrap();
+    let lab = Lab::start(1).unwrap();
     let host = &lab.hosts()[0];
     let probe = lab.probe(format!("10.10.0.11:{NAME_PORT}").parse().unwrap()).unwrap();
-    assert_eq!(probe.steady(SOON).unwrap(), "node1");
+    assert_eq!(probe.wait_until_stable(WAIT_TIMEOUT).unwrap(), "node1");
     host.pause().unwrap();
     let from = Instant::now();
-    wait_until("silence", SOON, || Ok(probe.outage_since(from) > Duration::from_millis(500)))
-        .unwrap();
+    wait_until("silence", WAIT_TIMEOUT, || {
+        Ok(probe.outage_since(from) > Duration::from_millis(500))
+    })
+    .unwrap();
     host.resume().unwrap();
-    assert_eq!(probe.steady(SOON).unwrap(), "node1");
+    assert_eq!(probe.wait_until_stable(WAIT_TIMEOUT).unwrap(), "node1");
 }
 
 /// Moves the virtual IP by hand, as the cluster would.
 #[test]
 fn the_probe_sees_a_move_and_how_long_it_took() {
-    if skipped() {
+    if should_skip() {
         return;
     }
-    let lab = Lab::up(2).unwrap();
+    let lab = Lab::start(2).unwrap();
     let (a, b) = (&lab.hosts()[0], &lab.hosts()[1]);
     a.sh("ip addr add 10.10.0.100/24 dev ring0").unwrap();
     let probe = lab.probe(format!("{}:{NAME_PORT}", rota_lab::VIP).parse().unwrap()).unwrap();
-    assert_eq!(probe.steady(SOON).unwrap(), "node1");
+    assert_eq!(probe.wait_until_stable(WAIT_TIMEOUT).unwrap(), "node1");
     let from = Instant::now();
     a.power_off().unwrap();
-    wait_until("an outage", SOON, || Ok(probe.outage_since(from) > Duration::from_millis(300)))
-        .unwrap();
+    wait_until("an outage", WAIT_TIMEOUT, || {
+        Ok(probe.outage_since(from) > Duration::from_millis(300))
+    })
+    .unwrap();
     b.sh("ip addr add 10.10.0.100/24 dev ring0; arping -U -c 1 -I ring0 10.10.0.100 >/dev/null")
         .unwrap();
-    let (holder, outage) = probe.moved("node1", from, SOON).unwrap();
+    let (holder, outage) = probe.wait_for_failover("node1", from, WAIT_TIMEOUT).unwrap();
     assert_eq!(holder, "node2");
     assert!(outage >= Duration::from_millis(300), "{outage:?}");
-    probe.only("node2", from + outage).unwrap();
+    probe.ensure_sole_responder("node2", from + outage).unwrap();
 }
 
 #[test]
 fn a_bmc_switches_its_host_and_can_die() {
-    if skipped() || !Lab::has_bmcs() || !Path::new("/usr/bin/ipmitool").exists() {
+    if should_skip() || !Lab::has_bmcs() || !Path::new("/usr/bin/ipmitool").exists() {
         skip::missing("needs root, ipmi_sim and ipmitool");
         return;
     }
-    let lab = Lab::up(2).unwrap();
+    let lab = Lab::start(2).unwrap();
     let (a, b) = (&lab.hosts()[0], &lab.hosts()[1]);
-    let power = |what: &str| {
+    let power = |description: &str| {
         b.sh(&format!(
-            "ipmitool -I lanplus -C 3 -N 3 -R 2 -H 10.10.9.11 -U {BMC_USER} -P {BMC_PASSWORD} chassis power {what}"
+            "ipmitool -I lanplus -C 3 -N 3 -R 2 -H 10.10.9.11 -U {BMC_USER} -P {BMC_PASSWORD} chassis power {description}"
         ))
     };
-    wait_until("the BMC answers", SOON, || Ok(power("status").is_ok())).unwrap();
+    wait_until("the BMC answers", WAIT_TIMEOUT, || Ok(power("status").is_ok())).unwrap();
     assert!(power("status").unwrap().contains("is on"));
     power("off").unwrap();
     assert!(!a.is_on());
@@ -197,19 +202,19 @@ fn a_bmc_switches_its_host_and_can_die() {
     lab.bmc_off(a);
     assert!(power("off").is_err() && a.is_on(), "a dead BMC does nothing");
     lab.bmc_on(a).unwrap();
-    wait_until("the BMC is back", SOON, || Ok(power("off").is_ok())).unwrap();
+    wait_until("the BMC is back", WAIT_TIMEOUT, || Ok(power("off").is_ok())).unwrap();
     assert!(!a.is_on());
 }
 
-const VICTIM: &str = "ROTA_LAB_TEST_VICTIM";
+const CHILD_MODE_ENV: &str = "ROTA_LAB_TEST_VICTIM";
 
 /// Not a test of its own: brings a lab up, and panics when it is told to.
 #[test]
 fn victim() {
-    if std::env::var_os(VICTIM).is_none() {
+    if std::env::var_os(CHILD_MODE_ENV).is_none() {
         return;
     }
-    let lab = Lab::up(2).unwrap();
+    let lab = Lab::start(2).unwrap();
     println!("lab is up in {}", lab.dir().display());
     std::io::stdin().read_line(&mut String::new()).unwrap();
     panic!("as asked");
@@ -234,13 +239,13 @@ fn descendants(pid: u32) -> Vec<u32> {
 /// Processes hold the namespaces, and those the links and mounts: all go when the test does.
 #[test]
 fn nothing_is_left_when_the_test_panics_or_is_killed() {
-    if skipped() {
+    if should_skip() {
         return;
     }
     for how in ["panic", "kill"] {
         let mut child = Command::new(std::env::current_exe().unwrap())
             .args(["--exact", "namespaces::victim", "--nocapture"])
-            .env(VICTIM, how)
+            .env(CHILD_MODE_ENV, how)
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .stderr(Stdio::null())
@@ -262,7 +267,8 @@ fn nothing_is_left_when_the_test_panics_or_is_killed() {
         }
         child.wait().unwrap();
         let alive = || all.iter().filter(|pid| Path::new(&format!("/proc/{pid}")).exists());
-        wait_until("all its processes are gone", SOON, || Ok(alive().count() == 0)).unwrap();
+        wait_until("all its processes are gone", WAIT_TIMEOUT, || Ok(alive().count() == 0))
+            .unwrap();
         std::fs::remove_dir_all(&dir).unwrap();
     }
 }
@@ -270,10 +276,10 @@ fn nothing_is_left_when_the_test_panics_or_is_killed() {
 #[test]
 fn a_host_that_loses_its_power_closes_no_connection() {
     use std::io::Read as _;
-    if skipped() {
+    if should_skip() {
         return;
     }
-    let lab = Lab::up(1).unwrap();
+    let lab = Lab::start(1).unwrap();
     let listener = lab.as_client(|| std::net::TcpListener::bind("10.10.0.200:7000")).unwrap();
     let host = &lab.hosts()[0];
     host.sh("bash -c 'exec 3<>/dev/tcp/10.10.0.200/7000; setsid sleep 100 >/dev/null 2>&1 &'")

@@ -2,30 +2,30 @@
 
 use std::time::{Duration, Instant};
 
-use rota_lab::{Cluster, Host, Lab, Link, Probe, wait_until};
+use rota_lab::{AvailabilityProbe, Cluster, Host, Lab, Link, wait_until};
 
-use crate::common::{ready, skipped};
+use crate::common::{should_skip, start_vip_cluster};
 
-const SOON: Duration = Duration::from_secs(20);
+const WAIT_TIMEOUT: Duration = Duration::from_secs(20);
 /// The duration of a disturbance that must have no effect.
-const NOISE: Duration = Duration::from_secs(20);
+const DISTURBANCE_DURATION: Duration = Duration::from_secs(20);
 
-/// Lets `noise` go on for a while, then checks that no membership changed, nobody was fenced, and
-/// the address was never away for longer than `gap`.
-fn check_nobody_minds(lab: &Lab, gap: Duration, mut noise: impl FnMut(Duration)) {
-    let (cluster, probe, holder) = ready(lab);
-    let via = cluster.first().expect("a host");
-    let (view, boots) = (cluster.view(via).expect("view"), lab.boots());
+/// Lets `disturb` go on for a while, then checks that no membership changed, nobody was fenced, and
+/// the address was never away for longer than `max_outage`.
+fn assert_tolerated(lab: &Lab, max_outage: Duration, mut disturb: impl FnMut(Duration)) {
+    let (cluster, probe, holder) = start_vip_cluster(lab);
+    let via = cluster.first_powered_host().expect("a host");
+    let (view, boots) = (cluster.membership_id(via).expect("view"), lab.boot_counts());
     let from = Instant::now();
-    while from.elapsed() < NOISE {
-        noise(from.elapsed());
+    while from.elapsed() < DISTURBANCE_DURATION {
+        disturb(from.elapsed());
     }
     lab.heal().expect("healed");
-    assert_eq!(cluster.view(via).expect("view"), view, "the membership changed");
-    assert_eq!(lab.boots(), boots, "somebody was fenced");
+    assert_eq!(cluster.membership_id(via).expect("view"), view, "the membership changed");
+    assert_eq!(lab.boot_counts(), boots, "somebody was fenced");
     let outage = probe.outage_since(from);
-    assert!(outage <= gap, "the address was away for {outage:?}");
-    probe.only(&holder, from).expect("one holder");
+    assert!(outage <= max_outage, "the address was away for {outage:?}");
+    probe.ensure_sole_responder(&holder, from).expect("one holder");
 }
 
 fn wait(time: Duration) {
@@ -34,16 +34,16 @@ fn wait(time: Duration) {
 
 #[test]
 fn packet_loss_on_one_link_is_tolerated() {
-    if skipped() {
+    if should_skip() {
         return;
     }
-    let lab = Lab::up(3).unwrap();
+    let lab = Lab::start(3).unwrap();
     let mut begun = false;
     // The address itself is on the lossy network: only membership is of interest here.
-    check_nobody_minds(&lab, NOISE, |_| {
+    assert_tolerated(&lab, DISTURBANCE_DURATION, |_| {
         if !begun {
             for host in lab.hosts() {
-                lab.loss(host, Link::Ring0, 20).unwrap();
+                lab.set_packet_loss(host, Link::Ring0, 20).unwrap();
             }
             begun = true;
         }
@@ -53,30 +53,30 @@ fn packet_loss_on_one_link_is_tolerated() {
 
 #[test]
 fn flapping_link_is_tolerated() {
-    if skipped() {
+    if should_skip() {
         return;
     }
-    let lab = Lab::up(3).unwrap();
-    check_nobody_minds(&lab, NOISE, |_| {
+    let lab = Lab::start(3).unwrap();
+    assert_tolerated(&lab, DISTURBANCE_DURATION, |_| {
         lab.cut(&lab.hosts()[0], Link::Ring1).unwrap();
         wait(Duration::from_millis(300));
-        lab.mend(&lab.hosts()[0], Link::Ring1).unwrap();
+        lab.restore_link(&lab.hosts()[0], Link::Ring1).unwrap();
         wait(Duration::from_millis(300));
     });
 }
 
 #[test]
-fn busy_cores_are_nothing() {
-    if skipped() {
+fn cpu_load_is_tolerated() {
+    if should_skip() {
         return;
     }
-    let lab = Lab::up(3).unwrap();
+    let lab = Lab::start(3).unwrap();
     let mut begun = false;
-    check_nobody_minds(&lab, Duration::from_secs(2), |_| {
+    assert_tolerated(&lab, Duration::from_secs(2), |_| {
         if !begun {
             let line = format!(
                 "for i in 1 2 3 4; do timeout {} sh -c 'while :; do :; done' >/dev/null 2>&1 & done",
-                NOISE.as_secs()
+                DISTURBANCE_DURATION.as_secs()
             );
             for host in lab.hosts() {
                 host.sh(&line).unwrap();
@@ -88,53 +88,60 @@ fn busy_cores_are_nothing() {
 }
 
 #[test]
-fn two_hosts_deaf_to_each_other_end_in_one_clear_way() {
-    if skipped() {
+fn partial_partition_fences_at_most_one_node() {
+    if should_skip() {
         return;
     }
-    let lab = Lab::up(3).unwrap();
-    let (cluster, probe, holder) = ready(&lab);
-    let boots = lab.boots();
+    let lab = Lab::start(3).unwrap();
+    let (cluster, probe, holder) = start_vip_cluster(&lab);
+    let boots = lab.boot_counts();
     let third = lab.hosts().iter().find(|host| host.name() != holder).unwrap();
     let holder = lab.host(&holder).unwrap();
-    lab.part(holder, third).unwrap();
-    let fenced = || lab.boots().iter().zip(&boots).filter(|(now, old)| now > old).count();
-    wait_until("one of the two is fenced, or left out", SOON, || {
-        Ok(fenced() > 0 || cluster.first().and_then(|via| outside(&cluster, &lab, via))? > 0)
+    lab.disconnect(holder, third).unwrap();
+    let fenced = || lab.boot_counts().iter().zip(&boots).filter(|(now, old)| now > old).count();
+    wait_until("one of the two is fenced, or left out", WAIT_TIMEOUT, || {
+        Ok(fenced() > 0
+            || cluster
+                .first_powered_host()
+                .and_then(|via| count_not_online(&cluster, &lab, via))?
+                > 0)
     })
     .unwrap();
     // The fault persists after the reboot: the node may be kept out, but fencing must not continue.
     wait(Duration::from_secs(10));
     assert!(fenced() <= 1, "{} hosts were fenced", fenced());
-    assert!(probe.steady(SOON).is_ok(), "the address does not answer");
+    assert!(probe.wait_until_stable(WAIT_TIMEOUT).is_ok(), "the address does not answer");
     lab.heal().unwrap();
-    healed(&lab, &cluster, &probe);
+    wait_recovered(&lab, &cluster, &probe);
 }
 
 #[test]
 fn a_minority_is_fenced_and_the_majority_goes_on() {
-    if skipped() {
+    if should_skip() {
         return;
     }
-    let lab = Lab::up(3).unwrap();
-    let (cluster, probe, holder) = ready(&lab);
+    let lab = Lab::start(3).unwrap();
+    let (cluster, probe, holder) = start_vip_cluster(&lab);
     let alone = lab.host(&holder).unwrap();
-    let boots = alone.boots();
+    let boots = alone.boot_count();
     let others: Vec<&Host> =
         lab.hosts().iter().map(AsRef::as_ref).filter(|host| host.name() != holder).collect();
     let from = Instant::now();
     lab.partition(&[&[alone], &others]).unwrap();
     // The client reaches the old host until it is fenced, so the address must not move earlier.
-    let (new, _) = probe.moved(&holder, from, SOON).unwrap();
+    let (new, _) = probe.wait_for_failover(&holder, from, WAIT_TIMEOUT).unwrap();
     assert!(others.iter().any(|host| host.name() == new), "{new} holds the address");
-    wait_until("the minority was switched off and on", SOON, || Ok(alone.boots() > boots)).unwrap();
+    wait_until("the minority was switched off and on", WAIT_TIMEOUT, || {
+        Ok(alone.boot_count() > boots)
+    })
+    .unwrap();
     lab.heal().unwrap();
-    healed(&lab, &cluster, &probe);
-    assert_eq!(alone.boots(), boots + 1, "fenced once and not again");
+    wait_recovered(&lab, &cluster, &probe);
+    assert_eq!(alone.boot_count(), boots + 1, "fenced once and not again");
 }
 
 /// The number of hosts that `via` does not report as online.
-fn outside(cluster: &Cluster<'_>, lab: &Lab, via: &Host) -> anyhow::Result<usize> {
+fn count_not_online(cluster: &Cluster<'_>, lab: &Lab, via: &Host) -> anyhow::Result<usize> {
     let mut count = 0;
     for host in lab.hosts() {
         count += usize::from(cluster.state_of(host.name(), via)?.as_deref() != Some("online"));
@@ -142,21 +149,21 @@ fn outside(cluster: &Cluster<'_>, lab: &Lab, via: &Host) -> anyhow::Result<usize
     Ok(count)
 }
 
-fn healed(lab: &Lab, cluster: &Cluster<'_>, probe: &Probe) {
-    let via = cluster.first().expect("a host");
+fn wait_recovered(lab: &Lab, cluster: &Cluster<'_>, probe: &AvailabilityProbe) {
+    let via = cluster.first_powered_host().expect("a host");
     cluster.wait_online(via, lab.hosts().len()).expect("all online");
     cluster.settle(via).expect("idle");
-    probe.steady(SOON).expect("the address answers");
+    probe.wait_until_stable(WAIT_TIMEOUT).expect("the address answers");
 }
 
 /// A stop without the agent would fail, and keep the service down.
 #[test]
 fn node_without_an_agent_does_not_block_its_resource_after_quorum_loss() {
-    if skipped() {
+    if should_skip() {
         return;
     }
-    let lab = Lab::up(3).unwrap();
-    let (cluster, _, _) = ready(&lab);
+    let lab = Lab::start(3).unwrap();
+    let (cluster, _, _) = start_vip_cluster(&lab);
     let [first, second, bare] = lab.hosts() else { panic!("three hosts") };
     bare.sh("mount -t tmpfs none /usr/lib/ocf/resource.d/pacemaker").unwrap();
     let lines = [
@@ -170,21 +177,21 @@ fn node_without_an_agent_does_not_block_its_resource_after_quorum_loss() {
     ];
     lines.iter().for_each(|line| drop(cluster.run(first, line).unwrap()));
     cluster.settle(first).unwrap();
-    cluster.replace_daemon(bare).unwrap();
+    cluster.reload_daemon(bare).unwrap();
     wait(Duration::from_secs(3));
-    let boots = lab.boots();
+    let boots = lab.boot_counts();
     let runs = || {
         let is_there = |host: &Host| host.sh("ls /run/Dummy-db.state").is_ok();
         is_there(first) || is_there(second)
     };
     assert!(runs(), "it was never started");
     lab.partition(&[&[first], &[second], &[bare]]).unwrap();
-    wait_until("all stop what they run", SOON, || Ok(!runs())).unwrap();
+    wait_until("all stop what they run", WAIT_TIMEOUT, || Ok(!runs())).unwrap();
     wait(Duration::from_secs(3));
     lab.heal().unwrap();
-    wait_until("it runs again", SOON, || Ok(runs())).unwrap();
+    wait_until("it runs again", WAIT_TIMEOUT, || Ok(runs())).unwrap();
     cluster.settle(first).unwrap();
     let status = cluster.run(first, "status").unwrap();
     assert!(!status.contains("db_stop_0") && !status.contains("FAILED"), "{status}");
-    assert_eq!(lab.boots(), boots, "somebody was fenced");
+    assert_eq!(lab.boot_counts(), boots, "somebody was fenced");
 }

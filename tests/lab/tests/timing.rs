@@ -2,49 +2,54 @@
 
 use std::time::{Duration, Instant};
 
-use rota_lab::{Founding, Lab};
+use rota_lab::{BootstrapOptions, Lab};
 
-use crate::common::life::{Life, SOON};
-use crate::common::skip::skipped;
+use crate::common::fixture::{ClusterFixture, WAIT_TIMEOUT};
+use crate::common::skip::should_skip;
 
 #[test]
 fn pause_shorter_than_the_detection_time_is_tolerated() {
-    if skipped() {
+    if should_skip() {
         return;
     }
-    let lab = Lab::up(3).unwrap();
-    let life = Life::begin(&lab, Founding::default());
-    life.run(life.host(1), "cluster config update totem token=10000");
+    let lab = Lab::start(3).unwrap();
+    let fixture = ClusterFixture::start(&lab, BootstrapOptions::default());
+    fixture.run(fixture.host(1), "cluster config update totem token=10000");
     // A restarted daemon reads the setting from its Raft log.
-    life.cluster.kill_daemon(life.host(2)).unwrap();
+    fixture.cluster.kill_daemon(fixture.host(2)).unwrap();
     std::thread::sleep(Duration::from_secs(1));
-    life.whole();
-    let (view, boots) = (life.cluster.view(life.host(1)).unwrap(), lab.boots());
-    let service = || life.holder().sh("pgrep -f '[r]ota-lab-tool names 7778'").unwrap();
+    fixture.restore_all_hosts();
+    let (view, boots) =
+        (fixture.cluster.membership_id(fixture.host(1)).unwrap(), lab.boot_counts());
+    let service = || fixture.vip_host().sh("pgrep -f '[r]ota-lab-tool names 7778'").unwrap();
     let before = service();
     for host in lab.hosts() {
         host.pause().unwrap();
         std::thread::sleep(Duration::from_secs(5));
         host.resume().unwrap();
-        life.whole();
+        fixture.restore_all_hosts();
     }
-    assert_eq!((life.cluster.view(life.host(1)).unwrap(), lab.boots()), (view, boots));
+    assert_eq!(
+        (fixture.cluster.membership_id(fixture.host(1)).unwrap(), lab.boot_counts()),
+        (view, boots)
+    );
     assert_eq!(service(), before);
-    life.run(life.host(1), "cluster timing 6s");
-    let said = life.run(life.host(1), "cluster timing");
+    fixture.run(fixture.host(1), "cluster timing 6s");
+    let output = fixture.run(fixture.host(1), "cluster timing");
     assert!(
-        said.contains("for a safe margin: rota cluster timing"),
-        "the pauses were measured: {said}"
+        output.contains("for a safe margin: rota cluster timing"),
+        "the pauses were measured: {output}"
     );
 
     for time in ["2s", "200ms"] {
-        let holder = life.holder();
-        life.run(holder, &format!("cluster timing {time}"));
-        life.whole();
+        let holder = fixture.vip_host();
+        fixture.run(holder, &format!("cluster timing {time}"));
+        fixture.restore_all_hosts();
         let from = Instant::now();
         holder.power_off().unwrap();
-        let (_, outage) = life.probe.moved(holder.name(), from, SOON).unwrap();
+        let (_, outage) =
+            fixture.probe.wait_for_failover(holder.name(), from, WAIT_TIMEOUT).unwrap();
         println!("lost after {time}: the address is back after {outage:?}");
-        life.whole();
+        fixture.restore_all_hosts();
     }
 }

@@ -8,24 +8,24 @@ use std::sync::mpsc::{TryRecvError, channel};
 use std::time::Duration;
 
 use rota_lab::{Cluster, Host, Init, Lab, wait_until};
-use rota_node::level::LEVEL;
+use rota_node::level::LATEST;
 use serde_json::Value;
 
-use crate::common::life::{Life, SOON};
-use crate::common::skip::{skip, skipped};
-use crate::installed;
+use crate::common::fixture::{ClusterFixture, WAIT_TIMEOUT};
+use crate::common::skip::{record_skip, should_skip};
+use crate::debian_package;
 
 /// The directory of a release, unless the test has to be skipped.
-fn release(commit: &str) -> Option<PathBuf> {
+fn release_dir(commit: &str) -> Option<PathBuf> {
     let releases = std::env::var_os("ROTA_RELEASES");
     let missing = releases.is_none().then(|| "needs ROTA_RELEASES (tests/releases/build)".into());
-    let runs = !skipped() && !skip(missing);
+    let runs = !should_skip() && !record_skip(missing);
     releases.filter(|_| runs).map(|all| Path::new(&all).join(commit))
 }
 
 /// Runs `steps` while a writer adds node attributes through the host in `via`, with `rota` running its commands.
 /// Afterwards every host must have every one of them.
-fn under_writer(
+fn with_concurrent_writer(
     lab: &Lab,
     via: &Mutex<&Host>,
     rota: impl Fn(&Host, &str) -> String + Sync,
@@ -51,13 +51,13 @@ fn under_writer(
     assert!(written > 10);
     for host in lab.hosts() {
         let found = || rota(host, "cluster cib").matches("name=\"write-").count();
-        wait_until("every write is there", SOON, || Ok(found() == written)).unwrap();
+        wait_until("every write is there", WAIT_TIMEOUT, || Ok(found() == written)).unwrap();
     }
 }
 
 /// How a daemon makes way for another release.
 #[derive(Clone, Copy, PartialEq)]
-enum Method {
+enum UpgradeMethod {
     Reload,
     /// The documented way from bbe5289, which cannot reload.
     StopAndStart,
@@ -67,33 +67,33 @@ enum Method {
 
 struct Upgrade<'a> {
     /// Uses the command line of the old release throughout.
-    life: Life<'a>,
-    new: Cluster<'a>,
+    fixture: ClusterFixture<'a>,
+    new_release: Cluster<'a>,
     old_daemon: PathBuf,
-    method: Method,
+    method: UpgradeMethod,
     /// Without a new feature level there is nothing to finalize, and a rollback stays possible.
     raises_level: bool,
     /// The writer's host. The old command line does not survive the restart of its own daemon.
-    via: Mutex<&'a Host>,
+    writer_host: Mutex<&'a Host>,
 }
 
 impl<'a> Upgrade<'a> {
     fn status(&self, host: &Host) -> Value {
-        self.life.cluster.status(host).unwrap_or_default()
+        self.fixture.cluster.status(host).unwrap_or_default()
     }
 
     fn dc(&self) -> &'a Host {
-        let status = self.status(self.life.host(1));
-        self.life.lab.host(status["dc"].as_str().unwrap()).unwrap()
+        let status = self.status(self.fixture.host(1));
+        self.fixture.lab.host(status["dc"].as_str().unwrap()).unwrap()
     }
 
-    fn after(&self, host: &Host) -> &'a Host {
-        self.life.host(usize::from(host.number()) % 3 + 1)
+    fn next_host(&self, host: &Host) -> &'a Host {
+        self.fixture.host(usize::from(host.number()) % 3 + 1)
     }
 
     /// Where the service runs, and its process id.
-    fn service(&self) -> (&'a str, String) {
-        let host = self.life.holder();
+    fn service_host_and_pid(&self) -> (&'a str, String) {
+        let host = self.fixture.vip_host();
         let pattern = format!("rota-lab-too[l] names {}", rota_lab::SERVICE_PORT);
         (host.name(), host.sh(&format!("pgrep -f '{pattern}' || true")).unwrap())
     }
@@ -101,59 +101,63 @@ impl<'a> Upgrade<'a> {
     /// Replaces a host's daemon, by default with the new one. No node may be fenced, and no service
     /// restarted unless its node is stopped.
     fn install(&self, host: &Host, daemon: Option<&Path>) {
-        *self.via.lock().unwrap() = self.after(host);
-        let (boots, service) = (self.life.lab.boots(), self.service());
+        *self.writer_host.lock().unwrap() = self.next_host(host);
+        let (boots, service) = (self.fixture.lab.boot_counts(), self.service_host_and_pid());
         let index = usize::from(host.number()) - 1;
-        let incarnation = || self.status(self.after(host))["nodes"][index]["life"].clone();
+        let incarnation = || self.status(self.next_host(host))["nodes"][index]["life"].clone();
         let old = incarnation();
-        self.new.install(host, daemon).unwrap();
+        self.new_release.install(host, daemon).unwrap();
         match self.method {
-            Method::Reload => self.new.replace_daemon(host).unwrap(),
-            Method::Kill => self.new.kill_daemon(host).unwrap(),
-            Method::StopAndStart => {
-                self.life.run(host, "cluster stop");
+            UpgradeMethod::Reload => self.new_release.reload_daemon(host).unwrap(),
+            UpgradeMethod::Kill => self.new_release.kill_daemon(host).unwrap(),
+            UpgradeMethod::StopAndStart => {
+                self.fixture.run(host, "cluster stop");
                 let has_exited =
                     || Ok(host.sh("kill -0 $(cat /run/rotad-supervised.pid)").is_err());
-                wait_until("the daemon exits", SOON, has_exited).unwrap();
-                self.new.boot(host).unwrap();
+                wait_until("the daemon exits", WAIT_TIMEOUT, has_exited).unwrap();
+                self.new_release.start_daemon(host).unwrap();
             }
         }
-        wait_until("the daemon rejoins", SOON, || Ok(incarnation() != old)).unwrap();
+        wait_until("the daemon rejoins", WAIT_TIMEOUT, || Ok(incarnation() != old)).unwrap();
         // A daemon that restarts sooner counts as crash-looping.
         std::thread::sleep(Duration::from_secs(2));
-        self.life.whole();
-        assert_eq!(self.life.lab.boots(), boots);
-        if self.method != Method::StopAndStart || service.0 != host.name() {
-            assert_eq!(self.service(), service);
+        self.fixture.restore_all_hosts();
+        assert_eq!(self.fixture.lab.boot_counts(), boots);
+        if self.method != UpgradeMethod::StopAndStart || service.0 != host.name() {
+            assert_eq!(self.service_host_and_pid(), service);
         }
     }
 
     fn kill_service_on(&self, host: &Host) {
-        self.life.run(host, &format!("resource move front {}", host.name()));
-        self.life.whole();
-        self.life.run(host, "resource clear front");
-        let (place, pid) = self.service();
+        self.fixture.run(host, &format!("resource move front {}", host.name()));
+        self.fixture.restore_all_hosts();
+        self.fixture.run(host, "resource clear front");
+        let (place, pid) = self.service_host_and_pid();
         assert_eq!(place, host.name());
         host.sh(&format!("kill -9 {pid}")).unwrap();
-        let is_recovered = || Ok(![pid.as_str(), ""].contains(&self.service().1.as_str()));
-        wait_until("the service is recovered", SOON, is_recovered).unwrap();
-        self.life.whole();
+        let is_recovered =
+            || Ok(![pid.as_str(), ""].contains(&self.service_host_and_pid().1.as_str()));
+        wait_until("the service is recovered", WAIT_TIMEOUT, is_recovered).unwrap();
+        self.fixture.restore_all_hosts();
     }
 
-    fn cut_power_of_holder(&self) {
-        let (holder, mut boots) = (self.life.holder(), self.life.lab.boots());
-        *self.via.lock().unwrap() = self.after(holder);
+    fn power_off_vip_host(&self) {
+        let (holder, mut boots) = (self.fixture.vip_host(), self.fixture.lab.boot_counts());
+        *self.writer_host.lock().unwrap() = self.next_host(holder);
         let from = std::time::Instant::now();
         holder.power_off().unwrap();
-        self.life.probe.moved(holder.name(), from, SOON).expect("the address fails over");
-        self.life.whole();
+        self.fixture
+            .probe
+            .wait_for_failover(holder.name(), from, WAIT_TIMEOUT)
+            .expect("the address fails over");
+        self.fixture.restore_all_hosts();
         boots[usize::from(holder.number()) - 1] += 1;
-        assert_eq!(self.life.lab.boots(), boots);
+        assert_eq!(self.fixture.lab.boot_counts(), boots);
     }
 
     fn run(&self, dc_first: bool) {
-        let first = if dc_first { self.dc() } else { self.after(self.dc()) };
-        let (second, last) = (self.after(first), self.after(self.after(first)));
+        let first = if dc_first { self.dc() } else { self.next_host(self.dc()) };
+        let (second, last) = (self.next_host(first), self.next_host(self.next_host(first)));
         self.install(first, None);
         self.kill_service_on(first);
         self.install(second, None);
@@ -165,9 +169,9 @@ impl<'a> Upgrade<'a> {
             self.kill_service_on(last);
         }
         assert_eq!(self.dc().name() == last.name(), !dc_first);
-        self.cut_power_of_holder();
+        self.power_off_vip_host();
         if self.raises_level {
-            let refusal = self.new.run(first, "upgrade finalize").unwrap_err().to_string();
+            let refusal = self.new_release.run(first, "upgrade finalize").unwrap_err().to_string();
             assert!(
                 refusal.contains(&format!("{} runs an older release", last.name())),
                 "{refusal}"
@@ -180,20 +184,22 @@ impl<'a> Upgrade<'a> {
         for daemon in [Some(self.old_daemon.as_path()), None] {
             [first, second, last].iter().for_each(|host| self.install(host, daemon));
         }
-        let service = self.service();
-        self.new.run(second, "upgrade finalize").unwrap();
-        self.new.run(second, "cluster rename upgraded").unwrap();
+        let service = self.service_host_and_pid();
+        self.new_release.run(second, "upgrade finalize").unwrap();
+        self.new_release.run(second, "cluster rename upgraded").unwrap();
         let log = |host: &Host| host.sh("cat /var/log/rota/rotad.log").unwrap();
         if self.raises_level {
-            self.new.install(last, Some(&self.old_daemon)).unwrap();
-            self.new.replace_daemon(last).unwrap();
-            wait_until("rollback is refused", SOON, || Ok(log(last).contains("cannot take over")))
-                .unwrap();
+            self.new_release.install(last, Some(&self.old_daemon)).unwrap();
+            self.new_release.reload_daemon(last).unwrap();
+            wait_until("rollback is refused", WAIT_TIMEOUT, || {
+                Ok(log(last).contains("cannot take over"))
+            })
+            .unwrap();
         } else {
             self.install(last, Some(&self.old_daemon));
         }
-        self.life.whole();
-        assert_eq!(self.service(), service);
+        self.fixture.restore_all_hosts();
+        assert_eq!(self.service_host_and_pid(), service);
         for log in [first, second, last].map(log) {
             assert!(
                 !log.contains("diverged")
@@ -206,66 +212,67 @@ impl<'a> Upgrade<'a> {
     }
 }
 
-fn rolling_upgrade(commit: &str, level: u32, method: Method, dc_first: bool) {
-    let Some(programs) = release(commit).map(|release| release.join("bin")) else { return };
-    let lab = Lab::up(3).unwrap();
-    let life = Life::of(&lab, Cluster::form_with(&lab, &programs).unwrap());
+fn rolling_upgrade(commit: &str, level: u32, method: UpgradeMethod, dc_first: bool) {
+    let Some(programs) = release_dir(commit).map(|release| release.join("bin")) else { return };
+    let lab = Lab::start(3).unwrap();
+    let fixture =
+        ClusterFixture::from_cluster(&lab, Cluster::bootstrap_release(&lab, &programs).unwrap());
     let upgrade = Upgrade {
-        via: Mutex::new(life.host(1)),
-        new: Cluster::attach(&lab).unwrap(),
+        writer_host: Mutex::new(fixture.host(1)),
+        new_release: Cluster::attach(&lab).unwrap(),
         old_daemon: programs.join("rotad"),
         method,
-        raises_level: level < LEVEL,
-        life,
+        raises_level: level < LATEST,
+        fixture,
     };
-    under_writer(
+    with_concurrent_writer(
         &lab,
-        &upgrade.via,
-        |host, line| upgrade.life.run(host, line),
+        &upgrade.writer_host,
+        |host, line| upgrade.fixture.run(host, line),
         || upgrade.run(dc_first),
     );
 }
 
 #[test]
 fn from_f44fe766_with_the_dc_first() {
-    rolling_upgrade("f44fe766", 32, Method::Reload, true);
+    rolling_upgrade("f44fe766", 32, UpgradeMethod::Reload, true);
 }
 
 #[test]
 fn from_f44fe766_with_the_dc_last() {
-    rolling_upgrade("f44fe766", 32, Method::Reload, false);
+    rolling_upgrade("f44fe766", 32, UpgradeMethod::Reload, false);
 }
 
 #[test]
 fn from_deba5c04_with_the_dc_first() {
-    rolling_upgrade("deba5c04", 29, Method::Reload, true);
+    rolling_upgrade("deba5c04", 29, UpgradeMethod::Reload, true);
 }
 
 #[test]
 fn from_deba5c04_with_the_dc_last() {
-    rolling_upgrade("deba5c04", 29, Method::Reload, false);
+    rolling_upgrade("deba5c04", 29, UpgradeMethod::Reload, false);
 }
 
 #[test]
 fn from_bbe5289_with_the_dc_first() {
-    rolling_upgrade("bbe5289", 0, Method::Kill, true);
+    rolling_upgrade("bbe5289", 0, UpgradeMethod::Kill, true);
 }
 
 #[test]
 fn from_bbe5289_with_the_dc_last() {
-    rolling_upgrade("bbe5289", 0, Method::StopAndStart, false);
+    rolling_upgrade("bbe5289", 0, UpgradeMethod::StopAndStart, false);
 }
 
 #[test]
 fn from_deba5c04_by_package_under_systemd() {
-    let Some(release) = release("deba5c04") else { return };
-    let lab = Lab::up_with(3, Init::Systemd).unwrap();
-    let (new, old) = (installed::package(lab.dir()), lab.dir().join("old"));
+    let Some(release) = release_dir("deba5c04") else { return };
+    let lab = Lab::start_with_init(3, Init::Systemd).unwrap();
+    let (new, old) = (debian_package::build_package(lab.dir()), lab.dir().join("old"));
     let mut packager = Command::new(release.join("src/packaging/deb"));
     packager.arg(&old).env("ROTA_BIN_DIR", release.join("bin")).env("ROTA_DEB_COMPRESSION", "none");
     assert!(packager.status().unwrap().success());
     let old = format!("{}/*.deb", old.display());
-    installed::found(&lab, &old);
+    debian_package::install_cluster(&lab, &old);
 
     let hosts = lab.hosts();
     let rota = |host: &Host, line: &str| host.sh(&format!("rota {line}")).expect(line);
@@ -273,9 +280,9 @@ fn from_deba5c04_by_package_under_systemd() {
         let cib = rota(&hosts[0], "cluster cib");
         cib.lines().filter(|line| line.contains("vip_start_0")).collect::<String>()
     };
-    let (before, via) = ((lab.boots(), starts()), Mutex::new(&*hosts[1]));
+    let (before, via) = ((lab.boot_counts(), starts()), Mutex::new(&*hosts[1]));
     assert!(!before.1.is_empty());
-    under_writer(&lab, &via, rota, || {
+    with_concurrent_writer(&lab, &via, rota, || {
         for (index, package) in [(0, &new), (1, &new), (2, &new), (0, &old), (0, &new)] {
             *via.lock().unwrap() = &hosts[(index + 1) % 3];
             let host = &hosts[index];
@@ -285,13 +292,14 @@ fn from_deba5c04_by_package_under_systemd() {
                 "test /proc/$(systemctl show -P MainPID rotad)/exe -ef /usr/sbin/rotad";
             // Only the new package waits for its reload.
             assert!(package == &old || host.sh(is_replaced).is_ok());
-            let is_back = || Ok(host.sh(is_replaced).is_ok() && installed::is_whole(host));
-            wait_until("the node is back", SOON, is_back).unwrap();
+            let is_back = || Ok(host.sh(is_replaced).is_ok() && debian_package::is_healthy(host));
+            wait_until("the node is back", WAIT_TIMEOUT, is_back).unwrap();
         }
-        assert_eq!((lab.boots(), starts()), before);
+        assert_eq!((lab.boot_counts(), starts()), before);
         assert!(rota(&hosts[0], "upgrade finalize").contains("finalized"));
     });
     // Finalizing replaces the history with new probes, so any start in it is a restart.
-    wait_until("the probes are done", SOON, || Ok(installed::is_whole(&hosts[0]))).unwrap();
-    assert_eq!((lab.boots(), starts()), (before.0, String::new()));
+    wait_until("the probes are done", WAIT_TIMEOUT, || Ok(debian_package::is_healthy(&hosts[0])))
+        .unwrap();
+    assert_eq!((lab.boot_counts(), starts()), (before.0, String::new()));
 }

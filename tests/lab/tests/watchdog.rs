@@ -10,13 +10,13 @@ use std::time::{Duration, Instant};
 
 use rota_lab::{Cluster, Host, Lab, wait_until};
 
-use crate::common::{ready, skipped};
+use crate::common::{should_skip, start_vip_cluster};
 
-const SOON: Duration = Duration::from_secs(60);
-const WAIT: Duration = Duration::from_secs(16);
+const WAIT_TIMEOUT: Duration = Duration::from_secs(60);
+const STONITH_WATCHDOG_TIMEOUT: Duration = Duration::from_secs(16);
 
 /// Takes the numbers and structures from the kernel's own header; a timeout goes into the pipe as 128 + seconds.
-const DRIVER: &str = r"
+const IOCTL_SHIM_SOURCE: &str = r"
 #include <linux/watchdog.h>
 #include <stdarg.h>
 #include <sys/syscall.h>
@@ -36,13 +36,13 @@ int ioctl(int fd, unsigned long request, ...) {
 }
 ";
 
-fn rota(cluster: &Cluster<'_>, via: &Host, line: &str) -> String {
-    let words: Vec<String> = line.split_whitespace().map(str::to_owned).collect();
-    cluster.rota(via, &words).expect(line)
+fn run_rota(cluster: &Cluster<'_>, via: &Host, line: &str) -> String {
+    let args: Vec<String> = line.split_whitespace().map(str::to_owned).collect();
+    cluster.run_rota(via, &args).expect(line)
 }
 
 /// Gives a host a watchdog, and returns its pipe.
-fn install(lab: &Lab, cluster: &Cluster<'_>, host: &Host) -> File {
+fn install_watchdog(lab: &Lab, cluster: &Cluster<'_>, host: &Host) -> File {
     let (dir, name) = (lab.dir().display(), host.name());
     let made = format!(
         "mkfifo {dir}/dog-{name} && cd {dir} && cc -shared -fPIC -o driver-{name}.so driver.c"
@@ -54,41 +54,41 @@ fn install(lab: &Lab, cluster: &Cluster<'_>, host: &Host) -> File {
     let named = format!("sed -i '1i watchdog = \"{dir}/dog-{name}\"' /etc/rota/rotad.toml");
     host.sh(&format!("{named} && echo {dir}/driver-{name}.so > /etc/ld.so.preload"))
         .expect("installed");
-    let life = |via| {
+    let incarnation = |via| {
         cluster
             .status(via)
             .map(|status| status["nodes"][usize::from(host.number()) - 1]["life"].clone())
     };
-    let before = life(host).expect("a life");
-    cluster.replace_daemon(host).expect("started anew");
-    wait_until("it is back", SOON, || {
-        Ok(life(host).is_ok_and(|now| now != before && !now.is_null()))
+    let before = incarnation(host).expect("a life");
+    cluster.reload_daemon(host).expect("started anew");
+    wait_until("it is back", WAIT_TIMEOUT, || {
+        Ok(incarnation(host).is_ok_and(|now| now != before && !now.is_null()))
     })
     .expect("back");
     cluster.wait_online(host, 3).expect("online");
     pipe
 }
 
-fn be_the_hardware(host: &Host, mut pipe: File, is_over: &AtomicBool) {
-    let (mut timeout, mut bites_at) = (SOON, None);
-    while !is_over.load(Ordering::Relaxed) {
+fn emulate_watchdog(host: &Host, mut pipe: File, stop: &AtomicBool) {
+    let (mut timeout, mut expires_at) = (WAIT_TIMEOUT, None);
+    while !stop.load(Ordering::Relaxed) {
         let mut byte = [0];
         while pipe.read(&mut byte).is_ok_and(|length| length == 1) {
             if let Some(seconds) = byte[0].checked_sub(128) {
                 timeout = Duration::from_secs(seconds.into());
             }
-            bites_at = (byte[0] != b'V').then(|| Instant::now() + timeout);
+            expires_at = (byte[0] != b'V').then(|| Instant::now() + timeout);
         }
-        if bites_at.take_if(|at| Instant::now() >= *at).is_some() {
+        if expires_at.take_if(|at| Instant::now() >= *at).is_some() {
             host.power_off().expect("off");
         }
         std::thread::sleep(Duration::from_millis(20));
     }
 }
 
-struct Over<'a>(&'a AtomicBool);
+struct StopOnDrop<'a>(&'a AtomicBool);
 
-impl Drop for Over<'_> {
+impl Drop for StopOnDrop<'_> {
     fn drop(&mut self) {
         self.0.store(true, Ordering::Relaxed);
     }
@@ -96,41 +96,49 @@ impl Drop for Over<'_> {
 
 #[test]
 fn without_any_fence_device_a_frozen_host_is_reset_and_then_its_address_moves() {
-    if skipped() {
+    if should_skip() {
         return;
     }
-    let lab = Lab::up(3).unwrap();
-    let (cluster, probe, holder) = ready(&lab);
+    let lab = Lab::start(3).unwrap();
+    let (cluster, probe, holder) = start_vip_cluster(&lab);
     let frozen = lab.host(&holder).unwrap();
     let via = lab.hosts().iter().find(|host| host.name() != holder).unwrap();
-    rota(&cluster, via, "stonith delete fence-node1 fence-node2 fence-node3 --force");
-    std::fs::write(lab.dir().join("driver.c"), DRIVER).unwrap();
-    let pipes: Vec<File> = lab.hosts().iter().map(|host| install(&lab, &cluster, host)).collect();
-    let is_over = AtomicBool::new(false);
+    run_rota(&cluster, via, "stonith delete fence-node1 fence-node2 fence-node3 --force");
+    std::fs::write(lab.dir().join("driver.c"), IOCTL_SHIM_SOURCE).unwrap();
+    let pipes: Vec<File> =
+        lab.hosts().iter().map(|host| install_watchdog(&lab, &cluster, host)).collect();
+    let stop = AtomicBool::new(false);
     std::thread::scope(|scope| {
-        let _over = Over(&is_over);
+        let _over = StopOnDrop(&stop);
         for (host, pipe) in lab.hosts().iter().zip(pipes) {
-            scope.spawn(|| be_the_hardware(host, pipe, &is_over));
+            scope.spawn(|| emulate_watchdog(host, pipe, &stop));
         }
-        rota(&cluster, via, &format!("property set stonith-watchdog-timeout={}", WAIT.as_secs()));
-        let armed = || rota(&cluster, via, "status").matches("(watchdog 6 s)").count();
-        wait_until("all are armed", SOON, || Ok(armed() == 3)).unwrap();
-        assert!(!rota(&cluster, via, "status").contains("fence device"));
+        run_rota(
+            &cluster,
+            via,
+            &format!(
+                "property set stonith-watchdog-timeout={}",
+                STONITH_WATCHDOG_TIMEOUT.as_secs()
+            ),
+        );
+        let armed = || run_rota(&cluster, via, "status").matches("(watchdog 6 s)").count();
+        wait_until("all are armed", WAIT_TIMEOUT, || Ok(armed() == 3)).unwrap();
+        assert!(!run_rota(&cluster, via, "status").contains("fence device"));
 
         // Neither a crash nor a reload of the daemon resets its host.
         cluster.kill_daemon(frozen).unwrap();
-        cluster.replace_daemon(via).unwrap();
-        std::thread::sleep(WAIT / 2);
+        cluster.reload_daemon(via).unwrap();
+        std::thread::sleep(STONITH_WATCHDOG_TIMEOUT / 2);
         assert!(lab.hosts().iter().all(|host| host.is_on()));
 
         let from = Instant::now();
         frozen.pause().unwrap();
         // Do not use the longest gap: a frozen lab host may answer once more while it is being killed.
-        let (new, _) = probe.moved(&holder, from, SOON).unwrap();
+        let (new, _) = probe.wait_for_failover(&holder, from, WAIT_TIMEOUT).unwrap();
         let waited = from.elapsed();
         println!("{holder} -> {new} after {waited:?}");
-        assert!(!frozen.is_on() && waited >= WAIT, "{waited:?}");
-        let history = rota(&cluster, via, "stonith history");
+        assert!(!frozen.is_on() && waited >= STONITH_WATCHDOG_TIMEOUT, "{waited:?}");
+        let history = run_rota(&cluster, via, "stonith history");
         assert!(
             history.contains("watchdog (6 s)") && !history.contains("all fence devices failed"),
             "{history}"
@@ -138,9 +146,9 @@ fn without_any_fence_device_a_frozen_host_is_reset_and_then_its_address_moves() 
 
         frozen.power_on().unwrap();
         cluster.wait_online(via, 3).unwrap();
-        wait_until("all are armed again", SOON, || Ok(armed() == 3)).unwrap();
-        rota(&cluster, frozen, "cluster stop");
-        std::thread::sleep(WAIT / 2);
+        wait_until("all are armed again", WAIT_TIMEOUT, || Ok(armed() == 3)).unwrap();
+        run_rota(&cluster, frozen, "cluster stop");
+        std::thread::sleep(STONITH_WATCHDOG_TIMEOUT / 2);
         assert!(lab.hosts().iter().all(|host| host.is_on()), "who leaves stops its watchdog");
     });
 }

@@ -5,12 +5,14 @@ use std::process::Command;
 
 use anyhow::Context;
 
-use crate::trial::Outcome;
+use crate::invariants::Outcome;
+
+pub use crate::compat::compare_aliases::*;
 
 /// A report section that differs. The final status is shown but not compared, because it follows from the actions and
 /// its wording varies between versions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Level {
+pub enum ReportSection {
     /// The transition summary, reasons left out.
     Summary,
     /// The actions that are carried out.
@@ -37,7 +39,7 @@ pub fn is_installed(program: &str) -> bool {
 ///
 /// # Errors
 /// If it cannot be run or rejects the document. The error includes its output.
-pub fn ask(program: &str, text: &str) -> anyhow::Result<Report> {
+pub fn run_crm_simulate(program: &str, text: &str) -> anyhow::Result<Report> {
     let mut file = tempfile::Builder::new().suffix(".xml").tempfile()?;
     file.write_all(text.as_bytes())?;
     let out = Command::new(program)
@@ -52,42 +54,42 @@ pub fn ask(program: &str, text: &str) -> anyhow::Result<Report> {
         let words = String::from_utf8_lossy(&out.stderr);
         anyhow::bail!("{program} fails ({}): {words}", out.status);
     }
-    Ok(report(&stdout))
+    Ok(parse_report(&stdout))
 }
 
 /// Parses the text of a report.
-pub fn report(text: &str) -> Report {
+pub fn parse_report(text: &str) -> Report {
     Report {
-        summary: items(text, "Transition Summary:"),
-        actions: items(text, "Executing Cluster Transition:"),
-        status: status(text),
+        summary: section_items(text, "Transition Summary:"),
+        actions: section_items(text, "Executing Cluster Transition:"),
+        status: final_status_lines(text),
     }
 }
 
 /// Lines of a section, white space collapsed.
-fn items(report: &str, title: &str) -> Vec<String> {
+fn section_items(report: &str, title: &str) -> Vec<String> {
     report
         .lines()
         .skip_while(|line| *line != title)
         .skip(1)
         .take_while(|line| line.starts_with(' '))
         .filter_map(|line| line.strip_prefix("  * "))
-        .map(collapsed)
+        .map(collapse_whitespace)
         .collect()
 }
 
-fn status(report: &str) -> Vec<String> {
+fn final_status_lines(report: &str) -> Vec<String> {
     let lines = report.lines().skip_while(|line| *line != "Revised Cluster Status:").skip(1);
-    lines.map(collapsed).filter(|line| !line.is_empty()).collect()
+    lines.map(collapse_whitespace).filter(|line| !line.is_empty()).collect()
 }
 
-fn collapsed(line: &str) -> String {
+fn collapse_whitespace(line: &str) -> String {
     line.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
 /// A line of the summary without the reason for it.
-fn bare(line: &str) -> String {
-    let line = collapsed(line);
+fn strip_reason(line: &str) -> String {
+    let line = collapse_whitespace(line);
     match (line.find(" due to "), line.rfind(" )")) {
         (Some(from), Some(to)) if from < to => format!("{}{}", &line[..from], &line[to..]),
         _ => line
@@ -103,26 +105,28 @@ fn sorted(lines: impl Iterator<Item = String>) -> Vec<String> {
     lines
 }
 
-fn real(lines: &[String]) -> Vec<String> {
-    sorted(lines.iter().filter(|l| !l.starts_with("Pseudo action:")).map(|l| collapsed(l)))
+fn non_pseudo_actions(lines: &[String]) -> Vec<String> {
+    sorted(
+        lines.iter().filter(|l| !l.starts_with("Pseudo action:")).map(|l| collapse_whitespace(l)),
+    )
 }
 
 /// The sections that differ, most significant first.
-pub fn differences(ours: &Outcome, theirs: &Report) -> Vec<Level> {
+pub fn differences(ours: &Outcome, theirs: &Report) -> Vec<ReportSection> {
     let mut levels = Vec::new();
-    let bares = |lines: &[String]| sorted(lines.iter().map(|line| bare(line)));
+    let bares = |lines: &[String]| sorted(lines.iter().map(|line| strip_reason(line)));
     if bares(&ours.summary) != bares(&theirs.summary) {
-        levels.push(Level::Summary);
+        levels.push(ReportSection::Summary);
     }
-    if real(&ours.actions) != real(&theirs.actions) {
-        levels.push(Level::Actions);
+    if non_pseudo_actions(&ours.actions) != non_pseudo_actions(&theirs.actions) {
+        levels.push(ReportSection::Actions);
     }
     levels
 }
 
 /// Classifies a difference by the operations that only one side executes, or else by the summary verbs that only one
 /// side has. `None` if there is no difference.
-pub fn kind(ours: &Outcome, theirs: &Report) -> Option<String> {
+pub fn difference_kind(ours: &Outcome, theirs: &Report) -> Option<String> {
     let level = *differences(ours, theirs).first()?;
     let word = |line: &String| {
         let mut words = line.split_whitespace();
@@ -139,12 +143,12 @@ pub fn kind(ours: &Outcome, theirs: &Report) -> Option<String> {
         }
         these.iter().map(word).collect::<std::collections::BTreeSet<String>>()
     };
-    let (mine, other) = (real(&ours.actions), real(&theirs.actions));
+    let (mine, other) = (non_pseudo_actions(&ours.actions), non_pseudo_actions(&theirs.actions));
     let (we, they) = (only(mine.clone(), &other), only(other, &mine));
     if !we.is_empty() || !they.is_empty() {
         return Some(format!("actions: rota {we:?} other {they:?}"));
     }
-    let bares = |lines: &[String]| sorted(lines.iter().map(|line| bare(line)));
+    let bares = |lines: &[String]| sorted(lines.iter().map(|line| strip_reason(line)));
     let (mine, other) = (bares(&ours.summary), bares(&theirs.summary));
     let (we, they) = (only(mine.clone(), &other), only(other, &mine));
     Some(format!("{level:?}: rota {we:?} other {they:?}"))
@@ -167,10 +171,11 @@ pub fn side_by_side(ours: &Outcome, theirs: &Report) -> String {
             out.push_str(&format!("{title}\n{}", lines.concat()));
         }
     };
-    let collapse = |lines: &[String]| lines.iter().map(|l| collapsed(l)).collect::<Vec<_>>();
+    let collapse =
+        |lines: &[String]| lines.iter().map(|l| collapse_whitespace(l)).collect::<Vec<_>>();
     part("summary", collapse(&ours.summary), theirs.summary.clone());
-    part("actions", real(&ours.actions), real(&theirs.actions));
-    let status = ours.status.lines().map(collapsed).filter(|l| !l.is_empty()).collect();
+    part("actions", non_pseudo_actions(&ours.actions), non_pseudo_actions(&theirs.actions));
+    let status = ours.status.lines().map(collapse_whitespace).filter(|l| !l.is_empty()).collect();
     part("status", status, theirs.status.clone());
     out
 }

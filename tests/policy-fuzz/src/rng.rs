@@ -11,7 +11,7 @@ impl Rng {
     }
 
     /// Any number.
-    pub const fn any(&mut self) -> u64 {
+    pub const fn next_u64(&mut self) -> u64 {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mut mixed = self.0;
         mixed = (mixed ^ (mixed >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
@@ -22,7 +22,7 @@ impl Rng {
     /// A random index below `length`, or 0 if `length` is 0.
     pub fn below(&mut self, length: usize) -> usize {
         let length = u64::try_from(length.max(1)).unwrap_or(1);
-        usize::try_from(self.any() % length).unwrap_or(0)
+        usize::try_from(self.next_u64() % length).unwrap_or(0)
     }
 
     /// A number from `low` to `high`, both included.
@@ -36,7 +36,7 @@ impl Rng {
     }
 
     /// A random element of a non-empty slice.
-    pub fn pick<'a, T>(&mut self, of: &'a [T]) -> &'a T {
-        &of[self.below(of.len())]
+    pub fn pick<'a, T>(&mut self, choices: &'a [T]) -> &'a T {
+        &choices[self.below(choices.len())]
     }
 }

@@ -22,21 +22,21 @@ impl Element {
 
     /// Adds an attribute.
     #[must_use]
-    pub fn with(mut self, name: &str, value: impl ToString) -> Self {
+    pub fn with_attr(mut self, name: &str, value: impl ToString) -> Self {
         self.attributes.push((name.to_owned(), value.to_string()));
         self
     }
 
     /// Adds a child.
     #[must_use]
-    pub fn holding(mut self, child: Self) -> Self {
+    pub fn with_child(mut self, child: Self) -> Self {
         self.children.push(child);
         self
     }
 
     /// Adds several children.
     #[must_use]
-    pub fn all(mut self, children: impl IntoIterator<Item = Self>) -> Self {
+    pub fn with_children(mut self, children: impl IntoIterator<Item = Self>) -> Self {
         self.children.extend(children);
         self
     }
@@ -52,7 +52,7 @@ impl Element {
     }
 
     /// The document as text, indented by two spaces per level.
-    pub fn text(&self) -> String {
+    pub fn to_xml(&self) -> String {
         let mut out = String::new();
         self.write(0, &mut out);
         out
@@ -79,20 +79,20 @@ impl Element {
     ///
     /// # Errors
     /// When it is not well formed.
-    pub fn read(text: &str) -> anyhow::Result<Self> {
+    pub fn parse(text: &str) -> anyhow::Result<Self> {
         let mut reader = quick_xml::Reader::from_str(text);
         let mut open: Vec<Self> = Vec::new();
         let mut root = None;
         loop {
             match reader.read_event()? {
-                Event::Start(start) => open.push(Self::opened(&start)?),
+                Event::Start(start) => open.push(Self::from_start_tag(&start)?),
                 Event::Empty(empty) => {
-                    let element = Self::opened(&empty)?;
-                    close(element, &mut open, &mut root);
+                    let element = Self::from_start_tag(&empty)?;
+                    close_element(element, &mut open, &mut root);
                 }
                 Event::End(_) => {
                     if let Some(element) = open.pop() {
-                        close(element, &mut open, &mut root);
+                        close_element(element, &mut open, &mut root);
                     }
                 }
                 Event::Eof => return root.ok_or_else(|| anyhow::anyhow!("no element")),
@@ -107,7 +107,7 @@ impl Element {
         }
     }
 
-    fn opened(start: &quick_xml::events::BytesStart<'_>) -> anyhow::Result<Self> {
+    fn from_start_tag(start: &quick_xml::events::BytesStart<'_>) -> anyhow::Result<Self> {
         let mut element = Self::new(start.name().as_ref());
         for attribute in start.attributes() {
             let attribute = attribute?;
@@ -119,7 +119,7 @@ impl Element {
     }
 }
 
-fn close(element: Element, open: &mut [Element], root: &mut Option<Element>) {
+fn close_element(element: Element, open: &mut [Element], root: &mut Option<Element>) {
     match open.last_mut() {
         Some(parent) => parent.children.push(element),
         None => *root = Some(element),

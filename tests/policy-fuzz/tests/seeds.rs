@@ -1,8 +1,8 @@
 //! Runs the first seeds, checking the invariants and that only known differences from `crm_simulate` occur.
 
-use rota_policy_fuzz::generate::document;
-use rota_policy_fuzz::known::{KNOWN, SEEDS};
-use rota_policy_fuzz::trial::{self, trial};
+use rota_policy_fuzz::generate::random_cib;
+use rota_policy_fuzz::invariants::{self, check_invariants};
+use rota_policy_fuzz::known_differences::{KNOWN_DIFFERENCES, SEEDS};
 use rota_policy_fuzz::xml::Element;
 use rota_policy_fuzz::{compare, reduce};
 use rota_test_programs::skip;
@@ -11,7 +11,7 @@ use rota_test_programs::skip;
 fn transitions_are_valid_deterministic_and_converge() {
     let failed: Vec<String> = (1..=300)
         .filter_map(|seed| {
-            let problem = trial(&document(seed).text()).err()?;
+            let problem = check_invariants(&random_cib(seed).to_xml()).err()?;
             Some(format!("seed {seed}: {problem:?}"))
         })
         .collect();
@@ -21,10 +21,10 @@ fn transitions_are_valid_deterministic_and_converge() {
 #[test]
 fn documents_are_deterministic_and_round_trip() {
     for seed in 1..=20 {
-        let text = document(seed).text();
-        assert_eq!(text, document(seed).text(), "seed {seed}");
-        let read = Element::read(&text).unwrap_or_else(|e| panic!("seed {seed}: {e}"));
-        assert_eq!(read.text(), text, "seed {seed}");
+        let text = random_cib(seed).to_xml();
+        assert_eq!(text, random_cib(seed).to_xml(), "seed {seed}");
+        let read = Element::parse(&text).unwrap_or_else(|e| panic!("seed {seed}: {e}"));
+        assert_eq!(read.to_xml(), text, "seed {seed}");
     }
 }
 
@@ -37,14 +37,15 @@ fn differences_from_crm_simulate_are_the_known_ones() {
     }
     let mut news = Vec::new();
     for seed in 1..=SEEDS {
-        let text = document(seed).text();
-        let ours = trial(&text).unwrap_or_else(|problem| panic!("seed {seed}: {problem:?}"));
-        let kind = match compare::ask(PROGRAM, &text) {
-            Ok(theirs) => compare::kind(&ours, &theirs)
+        let text = random_cib(seed).to_xml();
+        let ours =
+            check_invariants(&text).unwrap_or_else(|problem| panic!("seed {seed}: {problem:?}"));
+        let kind = match compare::run_crm_simulate(PROGRAM, &text) {
+            Ok(theirs) => compare::difference_kind(&ours, &theirs)
                 .map(|kind| format!("{kind}\n{}", compare::side_by_side(&ours, &theirs))),
             Err(error) => Some(error.to_string()),
         };
-        let known = KNOWN.iter().find(|(known, _)| *known == seed);
+        let known = KNOWN_DIFFERENCES.iter().find(|(known, _)| *known == seed);
         match (kind, known) {
             (None, None) | (Some(_), Some(_)) => {}
             (Some(kind), None) => news.push(format!("seed {seed} differs: {kind}")),
@@ -59,16 +60,16 @@ fn differences_from_crm_simulate_are_the_known_ones() {
 #[test]
 fn reduction_shrinks_a_document_and_keeps_the_property() {
     let document = (1..)
-        .map(document)
-        .find(|document| document.text().contains("<clone "))
+        .map(random_cib)
+        .find(|document| document.to_xml().contains("<clone "))
         .unwrap_or_default();
-    let small = reduce::reduce(&document, |candidate| candidate.text().contains("<clone "));
-    assert!(small.text().contains("<clone "));
-    assert!(small.count() < document.count() / 2, "{}", small.text());
+    let small = reduce::reduce(&document, |candidate| candidate.to_xml().contains("<clone "));
+    assert!(small.to_xml().contains("<clone "));
+    assert!(small.count() < document.count() / 2, "{}", small.to_xml());
 }
 
 #[test]
 fn malformed_xml_is_an_error_and_not_a_panic() {
-    let problem = trial("<cib><configuration>").err();
-    assert!(matches!(problem, Some(trial::Problem::Unread(_))), "{problem:?}");
+    let problem = check_invariants("<cib><configuration>").err();
+    assert!(matches!(problem, Some(invariants::InvariantViolation::Unread(_))), "{problem:?}");
 }

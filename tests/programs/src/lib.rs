@@ -1,5 +1,6 @@
 //! Test helpers for writing programs, running the daemon and capturing logs.
 
+mod compat;
 pub mod skip;
 
 use std::io::Write;
@@ -9,11 +10,13 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::{Arc, Mutex, PoisonError};
 
+pub use crate::compat::root_aliases::*;
+
 /// A log buffer that its clones share.
 #[derive(Clone, Default)]
-pub struct Log(Arc<Mutex<Vec<u8>>>);
+pub struct LogBuffer(Arc<Mutex<Vec<u8>>>);
 
-impl Log {
+impl LogBuffer {
     /// All that was logged.
     pub fn text(&self) -> String {
         let bytes = self.0.lock().unwrap_or_else(PoisonError::into_inner);
@@ -21,7 +24,7 @@ impl Log {
     }
 }
 
-impl Write for Log {
+impl Write for LogBuffer {
     fn write(&mut self, text: &[u8]) -> std::io::Result<usize> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).write(text)
     }
@@ -52,8 +55,8 @@ const PORTS: std::ops::Range<u16> = 20_000..30_000;
 ///
 /// # Panics
 /// When there is none.
-pub fn own_port() -> u16 {
-    static CLAIMS: Mutex<Vec<UnixDatagram>> = Mutex::new(Vec::new());
+pub fn reserve_port() -> u16 {
+    static RESERVATIONS: Mutex<Vec<UnixDatagram>> = Mutex::new(Vec::new());
     let claim = |port: u16| {
         let name = SocketAddr::from_abstract_name(format!("rota-test-port-{port}"))?;
         let claim = UnixDatagram::bind_addr(&name)?;
@@ -66,7 +69,7 @@ pub fn own_port() -> u16 {
         std::io::Result::Ok(is_free.then_some((port, claim)))
     };
     let (port, claim) = PORTS.into_iter().find_map(|port| claim(port).ok()?).expect("a free port");
-    CLAIMS.lock().unwrap_or_else(PoisonError::into_inner).push(claim);
+    RESERVATIONS.lock().unwrap_or_else(PoisonError::into_inner).push(claim);
     port
 }
 

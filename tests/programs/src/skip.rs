@@ -6,6 +6,8 @@
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
+pub use crate::compat::skip_aliases::*;
+
 /// Records that the test lacks something that `./check` provides when run as root: a tool, an
 /// agent, a built program, or root itself. The caller returns afterwards.
 ///
@@ -15,28 +17,28 @@ use std::path::{Path, PathBuf};
 pub fn missing(reason: &str) {
     let in_ci = std::env::var_os("CI").is_some_and(|value| !value.is_empty());
     assert!(!in_ci, "this test may not be skipped in CI: {reason}");
-    record(reason);
+    record_skip(reason);
 }
 
 /// Records that the test lacks something that `./check` cannot provide on every host, such as a
 /// kernel feature. This is permitted in CI. The caller returns afterwards.
 pub fn unsupported(reason: &str) {
-    record(reason);
+    record_skip(reason);
 }
 
 /// The path of reference data that is kept outside the repository, below `ROTA_SHARED` or
 /// `../shared`. If it does not exist, records a skip that is permitted in CI and returns `None`.
-pub fn shared(relative: &str) -> Option<PathBuf> {
+pub fn reference_data(relative: &str) -> Option<PathBuf> {
     let default = || Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared");
     let path = std::env::var_os("ROTA_SHARED").map_or_else(default, PathBuf::from).join(relative);
     if path.exists() {
         return Some(path);
     }
-    record(&format!("reference data {relative} is not in ROTA_SHARED or ../shared"));
+    record_skip(&format!("reference data {relative} is not in ROTA_SHARED or ../shared"));
     None
 }
 
-fn record(reason: &str) {
+fn record_skip(reason: &str) {
     eprintln!("skipped: {reason}");
     let Some(log) = std::env::var_os("ROTA_SKIP_LOG") else { return };
     let package = std::env::var("CARGO_PKG_NAME").unwrap_or_default();

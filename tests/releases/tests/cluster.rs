@@ -11,79 +11,82 @@ use std::time::{Duration, Instant};
 use rota_cib::Cib;
 use rota_cib::change::{Change, Configure, diff};
 use rota_node::state::ClusterState;
-use rota_settings::Directory;
+use rota_settings::ConfigDir;
 use rota_store::{Key, Store};
-use rota_test_programs::own_port;
+use rota_test_programs::reserve_port;
 use rota_wire::admin::ChangeRequest;
 use rota_wire::admin::admin_client::AdminClient;
 use serde_json::Value;
 
-pub const HERE: &str = env!("CARGO_MANIFEST_DIR");
-pub const THREE: [&str; 3] = ["n1", "n2", "n3"];
+pub const MANIFEST_DIR: &str = env!("CARGO_MANIFEST_DIR");
+pub const THREE_NODES: [&str; 3] = ["n1", "n2", "n3"];
 /// The name of the remote node, in the clusters that have one.
-pub const REMOTE: &str = "r1";
+pub const REMOTE_NODE: &str = "r1";
 
 pub struct Cluster {
     /// The programs that commands and newly started daemons use.
-    pub programs: PathBuf,
+    pub bin_dir: PathBuf,
     /// Gives node `nN` the address `PREFIX.N`; without it, each gets a free port.
-    pub prefix: Option<String>,
+    pub address_prefix: Option<String>,
     daemons: BTreeMap<String, Child>,
     root: tempfile::TempDir,
 }
 
 /// Waits for a condition; the limit only keeps a broken test from hanging.
 #[track_caller]
-pub fn until(what: &str, mut holds: impl FnMut() -> bool) {
+pub fn wait_until(description: &str, mut condition: impl FnMut() -> bool) {
     let deadline = Instant::now() + Duration::from_secs(60);
-    while !holds() {
-        assert!(Instant::now() < deadline, "timed out waiting until {what}");
+    while !condition() {
+        assert!(Instant::now() < deadline, "timed out waiting until {description}");
         std::thread::sleep(Duration::from_millis(100));
     }
 }
 
 /// An edit that adds the items of a `<configuration>` element's content.
-pub fn adding(xml: &str, force: bool) -> Configure {
+pub fn edit_from_xml(xml: &str, force: bool) -> Configure {
     let document = format!("<cib><configuration>{xml}</configuration></cib>");
     let added = rota_cib::xml::read(document.as_bytes()).unwrap().config;
     Configure { edits: diff(&Default::default(), &added), force, ..Configure::default() }
 }
 
-fn daemon_of(node: &str) -> &'static str {
-    if node == REMOTE { "rota-remoted" } else { "rotad" }
+fn daemon_name(node: &str) -> &'static str {
+    if node == REMOTE_NODE { "rota-remoted" } else { "rotad" }
 }
 
 impl Cluster {
     /// No nodes yet.
     pub fn empty() -> Self {
         let built = || std::env::current_exe().unwrap().ancestors().nth(2).unwrap().to_owned();
-        let programs = std::env::var_os("ROTA_BIN_DIR").map_or_else(built, PathBuf::from);
+        let bin_dir = std::env::var_os("ROTA_BIN_DIR").map_or_else(built, PathBuf::from);
         let root = tempfile::tempdir().unwrap();
-        let cluster = Self { programs, prefix: None, daemons: BTreeMap::new(), root };
+        let cluster = Self { bin_dir, address_prefix: None, daemons: BTreeMap::new(), root };
         cluster.sh(&format!(
-            "mkdir -p services ocf/resource.d/t && cp '{HERE}/agent' ocf/resource.d/t/service"
+            "mkdir -p services ocf/resource.d/t && cp '{MANIFEST_DIR}/agent' ocf/resource.d/t/service"
         ));
         cluster
     }
 
     /// Adds the nodes, and turns fencing off.
-    pub fn with(mut self, nodes: &[&str]) -> Self {
-        nodes.iter().for_each(|node| self.add(node));
-        self.rota("n1", "property set stonith-enabled=false");
+    pub fn with_nodes(mut self, nodes: &[&str]) -> Self {
+        nodes.iter().for_each(|node| self.add_node(node));
+        self.run_rota("n1", "property set stonith-enabled=false");
         self
     }
 
-    pub fn add(&mut self, node: &str) {
-        let link = match &self.prefix {
+    pub fn add_node(&mut self, node: &str) {
+        let link = match &self.address_prefix {
             Some(prefix) => format!("{prefix}.{}", &node[1..]),
-            None => format!("127.0.0.1:{}", own_port()),
+            None => format!("127.0.0.1:{}", reserve_port()),
         };
-        let how = match node {
+        let command = match node {
             "n1" => "cluster init test".to_owned(),
-            _ => self.rota("n1", "cluster token").replace("rota cluster", "cluster"),
+            _ => self.run_rota("n1", "cluster token").replace("rota cluster", "cluster"),
         };
         let config = self.path(node).display().to_string();
-        self.rota(node, &format!("{how} --node {node} --link {link} --no-start --config {config}"));
+        self.run_rota(
+            node,
+            &format!("{command} --node {node} --link {link} --no-start --config {config}"),
+        );
         let root = self.root.path().display();
         self.edit_settings(node, |old| {
             let old: Vec<&str> =
@@ -99,29 +102,32 @@ impl Cluster {
 
     /// Adds the remote node, at the address `PREFIX.101`.
     pub fn add_remote(&mut self) {
-        let address = format!("{}.101", self.prefix.as_ref().unwrap());
+        let address = format!("{}.101", self.address_prefix.as_ref().unwrap());
         let root = self.root.path().display();
         let settings = format!(
             "bind = '{address}'\nocf_root = '{root}/ocf'\n\
-             [agent_env]\nSERVICES = '{root}/services'\nNODE = '{REMOTE}'\n"
+             [agent_env]\nSERVICES = '{root}/services'\nNODE = '{REMOTE_NODE}'\n"
         );
-        fs::create_dir(self.path(REMOTE)).unwrap();
-        fs::write(self.path(REMOTE).join("rota-remoted.toml"), settings).unwrap();
-        let output = self.rota("n1", &format!("cluster node add-remote {REMOTE} {address}"));
+        fs::create_dir(self.path(REMOTE_NODE)).unwrap();
+        fs::write(self.path(REMOTE_NODE).join("rota-remoted.toml"), settings).unwrap();
+        let output =
+            self.run_rota("n1", &format!("cluster node add-remote {REMOTE_NODE} {address}"));
         let token = output.split_once("rota-remoted join ").unwrap().1.lines().next().unwrap();
-        let programs = self.programs.display();
-        self.sh(&format!("'{programs}/rota-remoted' --config {REMOTE} join {token} --no-start"));
-        self.start(&[REMOTE]);
+        let programs = self.bin_dir.display();
+        self.sh(&format!(
+            "'{programs}/rota-remoted' --config {REMOTE_NODE} join {token} --no-start"
+        ));
+        self.start(&[REMOTE_NODE]);
     }
 
     pub fn edit_settings(&self, node: &str, edit: impl FnOnce(&str) -> String) {
-        let file = self.path(node).join(daemon_of(node)).with_extension("toml");
+        let file = self.path(node).join(daemon_name(node)).with_extension("toml");
         fs::write(&file, edit(&fs::read_to_string(&file).unwrap())).unwrap();
     }
 
     /// Makes the node's next daemon serve metrics.
     pub fn serve_metrics(&self, node: &str) -> SocketAddr {
-        let address = SocketAddr::from(([127, 0, 0, 1], own_port()));
+        let address = SocketAddr::from(([127, 0, 0, 1], reserve_port()));
         self.edit_settings(node, |old| format!("metrics = '{address}'\n{old}"));
         address
     }
@@ -139,7 +145,7 @@ impl Cluster {
     pub fn spawn(&mut self, node: &str) {
         let log = self.path(&format!("{node}.log"));
         let log = File::options().create(true).append(true).open(log).unwrap();
-        let mut rotad = Command::new(self.programs.join(daemon_of(node)));
+        let mut rotad = Command::new(self.bin_dir.join(daemon_name(node)));
         rotad.arg("--config").arg(self.path(node)).stderr(log.try_clone().unwrap()).stdout(log);
         assert!(self.daemons.insert(node.to_owned(), rotad.spawn().unwrap()).is_none());
     }
@@ -148,13 +154,13 @@ impl Cluster {
     #[track_caller]
     pub fn start(&mut self, nodes: &[&str]) {
         nodes.iter().for_each(|node| self.spawn(node));
-        for via in self.daemons.keys().filter(|node| *node != REMOTE) {
-            until(&format!("{via} sees all running nodes"), || {
+        for via in self.daemons.keys().filter(|node| *node != REMOTE_NODE) {
+            wait_until(&format!("{via} sees all running nodes"), || {
                 let status = self.status(via);
                 let is_in = |node: &&Value| node["state"] == "online" && node["votes"] == true;
                 let nodes = status["nodes"].as_array().into_iter().flatten().filter(is_in);
-                let has_remote =
-                    self.daemons.contains_key(REMOTE) && status["remotes"][0]["state"] == "online";
+                let has_remote = self.daemons.contains_key(REMOTE_NODE)
+                    && status["remotes"][0]["state"] == "online";
                 status["quorum"] == true
                     && nodes.count() + usize::from(has_remote) >= self.daemons.len()
             });
@@ -180,7 +186,7 @@ impl Cluster {
     #[track_caller]
     pub fn await_exit(&mut self, node: &str) {
         let daemon = self.daemons.get_mut(node).unwrap();
-        until(&format!("rotad on {node} exits"), || daemon.try_wait().unwrap().is_some());
+        wait_until(&format!("rotad on {node} exits"), || daemon.try_wait().unwrap().is_some());
         self.daemons.remove(node);
     }
 
@@ -190,7 +196,7 @@ impl Cluster {
 
     /// Runs `rota` on a node: its output, or its error message.
     pub fn try_rota(&self, node: &str, line: &str) -> Result<String, String> {
-        let mut rota = Command::new(self.programs.join("rota"));
+        let mut rota = Command::new(self.bin_dir.join("rota"));
         rota.args(line.split_whitespace()).current_dir(&self.root);
         rota.env("ROTA_SOCKET", self.socket(node)).env("OCF_ROOT", self.path("ocf"));
         let output = rota.output().expect("rota is built");
@@ -199,15 +205,15 @@ impl Cluster {
     }
 
     #[track_caller]
-    pub fn rota(&self, node: &str, line: &str) -> String {
+    pub fn run_rota(&self, node: &str, line: &str) -> String {
         self.try_rota(node, line).expect(line)
     }
 
     /// Runs a command on n1, and waits until the cluster is idle.
     #[track_caller]
-    pub fn settled(&self, line: &str) {
-        self.rota("n1", line);
-        self.rota("n1", "wait");
+    pub fn run_and_settle(&self, line: &str) {
+        self.run_rota("n1", line);
+        self.run_rota("n1", "wait");
     }
 
     /// Proposes a change without the checks of the command line.
@@ -230,32 +236,32 @@ impl Cluster {
         json.map(|json| serde_json::from_str(&json).unwrap()).unwrap_or_default()
     }
 
-    pub fn warns(&self, node: &str, words: &str) -> bool {
-        self.status(node)["warnings"].to_string().contains(words)
+    pub fn has_warning(&self, node: &str, text: &str) -> bool {
+        self.status(node)["warnings"].to_string().contains(text)
     }
 
     pub fn cib(&self, node: &str) -> Cib {
-        rota_cib::xml::read(self.rota(node, "cluster cib").as_bytes()).unwrap()
+        rota_cib::xml::read(self.run_rota(node, "cluster cib").as_bytes()).unwrap()
     }
 
     pub fn log(&self, node: &str) -> String {
         fs::read_to_string(self.path(&format!("{node}.log"))).unwrap_or_default()
     }
 
-    pub fn key(&self, node: &str) -> Option<Key> {
-        Directory::at(self.path(node)).store_key().unwrap().map(Into::into)
+    pub fn store_key(&self, node: &str) -> Option<Key> {
+        ConfigDir::new(self.path(node)).store_key().unwrap().map(Into::into)
     }
 
     /// The store of a stopped node.
     pub fn store(&self, node: &str) -> Store {
-        let path = self.path(node).join("state/log");
-        rota_store::open_existing(&path, self.key(node).as_ref()).unwrap()
+        let path = self.path(node).join("state/fixture");
+        rota_store::open_existing(&path, self.store_key(node).as_ref()).unwrap()
     }
 
     /// The state that this build replays from the store of a stopped node.
     pub fn replay(&self, node: &str) -> ClusterState {
         let log = rota_replica::salvage(&self.store(node)).unwrap();
-        ClusterState::of_log(&log.snapshot, &log.entries).unwrap()
+        ClusterState::replay_log(&log.snapshot, &log.entries).unwrap()
     }
 }
 
@@ -265,7 +271,7 @@ impl Drop for Cluster {
             let _ = daemon.kill().and_then(|()| daemon.wait());
         }
         for node in
-            ["n1", "n2", "n3", "n4", REMOTE].into_iter().filter(|_| std::thread::panicking())
+            ["n1", "n2", "n3", "n4", REMOTE_NODE].into_iter().filter(|_| std::thread::panicking())
         {
             let log = self.log(node);
             let lines: Vec<&str> = log.lines().collect();

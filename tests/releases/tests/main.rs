@@ -4,11 +4,11 @@
 #![cfg(test)]
 
 mod cluster;
+mod disk_stalls;
 mod divergence;
 mod fixtures;
+mod maintenance_procedures;
 mod probes;
-mod procedures;
 mod record;
 mod restore;
-mod stalls;
 mod validation;

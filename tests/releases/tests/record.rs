@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use rota_cib::change::{AttributeChange, AttributeKind, Change, Configure, Lifetime, NewValue};
 use rota_cib::change::{OperationFilter, TicketAction};
 
-use crate::cluster::{Cluster, HERE, REMOTE, THREE, adding, until};
+use crate::cluster::{Cluster, MANIFEST_DIR, REMOTE_NODE, THREE_NODES, edit_from_xml, wait_until};
 use crate::fixtures::hosts;
 
 #[test]
@@ -16,27 +16,27 @@ fn record() {
     let releases = PathBuf::from(std::env::var_os("ROTA_RELEASES").expect("ROTA_RELEASES"));
     let mut programs = name.split("-then-").map(|commit| releases.join(commit).join("bin"));
     let mut cluster = Cluster::empty();
-    cluster.programs = programs.next().unwrap();
+    cluster.bin_dir = programs.next().unwrap();
     // Addresses are part of the state, so each fixture needs its own.
     let unique = name.bytes().fold(0u8, |sum, byte| sum.wrapping_mul(31).wrapping_add(byte));
-    cluster.prefix = Some(format!("127.76.{unique}"));
-    let mut cluster = cluster.with(&THREE);
-    operations(&cluster);
-    disputed_changes(&cluster);
+    cluster.address_prefix = Some(format!("127.76.{unique}"));
+    let mut cluster = cluster.with_nodes(&THREE_NODES);
+    run_resource_operations(&cluster);
+    propose_edge_case_changes(&cluster);
     for later in programs {
-        cluster.kill(&THREE);
-        cluster.programs = later;
-        cluster.start(&THREE);
+        cluster.kill(&THREE_NODES);
+        cluster.bin_dir = later;
+        cluster.start(&THREE_NODES);
     }
-    cluster.settled("resource create last ocf:t:service --force");
-    if cluster.programs.join("rota-remoted").exists() {
-        remote_operations(&mut cluster);
+    cluster.run_and_settle("resource create last ocf:t:service --force");
+    if cluster.bin_dir.join("rota-remoted").exists() {
+        run_remote_operations(&mut cluster);
     }
     replace_n3(&mut cluster);
-    save(&mut cluster, &name);
+    save_fixture(&mut cluster, &name);
 }
 
-fn operations(cluster: &Cluster) {
+fn run_resource_operations(cluster: &Cluster) {
     // A probe that finds a service active was recorded as a failure by bbe5289.
     cluster.sh("echo 0 >services/n2.found; touch services/n1.flaky.fail-start");
     for line in [
@@ -51,31 +51,35 @@ fn operations(cluster: &Cluster) {
         "constraint location vm prefers n3=100",
         "resource refresh db",
     ] {
-        cluster.settled(line);
+        cluster.run_and_settle(line);
     }
     cluster.sh("rm services/n2.found");
-    until("found is recovered", || cluster.rota("n1", "cluster cib").contains("fail-count-found"));
-    cluster.settled("resource disable found");
+    wait_until("found is recovered", || {
+        cluster.run_rota("n1", "cluster cib").contains("fail-count-found")
+    });
+    cluster.run_and_settle("resource disable found");
     let (resource, filter) = ("vm".into(), OperationFilter::Failures);
     cluster.propose("n2", &Change::ForgetOperations { resource, node: None, filter }).unwrap();
 }
 
 /// A service on a remote node fails once, and survives a restart of that node's daemon.
-fn remote_operations(cluster: &mut Cluster) {
+fn run_remote_operations(cluster: &mut Cluster) {
     cluster.add_remote();
-    cluster.settled("resource create edge ocf:t:service op monitor interval=1s --disabled --force");
-    cluster.settled("constraint location edge prefers r1");
-    cluster.settled("resource enable edge");
+    cluster.run_and_settle(
+        "resource create edge ocf:t:service op monitor interval=1s --disabled --force",
+    );
+    cluster.run_and_settle("constraint location edge prefers r1");
+    cluster.run_and_settle("resource enable edge");
     cluster.sh("rm services/r1.edge");
-    until("edge is recovered", || cluster.path("services/r1.edge").exists());
-    cluster.settled("node attribute r1 rack=9");
-    cluster.kill(&[REMOTE]);
-    cluster.start(&[REMOTE]);
-    cluster.settled("resource refresh db");
+    wait_until("edge is recovered", || cluster.path("services/r1.edge").exists());
+    cluster.run_and_settle("node attribute r1 rack=9");
+    cluster.kill(&[REMOTE_NODE]);
+    cluster.start(&[REMOTE_NODE]);
+    cluster.run_and_settle("resource refresh db");
 }
 
 /// Changes that the releases judge differently, or refuse only after committing them.
-fn disputed_changes(cluster: &Cluster) {
+fn propose_edge_case_changes(cluster: &Cluster) {
     let propose = |change: Change| println!("{:?}", cluster.propose("n2", &change));
     let attribute = |name: &str, value, lifetime| {
         let (node, name, kind) = ("1".into(), name.into(), AttributeKind::Plain);
@@ -101,7 +105,10 @@ fn disputed_changes(cluster: &Cluster) {
     };
     let base = Some(cluster.cib("n1").header.version);
     attribute("rack", NewValue::Set("7".into()), Lifetime::Forever);
-    propose(Change::Configure(Configure { base, ..adding(&resource("stale", "a", "b"), false) }));
+    propose(Change::Configure(Configure {
+        base,
+        ..edit_from_xml(&resource("stale", "a", "b"), false)
+    }));
     for (xml, force) in [
         (resource("guest", "remote-node", "g1"), true),
         (resource("guest", "note", "plain again"), false),
@@ -113,10 +120,10 @@ fn disputed_changes(cluster: &Cluster) {
         (location("db", "rsc='vm'"), false),
         ("<nodes><node id='9' uname='stranger'/></nodes>".to_owned(), false),
     ] {
-        propose(Change::Configure(adding(&xml, force)));
+        propose(Change::Configure(edit_from_xml(&xml, force)));
     }
     let edits = vec![rota_cib::change::Edit::Remove {
-        list: rota_cib::change::List::Nodes,
+        list: rota_cib::change::ConfigSection::Nodes,
         id: "9".into(),
     }];
     propose(Change::Configure(Configure { edits, ..Configure::default() }));
@@ -125,7 +132,7 @@ fn disputed_changes(cluster: &Cluster) {
     attribute("count", NewValue::Add(3), Lifetime::UntilReboot);
     propose(Change::Ticket { id: "site-a".into(), action: TicketAction::Grant });
     propose(Change::Ticket { id: "site-b".into(), action: TicketAction::Revoke });
-    cluster.settled("resource create later ocf:t:service --force");
+    cluster.run_and_settle("resource create later ocf:t:service --force");
 }
 
 /// n4 joins last, so its store is a snapshot by the release itself: the reference for the replay
@@ -133,28 +140,30 @@ fn disputed_changes(cluster: &Cluster) {
 fn replace_n3(cluster: &mut Cluster) {
     cluster.kill(&["n3"]);
     cluster.sh("rm -f services/n3.*");
-    until("n3 is confirmed off", || cluster.try_rota("n1", "stonith confirm n3 --force").is_ok());
+    wait_until("n3 is confirmed off", || {
+        cluster.try_rota("n1", "stonith confirm n3 --force").is_ok()
+    });
     let _ = cluster
         .try_rota("n1", "cluster node remove n3")
         .or_else(|_| cluster.try_rota("n1", "cluster node remove n3 --force"))
         .unwrap();
-    cluster.add("n4");
-    cluster.rota("n1", "wait");
+    cluster.add_node("n4");
+    cluster.run_rota("n1", "wait");
 }
 
-fn save(cluster: &mut Cluster, name: &str) {
-    let fixture = format!("{HERE}/fixtures/{name}");
+fn save_fixture(cluster: &mut Cluster, name: &str) {
+    let fixture = format!("{MANIFEST_DIR}/fixtures/{name}");
     fs::create_dir_all(&fixture).unwrap();
     let write = |file: &str, text: String| fs::write(format!("{fixture}/{file}"), text).unwrap();
     if !name.starts_with("bbe5289") {
         cluster.sh("echo throwaway >passphrase");
-        cluster.rota("n1", "config backup backup --passphrase-file passphrase --config n1");
+        cluster.run_rota("n1", "config backup backup --passphrase-file passphrase --config n1");
         cluster.sh(&format!("cp backup '{fixture}'"));
         // The history is flushed in the background.
         std::thread::sleep(std::time::Duration::from_secs(12));
-        write("history.json", cluster.rota("n2", "history --limit 10000 --output-format json"));
+        write("history.json", cluster.run_rota("n2", "history --limit 10000 --output-format json"));
     }
-    write("cib.xml", cluster.rota("n4", "cluster cib"));
+    write("cib.xml", cluster.run_rota("n4", "cluster cib"));
     let hosts = hosts(cluster);
     cluster.kill(&hosts);
     let root = cluster.path("").display().to_string();

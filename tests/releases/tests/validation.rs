@@ -1,17 +1,17 @@
 //! The leader validates; replicas apply what it accepted.
 
-use rota_cib::change::{Change, Configure, Edit, List};
+use rota_cib::change::{Change, ConfigSection, Configure, Edit};
 use rota_node::entry::{Entry, Proposal};
 
-use crate::cluster::{Cluster, THREE, adding, until};
+use crate::cluster::{Cluster, THREE_NODES, edit_from_xml, wait_until};
 
 const UNSUPPORTED: &str = "<resources><clone id='c'>\
     <primitive id='r' class='ocf' provider='pacemaker' type='remote'/></clone></resources>";
 
 #[test]
 fn the_log_holds_the_leaders_verdict_and_replicas_do_not_judge_again() {
-    let mut cluster = Cluster::empty().with(&["n1", "n2"]);
-    let change = Change::Configure(adding(UNSUPPORTED, true));
+    let mut cluster = Cluster::empty().with_nodes(&["n1", "n2"]);
+    let change = Change::Configure(edit_from_xml(UNSUPPORTED, true));
     for node in ["n1", "n2"] {
         assert!(cluster.propose(node, &change).unwrap_err().contains("remote connection"));
     }
@@ -32,14 +32,14 @@ fn the_log_holds_the_leaders_verdict_and_replicas_do_not_judge_again() {
 
 #[test]
 fn concurrent_edits_that_are_invalid_together_are_not_both_accepted() {
-    let cluster = Cluster::empty().with(&THREE);
+    let cluster = Cluster::empty().with_nodes(&THREE_NODES);
     for id in (0..15).map(|number| format!("r{number}")) {
         let resource = format!("<primitive id='{id}' class='ocf' provider='t' type='service'/>");
-        let create = adding(&format!("<resources>{resource}</resources>"), false);
+        let create = edit_from_xml(&format!("<resources>{resource}</resources>"), false);
         cluster.propose("n1", &Change::Configure(create)).unwrap();
         let location = format!("<rsc_location id='at-{id}' rsc='{id}' node='n1' score='1'/>");
-        let refer = adding(&format!("<constraints>{location}</constraints>"), false);
-        let edits = vec![Edit::Remove { list: List::Resources, id: id.into() }];
+        let refer = edit_from_xml(&format!("<constraints>{location}</constraints>"), false);
+        let edits = vec![Edit::Remove { list: ConfigSection::Resources, id: id.into() }];
         let delete = Configure { edits, ..Configure::default() };
         std::thread::scope(|scope| {
             let other = scope.spawn(|| cluster.propose("n2", &Change::Configure(refer)));
@@ -51,14 +51,14 @@ fn concurrent_edits_that_are_invalid_together_are_not_both_accepted() {
 
 #[test]
 fn a_reload_leaves_no_change_to_replay_and_keeps_its_history() {
-    let mut cluster = Cluster::empty().with(&["n1"]);
-    cluster.rota("n1", "property set batch-limit=77");
+    let mut cluster = Cluster::empty().with_nodes(&["n1"]);
+    cluster.run_rota("n1", "property set batch-limit=77");
     let incarnation = |cluster: &Cluster| cluster.status("n1")["nodes"][0]["life"].clone();
     let before = incarnation(&cluster);
     cluster.signal("n1", nix::sys::signal::SIGHUP);
-    until("the new daemon serves", || incarnation(&cluster).as_str() > before.as_str());
-    until("the history opens", || cluster.try_rota("n1", "history").is_ok());
-    assert!(cluster.rota("n1", "history").contains("batch-limit"));
+    wait_until("the new daemon serves", || incarnation(&cluster).as_str() > before.as_str());
+    wait_until("the history opens", || cluster.try_rota("n1", "history").is_ok());
+    assert!(cluster.run_rota("n1", "history").contains("batch-limit"));
     cluster.kill(&["n1"]);
     let snapshot = rota_replica::salvage(&cluster.store("n1")).unwrap().snapshot;
     let state = rota_node::state::ClusterState::decode(&snapshot).unwrap();

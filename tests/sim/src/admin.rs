@@ -1,20 +1,22 @@
 //! Configuration changes that administrators make during faults, in `--rough` runs.
 
 use rota_cib::Config;
-use rota_cib::change::{Change, Configure, Edit, Item, List, OperationFilter};
-use rota_cib::fresh::Ids;
+use rota_cib::change::{Change, ConfigSection, Configure, Edit, Item, OperationFilter};
+use rota_cib::id_generator::IdGenerator;
 use rota_cib::nvset::set_values;
-use rota_node::Ask;
+use rota_node::ClientRequest;
 
-use crate::client::Step;
+use crate::client::ClientAction;
 use crate::clock::SECOND;
-use crate::pieces::{Kind, Piece};
-use crate::setup::Setup;
-use crate::world::{What, World};
+use crate::resources::{ResourceKind, ResourceSpec};
+use crate::setup::ClusterSetup;
+use crate::world::{SimEvent, World};
+
+pub use crate::compat::admin_aliases::*;
 
 /// An administrator's action.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Deed {
+pub enum AdminAction {
     /// Changes a parameter of a piece.
     Edit(usize),
     /// Changes a reloadable parameter of a piece.
@@ -39,66 +41,77 @@ pub enum Deed {
 
 impl World {
     /// Performs an administrator's action on any host.
-    pub fn administer(&mut self, deed: Deed) {
-        self.tell(format!("* administrator: {deed:?}"));
-        match deed {
-            Deed::Edit(place) => {
-                self.expect_anew(Some(place));
-                if let Some(piece) = self.piece(place) {
-                    piece.edition += 1;
+    pub fn run_admin_action(&mut self, action: AdminAction) {
+        self.log(format!("* administrator: {action:?}"));
+        match action {
+            AdminAction::Edit(resource_index) => {
+                self.reset_expected_notifications(Some(resource_index));
+                if let Some(spec) = self.resource_mut(resource_index) {
+                    spec.edition += 1;
                 }
-                self.put_piece(place);
+                self.submit_resource(resource_index);
             }
-            Deed::Tune(place) => {
-                self.expect_anew(Some(place));
-                if let Some(piece) = self.piece(place) {
-                    piece.level += 1;
+            AdminAction::Tune(resource_index) => {
+                self.reset_expected_notifications(Some(resource_index));
+                if let Some(spec) = self.resource_mut(resource_index) {
+                    spec.level += 1;
                 }
-                self.put_piece(place);
+                self.submit_resource(resource_index);
             }
-            Deed::Disable(place, disabled) => {
-                self.expect_anew(Some(place));
-                if let Some(piece) = self.piece(place) {
-                    piece.disabled = disabled;
+            AdminAction::Disable(resource_index, disabled) => {
+                self.reset_expected_notifications(Some(resource_index));
+                if let Some(spec) = self.resource_mut(resource_index) {
+                    spec.disabled = disabled;
                 }
-                self.put_piece(place);
+                self.submit_resource(resource_index);
             }
-            Deed::Refresh(place) => {
-                self.expect_anew(Some(place));
-                let leaves = self.piece(place).map(|piece| piece.leaves()).unwrap_or_default();
-                for resource in leaves {
-                    self.was_cleaned_up(&resource);
+            AdminAction::Refresh(resource_index) => {
+                self.reset_expected_notifications(Some(resource_index));
+                let primitives = self
+                    .resource_mut(resource_index)
+                    .map(|spec| spec.primitive_ids())
+                    .unwrap_or_default();
+                for resource in primitives {
+                    self.record_cleanup(&resource);
                     let filter = OperationFilter::All;
                     let change = Change::ForgetOperations { resource, node: None, filter };
-                    self.change(change);
+                    self.submit_change(change);
                 }
             }
-            Deed::Add => {
-                let extra = Piece::plain("extra", Kind::Single);
-                let edits = Setup::of_pieces(vec![extra], Vec::new()).edits();
-                let edits = edits.into_iter().filter(|edit| puts(edit, "extra"));
-                self.configure(edits.map(managed).collect());
+            AdminAction::Add => {
+                let extra = ResourceSpec::new("extra", ResourceKind::Single);
+                let edits = ClusterSetup::from_resources(vec![extra], Vec::new()).edits();
+                let edits = edits.into_iter().filter(|edit| puts_resource(edit, "extra"));
+                self.configure(edits.map(with_is_managed).collect());
             }
-            Deed::Delete => {
+            AdminAction::Delete => {
                 let has = self.cib().is_some_and(|cib| {
                     cib.config.resources.iter().any(|resource| resource.id() == "extra")
                 });
                 if has {
-                    let (list, id) = (List::Resources, "extra".into());
+                    let (list, id) = (ConfigSection::Resources, "extra".into());
                     self.configure(vec![Edit::Remove { list, id }]);
                 }
             }
-            Deed::Maintenance(on) => {
-                self.expect_anew(None);
+            AdminAction::Maintenance(on) => {
+                self.reset_expected_notifications(None);
                 self.set_property("maintenance-mode", &on.to_string());
             }
-            Deed::Ban(place, host, seconds) => self.ban(place, host, seconds, ""),
-            Deed::Demote(place, host, seconds) => self.ban(place, host, seconds, "role='Promoted'"),
-            Deed::Restore => {
-                let count = self.setup.pieces.as_ref().map_or(0, |pieces| pieces.pieces.len());
-                for place in 0..count {
-                    if self.piece(place).is_some_and(|p| std::mem::take(&mut p.disabled)) {
-                        self.expect_anew(Some(place));
+            AdminAction::Ban(resource_index, host, seconds) => {
+                self.ban(resource_index, host, seconds, "")
+            }
+            AdminAction::Demote(resource_index, host, seconds) => {
+                self.ban(resource_index, host, seconds, "role='Promoted'")
+            }
+            AdminAction::Restore => {
+                let count =
+                    self.setup.pieces.as_ref().map_or(0, |resources| resources.pieces.len());
+                for resource_index in 0..count {
+                    if self
+                        .resource_mut(resource_index)
+                        .is_some_and(|p| std::mem::take(&mut p.disabled))
+                    {
+                        self.reset_expected_notifications(Some(resource_index));
                     }
                 }
                 self.configure(self.setup.edits());
@@ -107,93 +120,106 @@ impl World {
         }
     }
 
-    fn piece(&mut self, place: usize) -> Option<&mut Piece> {
-        self.setup.pieces.as_mut().and_then(|pieces| pieces.pieces.get_mut(place))
+    fn resource_mut(&mut self, resource_index: usize) -> Option<&mut ResourceSpec> {
+        self.setup.pieces.as_mut().and_then(|resources| resources.pieces.get_mut(resource_index))
     }
 
-    fn ban(&mut self, place: usize, host: usize, seconds: i64, role: &str) {
-        self.expect_anew(Some(place));
-        let until = crate::clock::wall(self.now, 0).0 + seconds;
-        let Some(name) = self.piece(place).map(|piece| piece.name()) else { return };
-        self.configure(Setup::constraint(&ban(&name, host, until, role)));
+    fn ban(&mut self, resource_index: usize, host: usize, seconds: i64, role: &str) {
+        self.reset_expected_notifications(Some(resource_index));
+        let until = crate::clock::wall_clock(self.now, 0).0 + seconds;
+        let Some(name) = self.resource_mut(resource_index).map(|spec| spec.name()) else { return };
+        self.configure(ClusterSetup::constraint_edits(&timed_ban_xml(&name, host, until, role)));
     }
 
-    fn put_piece(&mut self, place: usize) {
-        let Some(name) = self.piece(place).map(|piece| piece.name()) else { return };
-        let edits = self.setup.edits().into_iter().filter(|edit| puts(edit, &name)).collect();
+    fn submit_resource(&mut self, resource_index: usize) {
+        let Some(name) = self.resource_mut(resource_index).map(|spec| spec.name()) else { return };
+        let edits =
+            self.setup.edits().into_iter().filter(|edit| puts_resource(edit, &name)).collect();
         self.configure(edits);
     }
 
     fn configure(&mut self, edits: Vec<Edit>) {
-        self.change(Change::Configure(Configure { edits, ..Configure::default() }));
+        self.submit_change(Change::Configure(Configure { edits, ..Configure::default() }));
     }
 
     /// Submits a CIB change on any host.
-    pub fn change(&mut self, change: Change) {
-        if let Some(some) = self.some_working() {
-            self.ask(some, Step::Admin, Ask::Change(change));
+    pub fn submit_change(&mut self, change: Change) {
+        if let Some(requester) = self.random_working_host() {
+            self.send_request(requester, ClientAction::Admin, ClientRequest::Change(change));
         }
     }
 
-    /// Requests the reboot of `target` on the host `at`.
-    pub fn client_asks_to_reboot(&mut self, at: usize, target: usize) {
-        self.trouble(target);
-        let (name, wish) = (self.name(target), rota_fencing::Wish::Reboot);
-        self.ask(at, Step::Fence(target), Ask::Fence { target: name, wish, by: "admin".into() });
+    /// Requests the reboot of `target` on the host `requester`.
+    pub fn request_reboot(&mut self, requester: usize, target: usize) {
+        self.record_fence_cause(target);
+        let (name, wish) = (self.name(target), rota_fencing::FenceGoal::Reboot);
+        self.send_request(
+            requester,
+            ClientAction::Fence(target),
+            ClientRequest::Fence { target: name, wish, by: "admin".into() },
+        );
     }
 
     /// Withdraws that request.
-    pub fn client_takes_back(&mut self, at: usize, target: usize) {
-        self.tell(format!("* administrator: {} is not to be fenced after all", self.name(target)));
-        self.asked_to_take_back(target);
-        let ask = Ask::TakeBack { target: self.name(target), by: "admin".into() };
-        self.ask(at, Step::TakeBack(target), ask);
+    pub fn cancel_fence_request(&mut self, requester: usize, target: usize) {
+        self.log(format!("* administrator: {} is not to be fenced after all", self.name(target)));
+        self.record_fence_cancellation(target);
+        let ask = ClientRequest::TakeBack { target: self.name(target), by: "admin".into() };
+        self.send_request(requester, ClientAction::TakeBack(target), ask);
     }
 
     /// Performs a random action, and schedules its reversal if it must not last.
-    pub(crate) fn strike_configuration(&mut self) {
-        let pieces = self.setup.pieces.as_ref().map_or(0, |pieces| pieces.pieces.len());
-        let place = self.rng.index(pieces);
-        let span = self.rng.between(SECOND, 30 * SECOND);
+    pub(crate) fn inject_config_change(&mut self) {
+        let resources = self.setup.pieces.as_ref().map_or(0, |resources| resources.pieces.len());
+        let resource_index = self.rng.index(resources);
+        let duration = self.rng.between(SECOND, 30 * SECOND);
         // As with `--wait`.
-        self.later(SECOND, What::Client(Step::Wait));
-        if self.piece(place).is_some_and(|piece| piece.habits.reloads) && self.rng.chance(350) {
-            return self.administer(Deed::Tune(place));
+        self.schedule(SECOND, SimEvent::Client(ClientAction::Wait));
+        if self.resource_mut(resource_index).is_some_and(|spec| spec.habits.reloads)
+            && self.rng.chance(350)
+        {
+            return self.run_admin_action(AdminAction::Tune(resource_index));
         }
         match self.rng.below(10) {
-            0..=2 => self.administer(Deed::Edit(place)),
+            0..=2 => self.run_admin_action(AdminAction::Edit(resource_index)),
             3 | 4 => {
-                self.administer(Deed::Disable(place, true));
-                self.later(span, What::Admin(Deed::Disable(place, false)));
+                self.run_admin_action(AdminAction::Disable(resource_index, true));
+                self.schedule(
+                    duration,
+                    SimEvent::Admin(AdminAction::Disable(resource_index, false)),
+                );
             }
-            5 => self.administer(Deed::Refresh(place)),
+            5 => self.run_admin_action(AdminAction::Refresh(resource_index)),
             6 | 7 => {
-                self.administer(Deed::Add);
-                self.later(span, What::Admin(Deed::Delete));
+                self.run_admin_action(AdminAction::Add);
+                self.schedule(duration, SimEvent::Admin(AdminAction::Delete));
             }
             8 => {
-                let seconds = i64::try_from(span / SECOND).unwrap_or(1);
+                let seconds = i64::try_from(duration / SECOND).unwrap_or(1);
                 let host = self.rng.index(self.hosts.len());
-                let has_roles = |piece: &mut Piece| matches!(piece.kind, Kind::Promotable(_));
+                let has_roles =
+                    |spec: &mut ResourceSpec| matches!(spec.kind, ResourceKind::Promotable(_));
                 match self
-                    .piece(place)
-                    .is_some_and(|piece| piece.habits.reloads && has_roles(piece))
+                    .resource_mut(resource_index)
+                    .is_some_and(|spec| spec.habits.reloads && has_roles(spec))
                 {
-                    true => self.administer(Deed::Demote(place, host, seconds)),
-                    false => self.administer(Deed::Ban(place, host, seconds)),
+                    true => {
+                        self.run_admin_action(AdminAction::Demote(resource_index, host, seconds))
+                    }
+                    false => self.run_admin_action(AdminAction::Ban(resource_index, host, seconds)),
                 }
             }
             _ => {
-                self.administer(Deed::Maintenance(true));
-                self.later(span, What::Admin(Deed::Maintenance(false)));
+                self.run_admin_action(AdminAction::Maintenance(true));
+                self.schedule(duration, SimEvent::Admin(AdminAction::Maintenance(false)));
             }
         }
     }
 }
 
-fn ban(name: &str, host: usize, until: i64, role: &str) -> String {
-    let host = crate::client::name_of(host);
-    let end = rota_cib::date::iso(until).unwrap_or_default();
+fn timed_ban_xml(name: &str, host: usize, until: i64, role: &str) -> String {
+    let host = crate::client::host_name(host);
+    let end = rota_cib::date::format_iso8601(until).unwrap_or_default();
     format!(
         "<rsc_location id='ban-{name}' rsc='{name}'><rule id='ban-{name}-rule' {role} score='-INFINITY' \
          boolean-op='and'><expression id='ban-{name}-node' attribute='#uname' operation='eq' \
@@ -202,17 +228,17 @@ fn ban(name: &str, host: usize, until: i64, role: &str) -> String {
     )
 }
 
-fn puts(edit: &Edit, name: &str) -> bool {
+fn puts_resource(edit: &Edit, name: &str) -> bool {
     matches!(edit, Edit::Put { item, .. }
         if matches!(&**item, Item::Resource(resource) if resource.id() == name))
 }
 
 /// Adds an explicit `is-managed`, which must not affect other resources.
-fn managed(mut edit: Edit) -> Edit {
+fn with_is_managed(mut edit: Edit) -> Edit {
     if let Edit::Put { item, .. } = &mut edit
         && let Item::Resource(resource) = &mut **item
     {
-        let mut ids = Ids::new(&Config::default());
+        let mut ids = IdGenerator::new(&Config::default());
         set_values(resource.meta_mut(), "extra-managed", &[("is-managed", "true")], &mut ids);
     }
     edit

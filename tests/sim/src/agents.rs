@@ -7,12 +7,13 @@ use rota_node::table::Role;
 use rota_node::{AgentOutcome, ExecStatus, RunId};
 use rota_transition::ResourceOp;
 
-mod trick;
+mod fault;
 
-pub use trick::Trick;
+pub use crate::compat::agents_aliases::*;
+pub use fault::AgentFault;
 
+use crate::agent_options::{meta_data, parameter};
 use crate::clock::{self, MS, Time};
-use crate::habits::{meta_data, parameter};
 use crate::rng::Rng;
 
 const INVALID_PARAMETER: i32 = 2;
@@ -28,7 +29,7 @@ const NOT_EXECUTED: &str = "Argument list too long (os error 7)";
 
 /// One run of an agent, which survives a restart of the daemon.
 #[derive(Clone, Debug)]
-pub struct Run {
+pub struct AgentRun {
     /// The operation.
     pub op: ResourceOp,
     /// When it was asked for.
@@ -47,7 +48,7 @@ pub enum RunState {
         /// Since when.
         since: Time,
         /// The injected fault.
-        trick: Option<Trick>,
+        trick: Option<AgentFault>,
     },
     /// It ended; the daemon may not know.
     Ended(AgentOutcome),
@@ -55,7 +56,7 @@ pub enum RunState {
 
 /// What runs on a host. A power cut ends all of it.
 #[derive(Debug, Default)]
-pub struct Services {
+pub struct HostServices {
     /// The active resources: the ground truth for the checkers.
     pub active: BTreeSet<Text>,
     /// Resources that have migrated here, with no agent call since.
@@ -67,12 +68,12 @@ pub struct Services {
     /// The promoted resources.
     pub promoted: BTreeSet<Text>,
     /// Runs whose result the daemon has not released yet.
-    pub runs: BTreeMap<RunId, Run>,
-    lines: BTreeMap<Text, VecDeque<RunId>>,
+    pub runs: BTreeMap<RunId, AgentRun>,
+    run_queues: BTreeMap<Text, VecDeque<RunId>>,
     /// How many seconds the host's wall clock is fast.
     pub wall_is_fast: i64,
     /// Permanent faults by resource and operation. They survive a reboot, like a broken package.
-    pub broken: BTreeMap<(Text, Text), Trick>,
+    pub broken: BTreeMap<(Text, Text), AgentFault>,
     /// The resources whose agents this host does not have.
     pub lacking: BTreeSet<Text>,
     /// The parameter with which each service was started.
@@ -82,53 +83,62 @@ pub struct Services {
     /// The primary that each replica follows, where that depends on notifications.
     pub follows: BTreeMap<Text, Text>,
     /// One-time faults by resource and operation.
-    pub tricks: BTreeMap<(Text, Text), Trick>,
+    pub tricks: BTreeMap<(Text, Text), AgentFault>,
 }
 
 /// A run that has begun.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Begun {
+pub struct StartedRun {
     /// The run.
     pub run: RunId,
     /// How long it takes.
     pub takes: Time,
 }
 
-impl Services {
+impl HostServices {
     /// Queues a run, and begins it if its resource is idle.
-    pub fn ask(&mut self, rng: &mut Rng, now: Time, run: RunId, op: ResourceOp) -> Option<Begun> {
+    pub fn enqueue(
+        &mut self,
+        rng: &mut Rng,
+        now: Time,
+        run: RunId,
+        op: ResourceOp,
+    ) -> Option<StartedRun> {
         let resource = op.resource.clone();
-        self.runs.insert(run, Run { op, asked: now, state: RunState::Waiting });
-        let line = self.lines.entry(resource).or_default();
-        line.push_back(run);
-        if line.len() == 1 { self.begin(rng, now, run) } else { None }
+        self.runs.insert(run, AgentRun { op, asked: now, state: RunState::Waiting });
+        let queue = self.run_queues.entry(resource).or_default();
+        queue.push_back(run);
+        if queue.len() == 1 { self.start_run(rng, now, run) } else { None }
     }
 
-    fn begin(&mut self, rng: &mut Rng, now: Time, id: RunId) -> Option<Begun> {
+    fn start_run(&mut self, rng: &mut Rng, now: Time, id: RunId) -> Option<StartedRun> {
         let run = self.runs.get_mut(&id)?;
         let op = &run.op;
         let named = |name: &Text| (op.resource.clone(), name.clone());
-        let trick = (self.lacking.contains(&op.resource).then_some(Trick::Missing))
+        let fault = (self.lacking.contains(&op.resource).then_some(AgentFault::Missing))
             .or_else(|| self.tricks.remove(&named(&op.key.operation)))
             .or_else(|| self.tricks.remove(&named(&op.operation)))
             .or_else(|| self.broken.get(&named(&op.key.operation)).copied())
             .or_else(|| self.broken.get(&named(&op.operation)).copied());
         let timeout = u64::from(op.timeout_ms.max(1)) * MS;
         // No agent finishes that fast.
-        let trick = if timeout < 2 * MS { Some(Trick::Hang) } else { trick };
+        let fault = if timeout < 2 * MS { Some(AgentFault::Hang) } else { fault };
         let finds_nothing = op.operation == "monitor" && !self.active.contains(&op.resource);
-        let trick =
-            trick.map(|it| if it == Trick::Hasty && !finds_nothing { Trick::Slow } else { it });
-        let takes = match (trick, op.operation.as_str()) {
-            (Some(Trick::Hang), _) => timeout,
-            (Some(Trick::Slow | Trick::Hasty), _) => timeout * 8 / 10,
-            (Some(Trick::Error | Trick::Missing), _) => MS,
+        let fault = fault.map(|it| {
+            if it == AgentFault::Hasty && !finds_nothing { AgentFault::Slow } else { it }
+        });
+        let duration = match (fault, op.operation.as_str()) {
+            (Some(AgentFault::Hang), _) => timeout,
+            (Some(AgentFault::Slow | AgentFault::Hasty), _) => timeout * 8 / 10,
+            (Some(AgentFault::Error | AgentFault::Missing), _) => MS,
             (_, "monitor") => rng.between(2 * MS, 40 * MS),
             _ => rng.between(10 * MS, 300 * MS),
         };
         // A start or promotion may take effect as soon as it begins.
-        let is_able =
-            !matches!(trick, Some(Trick::Unfit | Trick::Wrecked | Trick::Missing | Trick::Blind));
+        let is_able = !matches!(
+            fault,
+            Some(AgentFault::Unfit | AgentFault::Wrecked | AgentFault::Missing | AgentFault::Blind)
+        );
         if op.operation == "start" && is_able && self.active.insert(op.resource.clone()) {
             self.activated.insert(op.resource.clone(), Role::Started);
             self.editions.insert(op.resource.clone(), parameter(op, "edition"));
@@ -138,95 +148,127 @@ impl Services {
             self.activated.insert(op.resource.clone(), Role::Promoted);
             self.promoted.insert(op.resource.clone());
         }
-        run.state = RunState::Running { since: now, trick };
-        Some(Begun { run: id, takes: takes.min(timeout) })
+        run.state = RunState::Running { since: now, trick: fault };
+        Some(StartedRun { run: id, takes: duration.min(timeout) })
     }
 
     /// Completes a run, and begins the next one of its resource.
-    pub fn end(&mut self, rng: &mut Rng, now: Time, id: RunId) -> Option<Begun> {
+    pub fn finish_run(&mut self, rng: &mut Rng, now: Time, id: RunId) -> Option<StartedRun> {
         let run = self.runs.get(&id)?.clone();
-        let RunState::Running { since, trick } = run.state else { return None };
+        let RunState::Running { since, trick: fault } = run.state else { return None };
         let op = &run.op;
-        let is_active = self.sees(op);
+        let is_active = self.appears_active(op);
         let overlooks_it = !is_active && self.active.contains(&op.resource);
         let half = rng.chance(500);
         let mut status = ExecStatus::Done;
-        let rc = match (op.operation.as_str(), trick) {
-            (_, Some(Trick::Error)) => {
+        let rc = match (op.operation.as_str(), fault) {
+            (_, Some(AgentFault::Error)) => {
                 status = ExecStatus::NotExecuted;
                 if matches!(op.operation.as_str(), "start" | "promote") {
-                    self.undo(op);
+                    self.drop_to_lower_role(op);
                 }
                 1
             }
-            (_, Some(Trick::Hasty)) => NOT_RUNNING,
-            (_, Some(Trick::Missing)) => {
+            (_, Some(AgentFault::Hasty)) => NOT_RUNNING,
+            (_, Some(AgentFault::Missing)) => {
                 status = ExecStatus::NotInstalled;
                 NOT_INSTALLED
             }
-            ("start", Some(Trick::Unfit)) | (_, Some(Trick::Blind)) => INVALID_PARAMETER,
-            ("monitor", Some(Trick::Unfit)) if !is_active => INVALID_PARAMETER,
+            ("start", Some(AgentFault::Unfit)) | (_, Some(AgentFault::Blind)) => INVALID_PARAMETER,
+            ("monitor", Some(AgentFault::Unfit)) if !is_active => INVALID_PARAMETER,
             // The service runs with other parameters than the agent was given.
             ("stop", _) if overlooks_it => 0,
-            ("monitor", None | Some(Trick::Slow | Trick::Pretend | Trick::Degraded))
-                if overlooks_it =>
-            {
-                NOT_RUNNING
-            }
-            ("reload-agent", None | Some(Trick::Slow | Trick::Lie)) => {
+            (
+                "monitor",
+                None | Some(AgentFault::Slow | AgentFault::Pretend | AgentFault::Degraded),
+            ) if overlooks_it => NOT_RUNNING,
+            ("reload-agent", None | Some(AgentFault::Slow | AgentFault::Lie)) => {
                 self.levels.insert(op.resource.clone(), parameter(op, "level"));
-                i32::from(trick == Some(Trick::Lie))
+                i32::from(fault == Some(AgentFault::Lie))
             }
-            ("start" | "promote", Some(Trick::Pretend)) => {
-                self.undo(op);
+            ("start" | "promote", Some(AgentFault::Pretend)) => {
+                self.drop_to_lower_role(op);
                 0
             }
-            (_, Some(Trick::Hang)) => {
+            (_, Some(AgentFault::Hang)) => {
                 status = ExecStatus::TimedOut;
                 if half && op.operation != "stop" {
-                    self.undo(op);
+                    self.drop_to_lower_role(op);
                 }
                 1
             }
-            ("start" | "promote", Some(Trick::Fail)) => {
+            ("start" | "promote", Some(AgentFault::Fail)) => {
                 if half {
-                    self.undo(op);
+                    self.drop_to_lower_role(op);
                 }
                 1
             }
-            ("stop", Some(Trick::Lie)) => {
-                self.leave(&op.resource);
+            ("stop", Some(AgentFault::Lie)) => {
+                self.deactivate(&op.resource);
                 1
             }
-            ("demote", Some(Trick::Lie)) => {
+            ("demote", Some(AgentFault::Lie)) => {
                 self.promoted.remove(&op.resource);
                 1
             }
-            ("monitor", Some(Trick::Wrecked)) => FAILED_PROMOTED,
-            (_, Some(Trick::Lie | Trick::Fail | Trick::Wrecked)) => 1,
+            ("monitor", Some(AgentFault::Wrecked)) => FAILED_PROMOTED,
+            (_, Some(AgentFault::Lie | AgentFault::Fail | AgentFault::Wrecked)) => 1,
             (
                 "stop",
-                None | Some(Trick::Slow | Trick::Pretend | Trick::Degraded | Trick::Unfit),
+                None
+                | Some(
+                    AgentFault::Slow
+                    | AgentFault::Pretend
+                    | AgentFault::Degraded
+                    | AgentFault::Unfit,
+                ),
             ) => {
-                self.leave(&op.resource);
+                self.deactivate(&op.resource);
                 0
             }
             (
                 "demote",
-                None | Some(Trick::Slow | Trick::Pretend | Trick::Degraded | Trick::Unfit),
+                None
+                | Some(
+                    AgentFault::Slow
+                    | AgentFault::Pretend
+                    | AgentFault::Degraded
+                    | AgentFault::Unfit,
+                ),
             ) => {
                 self.promoted.remove(&op.resource);
                 if is_active { 0 } else { NOT_RUNNING }
             }
             (
                 "monitor",
-                None | Some(Trick::Slow | Trick::Pretend | Trick::Degraded | Trick::Unfit),
-            ) => self.found(&op.resource, trick == Some(Trick::Degraded)),
+                None
+                | Some(
+                    AgentFault::Slow
+                    | AgentFault::Pretend
+                    | AgentFault::Degraded
+                    | AgentFault::Unfit,
+                ),
+            ) => self.monitor_rc(&op.resource, fault == Some(AgentFault::Degraded)),
             (
                 "promote" | "migrate_to" | "migrate_from",
-                None | Some(Trick::Slow | Trick::Pretend | Trick::Degraded | Trick::Unfit),
+                None
+                | Some(
+                    AgentFault::Slow
+                    | AgentFault::Pretend
+                    | AgentFault::Degraded
+                    | AgentFault::Unfit,
+                ),
             ) => i32::from(!is_active),
-            (_, None | Some(Trick::Slow | Trick::Pretend | Trick::Degraded | Trick::Unfit)) => 0,
+            (
+                _,
+                None
+                | Some(
+                    AgentFault::Slow
+                    | AgentFault::Pretend
+                    | AgentFault::Degraded
+                    | AgentFault::Unfit,
+                ),
+            ) => 0,
         };
         let finds_it = op.is_probe && matches!(rc, 0 | PROMOTED | DEGRADED | DEGRADED_PROMOTED);
         if finds_it && self.refreshed.contains(&op.resource) {
@@ -235,17 +277,17 @@ impl Services {
                 .and_modify(|it| *it = parameter(op, "edition"));
             self.levels.entry(op.resource.clone()).and_modify(|it| *it = parameter(op, "level"));
         }
-        let mut outcome = outcome(&run, (since, self.wall_is_fast), now, rc, status);
+        let mut outcome = agent_outcome(&run, (since, self.wall_is_fast), now, rc, status);
         if status == ExecStatus::NotExecuted {
             outcome.reason = NOT_EXECUTED.into();
         }
         let resource = run.op.resource.clone();
-        self.runs.insert(id, Run { state: RunState::Ended(outcome), ..run });
-        self.leave_line(rng, now, &resource, id)
+        self.runs.insert(id, AgentRun { state: RunState::Ended(outcome), ..run });
+        self.dequeue(rng, now, &resource, id)
     }
 
     /// Whether the agent of this operation sees the service running.
-    fn sees(&self, op: &ResourceOp) -> bool {
+    fn appears_active(&self, op: &ResourceOp) -> bool {
         let is_literal = !parameter(op, "literal").is_empty();
         let runs_as = self.editions.get(&op.resource).filter(|_| is_literal);
         self.active.contains(&op.resource)
@@ -253,7 +295,7 @@ impl Services {
     }
 
     /// The exit code of a monitor.
-    fn found(&self, resource: &Text, is_degraded: bool) -> i32 {
+    fn monitor_rc(&self, resource: &Text, is_degraded: bool) -> i32 {
         match (self.active.contains(resource), self.promoted.contains(resource), is_degraded) {
             (true, true, false) => PROMOTED,
             (true, false, false) => 0,
@@ -264,7 +306,7 @@ impl Services {
     }
 
     /// Cancels a run. Returns whether there was one, and the run that begins next.
-    pub fn cancel(&mut self, rng: &mut Rng, now: Time, id: RunId) -> (bool, Option<Begun>) {
+    pub fn cancel(&mut self, rng: &mut Rng, now: Time, id: RunId) -> (bool, Option<StartedRun>) {
         let fast = self.wall_is_fast;
         let Some(run) = self.runs.get_mut(&id) else { return (false, None) };
         let since = match run.state {
@@ -273,43 +315,44 @@ impl Services {
             RunState::Running { since, .. } => since,
         };
         let resource = run.op.resource.clone();
-        run.state = RunState::Ended(outcome(run, (since, fast), now, 1, ExecStatus::Cancelled));
-        (true, self.leave_line(rng, now, &resource, id))
+        run.state =
+            RunState::Ended(agent_outcome(run, (since, fast), now, 1, ExecStatus::Cancelled));
+        (true, self.dequeue(rng, now, &resource, id))
     }
 
     /// Kills an agent with its daemon, leaving its effect undetermined.
-    pub fn lose(&mut self, rng: &mut Rng, now: Time, id: RunId) -> Option<Begun> {
+    pub fn kill_run(&mut self, rng: &mut Rng, now: Time, id: RunId) -> Option<StartedRun> {
         let run = self.runs.get(&id)?.clone();
         let RunState::Running { since, .. } = run.state else { return None };
         let changes = matches!(run.op.operation.as_str(), "start" | "stop" | "promote" | "demote");
         if changes && rng.chance(500) {
-            self.undo(&run.op);
+            self.drop_to_lower_role(&run.op);
         }
-        let outcome = outcome(&run, (since, self.wall_is_fast), now, 1, ExecStatus::Lost);
+        let outcome = agent_outcome(&run, (since, self.wall_is_fast), now, 1, ExecStatus::Lost);
         let resource = run.op.resource.clone();
-        self.runs.insert(id, Run { state: RunState::Ended(outcome), ..run });
-        self.leave_line(rng, now, &resource, id)
+        self.runs.insert(id, AgentRun { state: RunState::Ended(outcome), ..run });
+        self.dequeue(rng, now, &resource, id)
     }
 
     /// Kills all agents and discards their results. Returns their resources.
-    pub fn lose_all(&mut self, rng: &mut Rng) -> BTreeSet<Text> {
+    pub fn kill_all_runs(&mut self, rng: &mut Rng) -> BTreeSet<Text> {
         let runs = std::mem::take(&mut self.runs);
-        self.lines.clear();
+        self.run_queues.clear();
         // The start parameters are lost too.
         self.editions.clear();
         self.levels.clear();
         let dead = runs.into_values().filter(|run| matches!(run.state, RunState::Running { .. }));
-        let dead: Vec<Run> = dead.collect();
+        let dead: Vec<AgentRun> = dead.collect();
         for run in &dead {
             if rng.chance(500) {
-                self.undo(&run.op);
+                self.drop_to_lower_role(&run.op);
             }
         }
         dead.into_iter().map(|run| run.op.resource).collect()
     }
 
     /// Ends a service.
-    pub fn leave(&mut self, resource: &Text) {
+    pub fn deactivate(&mut self, resource: &Text) {
         self.active.remove(resource);
         self.activated.remove(resource);
         self.promoted.remove(resource);
@@ -317,9 +360,9 @@ impl Services {
     }
 
     /// Leaves the resource of an interrupted operation in the lower of its two roles.
-    fn undo(&mut self, op: &ResourceOp) {
+    fn drop_to_lower_role(&mut self, op: &ResourceOp) {
         match op.operation.as_str() {
-            "start" | "stop" => self.leave(&op.resource),
+            "start" | "stop" => self.deactivate(&op.resource),
             "promote" | "demote" => {
                 self.promoted.remove(&op.resource);
             }
@@ -328,59 +371,67 @@ impl Services {
     }
 
     /// Makes a running operation fail.
-    pub fn spoil(&mut self, id: RunId) {
-        if let Some(Run { state: RunState::Running { trick, .. }, .. }) = self.runs.get_mut(&id) {
-            trick.get_or_insert(Trick::Fail);
+    pub fn fail_run(&mut self, id: RunId) {
+        if let Some(AgentRun { state: RunState::Running { trick: fault, .. }, .. }) =
+            self.runs.get_mut(&id)
+        {
+            fault.get_or_insert(AgentFault::Fail);
         }
     }
 
     /// The resource and target of a migration that is about to succeed; none for any other run.
-    pub fn migrates_to(&self, id: RunId) -> Option<(Text, rota_ids::NodeName)> {
+    pub fn migration_target(&self, id: RunId) -> Option<(Text, rota_ids::NodeName)> {
         let run = self.runs.get(&id)?;
-        let RunState::Running { trick, .. } = run.state else { return None };
+        let RunState::Running { trick: fault, .. } = run.state else { return None };
         let works = matches!(
-            trick,
-            None | Some(Trick::Slow | Trick::Lie | Trick::Pretend | Trick::Degraded | Trick::Unfit)
+            fault,
+            None | Some(
+                AgentFault::Slow
+                    | AgentFault::Lie
+                    | AgentFault::Pretend
+                    | AgentFault::Degraded
+                    | AgentFault::Unfit
+            )
         );
         let is_it = run.op.operation == "migrate_to" && self.active.contains(&run.op.resource);
         let target = run.op.migrate_target.clone()?;
         (works && is_it).then(|| (run.op.resource.clone(), target))
     }
 
-    fn leave_line(
+    fn dequeue(
         &mut self,
         rng: &mut Rng,
         now: Time,
         resource: &Text,
         id: RunId,
-    ) -> Option<Begun> {
-        let line = self.lines.get_mut(resource)?;
-        let was_first = line.front() == Some(&id);
-        line.retain(|waiting| *waiting != id);
-        let next = line.front().copied();
-        if line.is_empty() {
-            self.lines.remove(resource);
+    ) -> Option<StartedRun> {
+        let queue = self.run_queues.get_mut(resource)?;
+        let was_first = queue.front() == Some(&id);
+        queue.retain(|waiting| *waiting != id);
+        let next = queue.front().copied();
+        if queue.is_empty() {
+            self.run_queues.remove(resource);
         }
         match next {
-            Some(next) if was_first => self.begin(rng, now, next),
+            Some(next) if was_first => self.start_run(rng, now, next),
             Some(_) | None => None,
         }
     }
 }
 
-fn outcome(
-    run: &Run,
-    (since, wall_is_fast): (Time, i64),
+fn agent_outcome(
+    run: &AgentRun,
+    (since, wall_offset_s): (Time, i64),
     now: Time,
     rc: i32,
     status: ExecStatus,
 ) -> AgentOutcome {
-    let millis = |span: Time| i64::try_from(span / MS).unwrap_or(i64::MAX);
+    let millis = |duration: Time| i64::try_from(duration / MS).unwrap_or(i64::MAX);
     AgentOutcome {
         rc,
         status,
         reason: Text::default(),
-        started: clock::wall(since, wall_is_fast),
+        started: clock::wall_clock(since, wall_offset_s),
         exec_ms: millis(now.saturating_sub(since)),
         queue_ms: millis(since.saturating_sub(run.asked)),
         agent: meta_data(&run.op),

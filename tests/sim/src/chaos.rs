@@ -1,23 +1,25 @@
 //! Random faults: what breaks, when, and for how long.
 
-use crate::client::Step;
+use crate::client::ClientAction;
 use crate::clock::{MS, SECOND, Time};
 use crate::rng::Rng;
-use crate::world::{What, World};
+use crate::world::{SimEvent, World};
+
+pub use crate::compat::chaos_aliases::*;
 
 mod agents;
 mod disks;
 mod hosts;
-mod meddling;
-mod members;
-mod mend;
 mod messages;
 mod migrations;
-mod nets;
+mod network;
+mod node_replacement;
+mod repair;
+mod role_interference;
 
 /// How often each kind of fault happens, as weights.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Profile {
+pub struct FaultProfile {
     /// Milliseconds between two faults, on average.
     pub pace_ms: u64,
     /// Power-cuts.
@@ -71,9 +73,9 @@ pub struct Profile {
     pub drivers: bool,
 }
 
-impl Profile {
+impl FaultProfile {
     /// Nothing breaks; clients write something now and then.
-    pub const CALM: Self = Self {
+    pub const NO_FAULTS: Self = Self {
         pace_ms: 1_500,
         power: 0,
         crash: 0,
@@ -102,61 +104,72 @@ impl Profile {
     };
 
     /// The profile of a seed: some kinds are left out, so that others show what they do alone.
-    pub fn of_seed(seed: u64) -> Self {
+    pub fn from_seed(seed: u64) -> Self {
         let mut rng = Rng::new(seed ^ 0x00c4_a050);
         let mut weight = |most: u64| if rng.chance(450) { rng.between(1, most) } else { 0 };
         let (power, crash, pause, cut) = (weight(6), weight(6), weight(5), weight(8));
-        let (weather, cards, agents) = (weight(5), weight(6), weight(8));
+        let (packet_loss, bmc_faults, agents) = (weight(5), weight(6), weight(8));
         let (admin, store) = (weight(3), weight(2));
-        let pace_ms = [400, 1_500, 4_000, 12_000][rng.index(4)];
+        let mean_interval_ms = [400, 1_500, 4_000, 12_000][rng.index(4)];
         Self {
-            pace_ms,
+            pace_ms: mean_interval_ms,
             power,
             crash,
             pause,
             cut,
-            weather,
-            cards,
+            weather: packet_loss,
+            cards: bmc_faults,
             agents,
             admin,
             store,
             change: 4,
-            ..Self::CALM
+            ..Self::NO_FAULTS
         }
     }
 
     /// The profile of a `--rough` seed, which adds agent faults and configuration changes.
-    pub fn rough(seed: u64) -> Self {
+    pub fn extended_from_seed(seed: u64) -> Self {
         let mut rng = Rng::new(seed ^ 0x0070_0c4a);
         let (agents, edits) = (rng.between(3, 12), rng.between(0, 4));
-        let mut ills = || if rng.chance(300) { rng.between(1, 3) } else { 0 };
-        let (disk, post) = (ills(), ills());
-        let (members, memory, lies) = (ills(), ills(), ills());
-        let (dc, logs) = (ills(), ills());
-        let plain = Self::of_seed(seed);
-        Self { agents, edits, disk, post, members, memory, lies, dc, logs, ..plain }
+        let mut rare_weight = || if rng.chance(300) { rng.between(1, 3) } else { 0 };
+        let (disk, message_loss) = (rare_weight(), rare_weight());
+        let (members, memory, false_bmc_reports) = (rare_weight(), rare_weight(), rare_weight());
+        let (dc, logs) = (rare_weight(), rare_weight());
+        let plain = Self::from_seed(seed);
+        Self {
+            agents,
+            edits,
+            disk,
+            post: message_loss,
+            members,
+            memory,
+            lies: false_bmc_reports,
+            dc,
+            logs,
+            ..plain
+        }
     }
 
     /// The same with frequent migrations, spaced so that they can progress.
-    pub fn moving(self) -> Self {
+    pub fn with_migrations(self) -> Self {
         Self { moves: 20, pace_ms: self.pace_ms.clamp(3_000, 6_000), ..self }
     }
 
     /// The same with frequent disk faults, and with power cuts and crashes that expose lost writes.
-    pub fn bad_disks(self) -> Self {
+    pub fn with_disk_faults(self) -> Self {
         let (power, crash) = (self.power.max(2), self.crash.max(2));
         Self { disk: 8, power, crash, pace_ms: self.pace_ms.clamp(1_500, 4_000), ..self }
     }
 
     /// The same with frequent operations on a primary.
-    pub fn meddling(self) -> Self {
+    pub fn with_role_interference(self) -> Self {
         Self { meddles: 20, pace_ms: self.pace_ms.clamp(3_000, 6_000), ..self }
     }
 }
 
 /// The end of a fault, or a delayed fault.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Undo {
+pub enum FaultEvent {
     /// The power comes back.
     PowerOn(usize),
     /// One direction between two hosts works again.
@@ -193,66 +206,66 @@ pub enum Undo {
 
 impl World {
     /// Starts the random faults.
-    pub fn unleash(&mut self) {
+    pub fn start_faults(&mut self) {
         self.calm = false;
         if self.profile.disk > 0 {
-            (0..self.hosts.len()).for_each(|host| self.disk_recovers(host));
+            (0..self.hosts.len()).for_each(|host| self.repair_disk(host));
         }
-        self.later(SECOND, What::Chance);
+        self.schedule(SECOND, SimEvent::Chance);
     }
 
-    pub(crate) fn chance(&mut self) {
+    pub(crate) fn on_fault_timer(&mut self) {
         if self.calm {
             return;
         }
         let pace = self.profile.pace_ms;
         let wait = self.rng.between(pace / 5, pace * 9 / 5);
-        self.later(wait * MS, What::Chance);
-        self.strike();
+        self.schedule(wait * MS, SimEvent::Chance);
+        self.inject_random_fault();
     }
 
-    fn strike(&mut self) {
+    fn inject_random_fault(&mut self) {
         let p = self.profile.clone();
         let weights = [
             p.power, p.crash, p.pause, p.cut, p.weather, p.cards, p.agents, p.admin, p.store,
             p.change, p.walls, p.edits, p.disk, p.post, p.members, p.memory, p.lies, p.dc, p.moves,
             p.meddles,
         ];
-        let mut dice = self.rng.below(weights.iter().sum());
+        let mut roll = self.rng.below(weights.iter().sum());
         let mut kind = 0;
-        for (place, weight) in weights.iter().enumerate() {
-            if dice < *weight {
-                kind = place;
+        for (index, weight) in weights.iter().enumerate() {
+            if roll < *weight {
+                kind = index;
                 break;
             }
-            dice -= weight;
+            roll -= weight;
         }
         let host = self.rng.index(self.hosts.len());
         match kind {
-            0 => self.strike_power(host),
-            1 => self.strike_daemon(host),
-            2 => self.strike_pause(host),
-            3 => self.strike_cut(host),
-            4 => self.strike_weather(),
-            5 => self.strike_card(host),
-            6 => self.strike_agents(host),
-            7 => self.strike_admin(host),
-            8 => self.strike_store(host),
-            10 => self.strike_wall(host),
-            11 => self.strike_configuration(),
-            12 => self.strike_disk(host),
-            13 => self.strike_post(host),
-            14 => self.strike_member(host),
-            15 => self.strike_memory(host),
-            16 => self.strike_truth(host),
-            17 => self.lie_in_wait(),
-            18 => self.strike_migrant(),
-            19 => self.strike_primary(),
-            _ => self.client_step(Step::Change),
+            0 => self.inject_power_cut(host),
+            1 => self.inject_daemon_crash(host),
+            2 => self.inject_pause(host),
+            3 => self.inject_network_cut(host),
+            4 => self.inject_packet_loss(),
+            5 => self.inject_bmc_fault(host),
+            6 => self.inject_agent_fault(host),
+            7 => self.inject_admin_action(host),
+            8 => self.inject_store_loss(host),
+            10 => self.inject_clock_jump(host),
+            11 => self.inject_config_change(),
+            12 => self.inject_disk_fault(host),
+            13 => self.inject_message_loss(host),
+            14 => self.inject_node_replacement(host),
+            15 => self.inject_runtime_state_loss(host),
+            16 => self.inject_false_bmc_reports(host),
+            17 => self.arm_dc_fault(),
+            18 => self.trigger_migration(),
+            19 => self.inject_primary_fault(),
+            _ => self.run_client_action(ClientAction::Change),
         }
     }
 
-    pub(crate) fn some_while(&mut self) -> Time {
+    pub(crate) fn random_duration(&mut self) -> Time {
         match self.rng.below(4) {
             0 => self.rng.between(50 * MS, 900 * MS),
             1 => self.rng.between(SECOND, 5 * SECOND),

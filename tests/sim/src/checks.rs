@@ -8,17 +8,19 @@ use std::hash::{DefaultHasher, Hasher};
 
 use rota_cib::nvset::NvSet;
 use rota_ids::{Incarnation, NodeId, Text};
-use rota_node::Story;
+use rota_node::LogEvent;
 
 use crate::clock::{SECOND, Time};
-use crate::setup::Setup;
+use crate::setup::ClusterSetup;
 use crate::world::{World, seconds};
 
+pub use crate::compat::checks_aliases::*;
+
 /// How long a host without a majority may keep its services: detection, lease, grace period, and slow sequential stops.
-const MINORITY_MAY_RUN: Time = 40 * SECOND;
+const MINORITY_STOP_TIMEOUT: Time = 40 * SECOND;
 
 /// The interval in entries at which replicas are compared. A divergence persists, so none is missed.
-const COMPARED_EVERY: u64 = 8;
+const REPLICA_COMPARE_INTERVAL: u64 = 8;
 
 /// What a checker found.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -30,27 +32,27 @@ pub struct Violation {
 }
 
 /// The checkers' state.
-pub struct Checks {
-    pub(crate) latest: crate::table_check::LatestTable,
+pub struct SafetyChecker {
+    pub(crate) latest_table: crate::table_check::LatestTable,
     /// Whether replicas are compared with each other, and their tables with the truth.
     pub(crate) compares_states: bool,
     /// How many actions the admission check refused.
     pub not_admitted: u64,
-    unique: Vec<Text>,
+    singleton_resources: Vec<Text>,
     /// The unique resources, including the one that administrators add temporarily.
-    never_two: Vec<Text>,
-    everywhere: Vec<Text>,
+    exclusive_resources: Vec<Text>,
+    cloned_resources: Vec<Text>,
     promotables: Vec<(Text, usize)>,
     /// Digest of the state at each applied index.
     digests: BTreeMap<u64, (usize, u64)>,
     /// Acknowledged writes: name, value, and the applied index of the node that answered.
-    promised: Vec<(Text, Text, u64)>,
+    acked_writes: Vec<(Text, Text, u64)>,
     /// The leader of each term.
-    leaders: BTreeMap<u64, usize>,
+    leader_by_term: BTreeMap<u64, usize>,
     /// The incarnations recorded as ended that have been checked.
-    ended: BTreeSet<(NodeId, Incarnation)>,
+    ended_incarnations: BTreeSet<(NodeId, Incarnation)>,
     /// The incarnations that shut down with nothing active.
-    went_well: BTreeSet<Incarnation>,
+    clean_shutdowns: BTreeSet<Incarnation>,
     /// The time of the last transition, action, fencing or membership change.
     pub last_stir: Time,
     /// Its description.
@@ -67,22 +69,26 @@ pub struct Checks {
     pub plannings: u64,
 }
 
-impl Checks {
+impl SafetyChecker {
     /// Checkers for a world of this setup.
-    pub fn new(setup: &Setup) -> Self {
+    pub fn new(setup: &ClusterSetup) -> Self {
         Self {
-            latest: Default::default(),
+            latest_table: Default::default(),
             compares_states: true,
             not_admitted: 0,
-            unique: setup.unique(),
-            never_two: setup.unique().into_iter().chain(["extra".into()]).collect(),
-            everywhere: setup.everywhere(),
+            singleton_resources: setup.singleton_resources(),
+            exclusive_resources: setup
+                .singleton_resources()
+                .into_iter()
+                .chain(["extra".into()])
+                .collect(),
+            cloned_resources: setup.cloned_resources(),
             promotables: setup.promotables(),
             digests: BTreeMap::new(),
-            promised: Vec::new(),
-            leaders: BTreeMap::new(),
-            ended: BTreeSet::new(),
-            went_well: BTreeSet::new(),
+            acked_writes: Vec::new(),
+            leader_by_term: BTreeMap::new(),
+            ended_incarnations: BTreeSet::new(),
+            clean_shutdowns: BTreeSet::new(),
             last_stir: 0,
             last_stir_what: String::new(),
             refused: None,
@@ -94,107 +100,109 @@ impl Checks {
     }
 
     /// Records an acknowledged write.
-    pub fn promised(&mut self, name: Text, value: Text, applied: u64) {
-        self.promised.push((name, value, applied));
+    pub fn record_acked_write(&mut self, name: Text, value: Text, applied: u64) {
+        self.acked_writes.push((name, value, applied));
     }
 
     /// The number of acknowledged writes.
-    pub fn promises(&self) -> usize {
-        self.promised.len()
+    pub fn acked_write_count(&self) -> usize {
+        self.acked_writes.len()
     }
 
     /// Records a node's log message.
-    pub fn tale(&mut self, now: Time, story: &Story) {
-        let stirs = match story {
-            Story::Planned { actions, .. } => {
+    pub fn record_event(&mut self, now: Time, event: &LogEvent) {
+        let is_activity = match event {
+            LogEvent::Planned { actions, .. } => {
                 self.plannings += 1;
                 self.plans += u64::from(!actions.is_empty());
                 !actions.is_empty()
             }
-            Story::Proven { .. } => {
+            LogEvent::Proven { .. } => {
                 self.fenced += 1;
                 true
             }
-            Story::NotAdmitted { .. } => {
+            LogEvent::NotAdmitted { .. } => {
                 self.not_admitted += 1;
                 true
             }
-            Story::View { .. } => {
+            LogEvent::View { .. } => {
                 self.views += 1;
                 true
             }
-            Story::Ordered { .. } | Story::Fencing { .. } | Story::Leader { .. } => true,
-            Story::Stuck { .. } | Story::QuorumLost | Story::Remotes { .. } => true,
-            Story::RemoteRefused { .. } => {
-                self.refused.get_or_insert_with(|| story.to_string().into());
+            LogEvent::Ordered { .. } | LogEvent::Fencing { .. } | LogEvent::Leader { .. } => true,
+            LogEvent::Stuck { .. } | LogEvent::QuorumLost | LogEvent::Remotes { .. } => true,
+            LogEvent::RemoteRefused { .. } => {
+                self.refused.get_or_insert_with(|| event.to_string().into());
                 true
             }
-            Story::NotFollowing { .. } | Story::NobodyFollows | Story::VotesAlone { .. } => true,
-            Story::PlanRefused { why } => {
+            LogEvent::NotFollowing { .. }
+            | LogEvent::NobodyFollows
+            | LogEvent::VotesAlone { .. } => true,
+            LogEvent::PlanRefused { why } => {
                 self.refused.get_or_insert_with(|| why.clone());
                 true
             }
-            Story::InCharge { .. }
-            | Story::LeftOut { .. }
-            | Story::OtherMemory { .. }
-            | Story::MemoryLost { .. }
-            | Story::Refused { .. }
-            | Story::Finished { .. }
-            | Story::Ended { .. }
-            | Story::PlanIsSlow { .. }
-            | Story::StaysFor { .. }
-            | Story::AwaitsPeer { .. }
-            | Story::QuorumBack => false,
+            LogEvent::InCharge { .. }
+            | LogEvent::LeftOut { .. }
+            | LogEvent::OtherMemory { .. }
+            | LogEvent::MemoryLost { .. }
+            | LogEvent::Refused { .. }
+            | LogEvent::Finished { .. }
+            | LogEvent::Ended { .. }
+            | LogEvent::PlanIsSlow { .. }
+            | LogEvent::StaysFor { .. }
+            | LogEvent::AwaitsPeer { .. }
+            | LogEvent::QuorumBack => false,
         };
-        if stirs {
+        if is_activity {
             self.last_stir = now;
-            self.last_stir_what = story.to_string();
+            self.last_stir_what = event.to_string();
         }
     }
 }
 
 impl World {
     /// Never two active instances of a unique resource, never two promoted ones.
-    pub(crate) fn check_instances(&mut self, changed: usize) {
+    pub(crate) fn check_instances(&mut self, changed_host: usize) {
         // There is no such guarantee without fencing.
         if !self.setup.fences {
             return;
         }
-        for (resource, most) in &self.checks.promotables {
-            let promoted = self.promoted(resource);
-            if promoted.len() > *most {
+        for (resource, promoted_max) in &self.checks.promotables {
+            let promoted = self.promoted_hosts(resource);
+            if promoted.len() > *promoted_max {
                 let names: Vec<String> =
                     promoted.iter().map(|host| self.name(*host).to_string()).collect();
-                let what = format!("{resource} is promoted on {}", names.join(" and "));
-                return self.violated(what);
+                let description = format!("{resource} is promoted on {}", names.join(" and "));
+                return self.record_violation(description);
             }
         }
-        for place in 0..self.checks.never_two.len() {
-            let resource = &self.checks.never_two[place];
-            if !self.hosts[changed].run.services.active.contains(resource) {
+        for host_index in 0..self.checks.exclusive_resources.len() {
+            let resource = &self.checks.exclusive_resources[host_index];
+            if !self.hosts[changed_host].run.services.active.contains(resource) {
                 continue;
             }
-            let active = self.active(resource);
+            let active = self.active_hosts(resource);
             if active.len() > 1 {
                 let names: Vec<String> =
                     active.iter().map(|host| self.name(*host).to_string()).collect();
-                let what = format!("{resource} is active on {}", names.join(" and "));
-                return self.violated(what);
+                let description = format!("{resource} is active on {}", names.join(" and "));
+                return self.record_violation(description);
             }
         }
-        self.check_table(changed);
+        self.check_instance_table(changed_host);
         self.check_remote_instances();
     }
 
     /// A node that shuts down leaves nothing running.
-    pub(crate) fn check_goodbye(&mut self, place: usize) {
-        let host = &self.hosts[place];
-        let Some(life) = host.daemon.as_ref().map(|daemon| daemon.life) else { return };
+    pub(crate) fn check_clean_shutdown(&mut self, host_index: usize) {
+        let host = &self.hosts[host_index];
+        let Some(incarnation) = host.daemon.as_ref().map(|daemon| daemon.life) else { return };
         // Resources keep running in maintenance, which the DC may know of before this host.
         let daemons = self.hosts.iter().filter_map(|host| host.daemon.as_ref());
         let in_maintenance = daemons.map(|daemon| &daemon.node.state().cib).any(|cib| {
             let own = cib.config.nodes.iter().filter(|node| node.uname == host.name.0);
-            let says = |set: &NvSet| set.get("maintenance").is_some_and(|word| word == "true");
+            let says = |set: &NvSet| set.get("maintenance").is_some_and(|value| value == "true");
             is_in_maintenance(cib) || own.flat_map(|node| &node.attributes).any(says)
         });
         // Without quorum it cannot know that a migration has arrived. A double start is still checked.
@@ -202,90 +210,106 @@ impl World {
         let is_known = |one: &&Text| !(is_alone && host.run.services.unannounced.contains(*one));
         let left = host.run.services.active.iter().find(is_known);
         if let Some(resource) = left.filter(|_| !in_maintenance) {
-            let what = format!("{} says goodbye and leaves {resource} behind", host.name);
-            return self.violated(what);
+            let description = format!("{} says goodbye and leaves {resource} behind", host.name);
+            return self.record_violation(description);
         }
-        self.checks.went_well.insert(life);
-        let services = &mut self.hosts[place].run.services;
+        self.checks.clean_shutdowns.insert(incarnation);
+        let services = &mut self.hosts[host_index].run.services;
         services.refreshed.extend(services.active.clone());
     }
 
     /// An incarnation that is recorded as ended starts nothing.
-    pub(crate) fn check_start(&mut self, place: usize) {
-        let host = &self.hosts[place];
+    pub(crate) fn check_start(&mut self, host_index: usize) {
+        let host = &self.hosts[host_index];
         let Some(daemon) = &host.daemon else { return };
-        if self.checks.ended.contains(&(host.id, daemon.life)) {
-            let what = format!("{} starts something in a life that is over", host.name);
-            self.violated(what);
+        if self.checks.ended_incarnations.contains(&(host.id, daemon.life)) {
+            let description = format!("{} starts something in a life that is over", host.name);
+            self.record_violation(description);
         }
     }
 
     /// Checks a node's state after a round.
-    pub(crate) fn after_round(&mut self, place: usize, serial: u64) {
-        let Some(daemon) = &mut self.hosts[place].daemon else { return };
-        if daemon.serial != serial {
+    pub(crate) fn check_replica(&mut self, host_index: usize, daemon_serial: u64) {
+        let Some(daemon) = &mut self.hosts[host_index].daemon else { return };
+        if daemon.serial != daemon_serial {
             return;
         }
         let replica = daemon.node.replica();
         if replica.role() == rota_replica::Role::Leader {
             let term = replica.term().0;
-            let known = *self.checks.leaders.entry(term).or_insert(place);
-            if known != place {
-                let what = format!("two leaders in term {term}: n{} and n{}", known + 1, place + 1);
-                return self.violated(what);
+            let known = *self.checks.leader_by_term.entry(term).or_insert(host_index);
+            if known != host_index {
+                let description =
+                    format!("two leaders in term {term}: n{} and n{}", known + 1, host_index + 1);
+                return self.record_violation(description);
             }
         }
-        let applied = replica.applied().0;
+        let applied = replica.applied_index().0;
         if applied <= daemon.checked || !self.checks.compares_states {
             return;
         }
         daemon.checked = applied;
-        if applied % COMPARED_EVERY == 0 || self.bug.is_some() {
+        if applied % REPLICA_COMPARE_INTERVAL == 0 || self.bug.is_some() {
             let Ok(bytes) = daemon.node.state().encode() else { return };
             let mut hasher = DefaultHasher::new();
             hasher.write(&bytes);
             let digest = hasher.finish();
-            let (other, known) = *self.checks.digests.entry(applied).or_insert((place, digest));
+            let (other, known) =
+                *self.checks.digests.entry(applied).or_insert((host_index, digest));
             if known != digest {
-                let what = format!("n{} and n{} differ at entry {applied}", other + 1, place + 1);
-                return self.violated(what);
+                let description =
+                    format!("n{} and n{} differ at entry {applied}", other + 1, host_index + 1);
+                return self.record_violation(description);
             }
         }
-        self.check_ended(place);
-        self.note_table(place);
+        self.check_ended_incarnations(host_index);
+        self.update_latest_table(host_index);
         if applied % 32 == 0 {
-            self.check_promises(place);
+            self.check_acked_writes(host_index);
         }
     }
 
     /// An incarnation that is recorded as ended has really ended.
-    fn check_ended(&mut self, place: usize) {
-        let Some(daemon) = &self.hosts[place].daemon else { return };
-        let ended: Vec<_> =
-            daemon.node.state().ended.iter().map(|(node, life)| (*node, *life)).collect();
+    fn check_ended_incarnations(&mut self, host_index: usize) {
+        let Some(daemon) = &self.hosts[host_index].daemon else { return };
+        let ended: Vec<_> = daemon
+            .node
+            .state()
+            .ended
+            .iter()
+            .map(|(node, incarnation)| (*node, *incarnation))
+            .collect();
         // A cluster shutdown is committed before the nodes exit.
         let view = &daemon.node.state().view;
         let together = if view.members.is_empty() { view.left.clone() } else { BTreeMap::new() };
-        for (node, life) in ended {
-            if !self.checks.ended.insert((node, life)) {
+        for (node, incarnation) in ended {
+            if !self.checks.ended_incarnations.insert((node, incarnation)) {
                 continue;
             }
-            let Some(host) = self.place_of(node).map(|place| &self.hosts[place]) else { continue };
-            let same_boot = host.boot == Some(life.boot);
-            let leaves = together.get(&node) == Some(&life);
+            let Some(host) = self.index_by_id(node).map(|host_index| &self.hosts[host_index])
+            else {
+                continue;
+            };
+            let same_boot = host.boot == Some(incarnation.boot);
+            let leaves = together.get(&node) == Some(&incarnation);
             // A watchdog does not reset an empty host; `check_start` ensures that it stays empty.
             let is_empty = self.setup.watchdog_s.is_some() && host.run.services.active.is_empty();
-            if same_boot && !leaves && !is_empty && !self.checks.went_well.contains(&life) {
-                let what = format!("{} is held for off and is not: {life}", host.name);
-                return self.violated(what);
+            if same_boot
+                && !leaves
+                && !is_empty
+                && !self.checks.clean_shutdowns.contains(&incarnation)
+            {
+                let description =
+                    format!("{} is held for off and is not: {incarnation}", host.name);
+                return self.record_violation(description);
             }
         }
     }
 
     /// No acknowledged write is lost.
-    fn check_promises(&mut self, place: usize) {
-        let Some(daemon) = &self.hosts[place].daemon else { return };
-        let applied = daemon.node.replica().applied().0;
+    fn check_acked_writes(&mut self, host_index: usize) {
+        let Some(daemon) = &self.hosts[host_index].daemon else { return };
+        let applied = daemon.node.replica().applied_index().0;
         let there: BTreeSet<(&str, &str)> = daemon
             .node
             .state()
@@ -297,28 +321,29 @@ impl World {
             .flat_map(|set| &set.pairs)
             .filter_map(|pair| Some((pair.name.as_deref()?, pair.value.as_deref()?)))
             .collect();
-        let lost = self.checks.promised.iter().find(|(name, value, since)| {
+        let lost = self.checks.acked_writes.iter().find(|(name, value, since)| {
             *since <= applied && !there.contains(&(name.as_str(), value.as_str()))
         });
         if let Some((name, _, since)) = lost {
-            let what = format!("n{} has lost {name}, promised at entry {since}", place + 1);
-            self.violated(what);
+            let description =
+                format!("n{} has lost {name}, promised at entry {since}", host_index + 1);
+            self.record_violation(description);
         }
     }
 
     /// Rechecks a host's isolation when a message arrives, because the periodic check may miss a short contact.
-    pub(crate) fn heard_something(&mut self, place: usize) {
-        if self.hosts[place].alone_since.is_some() && !self.is_alone(place) {
-            self.hosts[place].alone_since = None;
+    pub(crate) fn recheck_isolation(&mut self, host_index: usize) {
+        if self.hosts[host_index].alone_since.is_some() && !self.is_in_minority(host_index) {
+            self.hosts[host_index].alone_since = None;
         }
     }
 
     /// The periodic check that a host without a majority stops its resources.
-    pub(crate) fn look(&mut self) {
-        for place in 0..self.hosts.len() {
-            let alone = self.is_alone(place);
+    pub(crate) fn check_minority_stops(&mut self) {
+        for host_index in 0..self.hosts.len() {
+            let alone = self.is_in_minority(host_index);
             let now = self.now;
-            let host = &mut self.hosts[place];
+            let host = &mut self.hosts[host_index];
             if !alone {
                 host.alone_since = None;
                 continue;
@@ -335,12 +360,12 @@ impl World {
             let services = &host.run.services;
             // A resource whose stop failed runs until the host is fenced.
             let cannot = &self.expect.failed_to_stop;
-            let can_stop = |resource: &&Text| !cannot.contains(&(place, (*resource).clone()));
+            let can_stop = |resource: &&Text| !cannot.contains(&(host_index, (*resource).clone()));
             // The host cannot stop a migrated resource that it does not know of.
             let is_told = |resource: &Text| {
                 host.daemon
                     .iter()
-                    .any(|it| it.node.state().migrating_to(&host.name).contains(resource))
+                    .any(|it| it.node.state().incoming_migrations(&host.name).contains(resource))
             };
             let is_known = |one: &&Text| !services.unannounced.contains(*one) || is_told(one);
             let mut active = services.active.iter().filter(can_stop).filter(is_known);
@@ -353,29 +378,29 @@ impl World {
                 }),
                 _ => active.next(),
             };
-            if now - since > MINORITY_MAY_RUN
+            if now - since > MINORITY_STOP_TIMEOUT
                 && let Some(resource) = found
             {
-                let what = format!(
+                let description = format!(
                     "{} cannot reach a majority for {:.1} s and still runs {resource}",
                     host.name,
                     seconds(now - since)
                 );
-                return self.violated(what);
+                return self.record_violation(description);
             }
         }
     }
 
     /// Whether the network keeps a working daemon from reaching a majority, even indirectly.
-    fn is_alone(&self, place: usize) -> bool {
+    fn is_in_minority(&self, host_index: usize) -> bool {
         let works = |host: usize| {
             let host = &self.hosts[host];
-            host.boot.is_some() && host.follows(self.now)
+            host.boot.is_some() && host.is_responsive(self.now)
         };
-        if !works(place) {
+        if !works(host_index) {
             return false;
         }
-        let mut reached = vec![place];
+        let mut reached = vec![host_index];
         let mut next = 0;
         while let Some(&from) = reached.get(next) {
             next += 1;
@@ -396,28 +421,29 @@ impl World {
     }
 
     /// Checks that the cluster has converged and is quiet, some time after all faults have ended.
-    pub fn check_peace(&mut self, quiet_for: Time) {
-        let found = self.unrest(quiet_for);
-        if let Some(what) = found {
-            self.violated(format!("no peace after healing: {what}"));
+    pub fn check_converged(&mut self, quiet_for: Time) {
+        let found = self.convergence_problem(quiet_for);
+        if let Some(description) = found {
+            self.record_violation(format!("no peace after healing: {description}"));
         }
-        for place in 0..self.hosts.len() {
-            self.check_promises(place);
+        for host_index in 0..self.hosts.len() {
+            self.check_acked_writes(host_index);
         }
     }
 
     /// A resource that an administrator added and deleted again, and that still runs.
-    fn deleted_and_active(&self) -> Option<String> {
+    fn find_active_orphan(&self) -> Option<String> {
         let resources = &self.cib()?.config.resources;
         let there = resources.iter().any(|resource| resource.id() == "extra");
         // The cluster cannot know of it where `/run` was emptied.
-        let forgets = |place: &usize| self.hosts[*place].has_lost_memory;
-        let place = self.active("extra").into_iter().find(|place| !forgets(place))?;
-        (!there).then(|| format!("extra is active on {}, and was deleted", self.name(place)))
+        let forgets = |host_index: &usize| self.hosts[*host_index].has_lost_memory;
+        let host_index =
+            self.active_hosts("extra").into_iter().find(|host_index| !forgets(host_index))?;
+        (!there).then(|| format!("extra is active on {}, and was deleted", self.name(host_index)))
     }
 
     /// How the cluster differs from its healthy state, if it does.
-    pub fn unrest(&self, quiet_for: Time) -> Option<String> {
+    pub fn convergence_problem(&self, quiet_for: Time) -> Option<String> {
         for host in &self.hosts {
             if host.daemon.is_none() {
                 return Some(format!("{} has no daemon", host.name));
@@ -428,21 +454,21 @@ impl World {
             return Some(format!("there are {} leaders", leaders.len()));
         };
         let node = &self.hosts[*leader].daemon.as_ref()?.node;
-        let applied = node.replica().applied();
+        let applied = node.replica().applied_index();
         let view = &node.state().view;
         for host in &self.hosts {
             let daemon = host.daemon.as_ref()?;
             if view.members.get(&host.id) != Some(&daemon.life) {
                 return Some(format!("{} is not in the view of the leader", host.name));
             }
-            if daemon.node.replica().applied() != applied {
+            if daemon.node.replica().applied_index() != applied {
                 return Some(format!("{} is behind", host.name));
             }
             if !daemon.node.is_quorate() {
                 return Some(format!("{} has no quorum", host.name));
             }
         }
-        if let Some(pending) = node.pending().first() {
+        if let Some(pending) = node.pending_action_lines().first() {
             return Some(format!("still pending: {pending}"));
         }
         if let Some((target, _)) = node.fencing_jobs().first() {
@@ -451,28 +477,28 @@ impl World {
         if !node.is_idle() {
             return Some("the DC is not idle, and does not say why".to_owned());
         }
-        for resource in &self.checks.unique {
-            let active = self.active(resource);
-            if active.len() != 1 && !self.may_be_dead(resource) {
+        for resource in &self.checks.singleton_resources {
+            let active = self.active_hosts(resource);
+            if active.len() != 1 && !self.may_stay_down(resource) {
                 return Some(format!("{resource} is active {} times", active.len()));
             }
         }
-        for resource in &self.checks.everywhere {
-            let active = self.active(resource).len();
-            if active != self.setup.serving() && !self.may_be_dead(resource) {
+        for resource in &self.checks.cloned_resources {
+            let active = self.active_hosts(resource).len();
+            if active != self.setup.service_host_count() && !self.may_stay_down(resource) {
                 return Some(format!("{resource} is active {active} times"));
             }
         }
         for (resource, wanted) in &self.checks.promotables {
-            let promoted = self.promoted(resource).len();
-            if promoted != *wanted && !self.may_be_dead(resource) {
+            let promoted = self.promoted_hosts(resource).len();
+            if promoted != *wanted && !self.may_stay_down(resource) {
                 return Some(format!("{resource} is promoted {promoted} times"));
             }
         }
-        if let Some(found) = self.deleted_and_active().or_else(|| self.untruth()) {
+        if let Some(found) = self.find_active_orphan().or_else(|| self.find_config_mismatch()) {
             return Some(found);
         }
-        if self.now < self.checks.last_stir + quiet_for && !self.setup.forgets_what_it_ignores() {
+        if self.now < self.checks.last_stir + quiet_for && !self.setup.expires_ignored_failures() {
             return Some(format!(
                 "{:.1} s ago: {}",
                 seconds(self.now - self.checks.last_stir),
@@ -485,5 +511,5 @@ impl World {
 
 pub(crate) fn is_in_maintenance(cib: &rota_cib::Cib) -> bool {
     let sets = cib.config.properties.iter();
-    sets.filter_map(|set| set.get("maintenance-mode")).any(|word| word == "true")
+    sets.filter_map(|set| set.get("maintenance-mode")).any(|value| value == "true")
 }

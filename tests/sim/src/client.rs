@@ -6,16 +6,18 @@ use rota_cib::change::{
     AttributeChange, AttributeKind, Change, Configure, Lifetime, NewValue, OperationFilter,
 };
 use rota_ids::{NodeName, Text};
-use rota_node::{Ask, Event, RequestId, RunId, Told};
+use rota_node::{ClientReply, ClientRequest, Event, RequestId, RunId};
 
-use crate::bugs::Bug;
+use crate::agent_writes::BlockedAgent;
 use crate::clock::{MS, SECOND, Time};
-use crate::world::{What, World};
-use crate::writing::Writing;
+use crate::injected_bugs::InjectedBug;
+use crate::world::{SimEvent, World};
+
+pub use crate::compat::client_aliases::*;
 
 /// Something that a client does.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Step {
+pub enum ClientAction {
     /// Creates a join token for the host.
     Token(usize),
     /// Joins with that token.
@@ -53,53 +55,68 @@ pub enum Step {
 /// The clients' requests and their answers.
 #[derive(Debug, Default)]
 pub struct Client {
-    next: u64,
-    asked: BTreeMap<RequestId, (usize, Step)>,
+    last_request_id: u64,
+    pending_requests: BTreeMap<RequestId, (usize, ClientAction)>,
     /// Changes that wait for their answer: the value asked for.
-    values: BTreeMap<RequestId, (Text, Text)>,
+    pending_writes: BTreeMap<RequestId, (Text, Text)>,
     /// The initial configuration is committed.
     pub configured: bool,
     /// When a node removal was last requested.
     pub removal_at: Option<Time>,
     /// Agents that wait for an answer.
-    pub(crate) writing: BTreeMap<(usize, RunId), Writing>,
+    pub(crate) blocked_agents: BTreeMap<(usize, RunId), BlockedAgent>,
     /// The refused requests, for scenario tests.
-    pub refused: Vec<(Step, Text)>,
+    pub refused: Vec<(ClientAction, Text)>,
     /// The successful requests, for scenario tests.
-    pub done: Vec<Step>,
+    pub done: Vec<ClientAction>,
 }
 
 impl Client {
     /// Drops the requests to a daemon that has exited.
-    pub fn forget(&mut self, place: usize) {
-        let gone: Vec<RequestId> =
-            self.asked.iter().filter(|(_, (at, _))| *at == place).map(|(id, _)| *id).collect();
+    pub fn drop_requests_to(&mut self, host_index: usize) {
+        let gone: Vec<RequestId> = self
+            .pending_requests
+            .iter()
+            .filter(|(_, (at, _))| *at == host_index)
+            .map(|(id, _)| *id)
+            .collect();
         for id in gone {
-            self.asked.remove(&id);
-            self.values.remove(&id);
+            self.pending_requests.remove(&id);
+            self.pending_writes.remove(&id);
         }
     }
 }
 
 impl World {
     /// Sends a request to a host's daemon. Returns false unless that is running and not stalled.
-    pub fn ask(&mut self, place: usize, step: Step, ask: Ask) -> bool {
-        self.hosts[place].is_working(self.now) && self.submit(place, step, ask).is_some()
+    pub fn send_request(
+        &mut self,
+        host_index: usize,
+        action: ClientAction,
+        command: ClientRequest,
+    ) -> bool {
+        self.hosts[host_index].is_working(self.now)
+            && self.enqueue_request(host_index, action, command).is_some()
     }
 
     /// Sends a request to a host's daemon, even a stalled one. None if there is no daemon.
-    pub(crate) fn submit(&mut self, place: usize, step: Step, ask: Ask) -> Option<RequestId> {
-        self.hosts[place].daemon.as_ref()?;
-        self.client.next += 1;
-        let request = RequestId(self.client.next);
-        if let Ask::Change(Change::SetAttribute(change)) = &ask
-            && step == Step::Change
+    pub(crate) fn enqueue_request(
+        &mut self,
+        host_index: usize,
+        action: ClientAction,
+        command: ClientRequest,
+    ) -> Option<RequestId> {
+        self.hosts[host_index].daemon.as_ref()?;
+        self.client.last_request_id += 1;
+        let request = RequestId(self.client.last_request_id);
+        if let ClientRequest::Change(Change::SetAttribute(change)) = &command
+            && action == ClientAction::Change
             && let NewValue::Set(value) = &change.value
         {
-            self.client.values.insert(request, (change.name.clone(), value.clone()));
+            self.client.pending_writes.insert(request, (change.name.clone(), value.clone()));
         }
-        self.client.asked.insert(request, (place, step));
-        self.event(place, Event::Asked { request, ask });
+        self.client.pending_requests.insert(request, (host_index, action));
+        self.push_event(host_index, Event::Asked { request, ask: command });
         Some(request)
     }
 
@@ -108,118 +125,157 @@ impl World {
         let values = vec![(name.into(), value.into())];
         let edits = vec![rota_cib::change::Edit::SetProperties { set: "sim".into(), values }];
         let configure = Configure { edits, ..Configure::default() };
-        if let Some(some) = self.some_working() {
-            self.ask(some, Step::Configure, Ask::Change(Change::Configure(configure)));
+        if let Some(any_host) = self.random_working_host() {
+            self.send_request(
+                any_host,
+                ClientAction::Configure,
+                ClientRequest::Change(Change::Configure(configure)),
+            );
         }
     }
 
     /// Any host whose daemon works.
-    pub fn some_working(&mut self) -> Option<usize> {
+    pub fn random_working_host(&mut self) -> Option<usize> {
         let now = self.now;
-        let working: Vec<usize> =
-            (0..self.hosts.len()).filter(|place| self.hosts[*place].is_working(now)).collect();
+        let working: Vec<usize> = (0..self.hosts.len())
+            .filter(|host_index| self.hosts[*host_index].is_working(now))
+            .collect();
         if working.is_empty() { None } else { Some(working[self.rng.index(working.len())]) }
     }
 
-    pub(crate) fn client_step(&mut self, step: Step) {
-        let wall = crate::clock::wall(self.now, 0);
-        let Some(some) = self.some_working() else { return };
+    pub(crate) fn run_client_action(&mut self, action: ClientAction) {
+        let wall = crate::clock::wall_clock(self.now, 0);
+        let Some(any_host) = self.random_working_host() else { return };
         // The cluster is created on its first host.
-        let at = if self.client.configured { some } else { 0 };
-        match step.clone() {
-            Step::Token(newcomer) | Step::Admit(newcomer)
+        let at = if self.client.configured { any_host } else { 0 };
+        match action.clone() {
+            ClientAction::Token(newcomer) | ClientAction::Admit(newcomer)
                 if self.hosts[newcomer].disk.provisioned => {}
-            Step::Token(newcomer) => {
+            ClientAction::Token(newcomer) => {
                 let expires = rota_ids::WallTime(wall.0 + 600);
-                self.ask(at, step, Ask::Token { digest: digest(newcomer), expires });
+                self.send_request(
+                    at,
+                    action,
+                    ClientRequest::Token { digest: token_digest(newcomer), expires },
+                );
             }
-            Step::Admit(newcomer) => {
+            ClientAction::Admit(newcomer) => {
                 let member = self.member(newcomer);
                 let (name, links) = (member.name, member.links);
-                let witness = newcomer >= self.setup.serving();
-                let digest = digest(newcomer);
-                self.ask(at, step, Ask::Admit { digest, name, links, witness });
+                let witness = newcomer >= self.setup.service_host_count();
+                let digest = token_digest(newcomer);
+                self.send_request(
+                    at,
+                    action,
+                    ClientRequest::Admit { digest, name, links, witness },
+                );
             }
-            Step::Remove(node) => {
+            ClientAction::Remove(node) => {
                 // The administrator first checks that it has stopped.
                 if self.hosts[node].daemon.is_none() {
                     let name = self.name(node);
                     self.client.removal_at = Some(self.now);
-                    self.ask(some, step, Ask::Remove { node: name, keys: None });
+                    self.send_request(
+                        any_host,
+                        action,
+                        ClientRequest::Remove { node: name, keys: None },
+                    );
                 }
             }
-            Step::Configure => {
+            ClientAction::Configure => {
                 let edits = self.setup.edits();
                 let configure = Configure { edits, ..Configure::default() };
-                self.ask(some, step, Ask::Change(Change::Configure(configure)));
+                self.send_request(
+                    any_host,
+                    action,
+                    ClientRequest::Change(Change::Configure(configure)),
+                );
             }
-            Step::Change => {
-                let ask = self.note();
-                self.ask(some, step, ask);
+            ClientAction::Change => {
+                let command = self.random_attribute_write();
+                self.send_request(any_host, action, command);
             }
-            Step::Score(host) => {
-                let ask = self.score(host);
-                self.ask(host, step, ask);
+            ClientAction::Score(host) => {
+                let command = self.promotion_score_write(host);
+                self.send_request(host, action, command);
             }
-            Step::Standby(node, on) => {
+            ClientAction::Standby(node, on) => {
                 let value = if on { NewValue::Set("on".into()) } else { NewValue::Unset };
                 let node = self.hosts[node].id.to_string().into();
-                self.ask(some, step, Ask::Change(attribute(node, "standby".into(), value)));
+                self.send_request(
+                    any_host,
+                    action,
+                    ClientRequest::Change(set_attribute_change(node, "standby".into(), value)),
+                );
             }
-            Step::Write | Step::Admin => {}
-            Step::Wait if self.has(Bug::SaysDoneAtOnce) => self.expect_nothing_to_do(),
-            Step::Wait => {
-                self.ask(some, step, Ask::WaitIdle);
+            ClientAction::Write | ClientAction::Admin => {}
+            ClientAction::Wait if self.has_bug(InjectedBug::SaysDoneAtOnce) => {
+                self.check_idle_reply()
             }
-            Step::Leave(node) => {
-                self.ask(node, step, Ask::Leave);
+            ClientAction::Wait => {
+                self.send_request(any_host, action, ClientRequest::WaitIdle);
             }
-            Step::Fence(node) => {
-                self.asked_to_fence(node);
-                self.may_be_switched_on(node);
+            ClientAction::Leave(node) => {
+                self.send_request(node, action, ClientRequest::Leave);
+            }
+            ClientAction::Fence(node) => {
+                self.record_fence_request(node);
+                self.allow_power_on(node);
                 let target = self.name(node);
-                let wish = rota_fencing::Wish::Reboot;
-                self.ask(some, step, Ask::Fence { target, wish, by: "admin".into() });
+                let wish = rota_fencing::FenceGoal::Reboot;
+                self.send_request(
+                    any_host,
+                    action,
+                    ClientRequest::Fence { target, wish, by: "admin".into() },
+                );
             }
-            Step::SwitchOff(node) => {
-                self.asked_to_end(node);
-                self.tell(format!("* administrator: off with {}", self.name(node)));
-                let (target, wish) = (self.name(node), rota_fencing::Wish::Off);
-                self.ask(some, step, Ask::Fence { target, wish, by: "admin".into() });
+            ClientAction::SwitchOff(node) => {
+                self.record_power_off_request(node);
+                self.log(format!("* administrator: off with {}", self.name(node)));
+                let (target, wish) = (self.name(node), rota_fencing::FenceGoal::Off);
+                self.send_request(
+                    any_host,
+                    action,
+                    ClientRequest::Fence { target, wish, by: "admin".into() },
+                );
             }
-            Step::TakeBack(node) => self.client_takes_back(some, node),
-            Step::Confirm(node) => {
+            ClientAction::TakeBack(node) => self.cancel_fence_request(any_host, node),
+            ClientAction::Confirm(node) => {
                 // The administrator first checks that it is off.
                 if self.hosts[node].boot.is_none() {
                     let target = self.name(node);
-                    self.ask(some, step, Ask::Confirm { target, by: "admin".into() });
+                    self.send_request(
+                        any_host,
+                        action,
+                        ClientRequest::Confirm { target, by: "admin".into() },
+                    );
                 }
             }
-            Step::Cleanup(which) => {
-                let resources = self.setup.leaves();
+            ClientAction::Cleanup(which) => {
+                let resources = self.setup.primitive_ids();
                 let Some(resource) = resources.get(which).cloned() else { return };
                 let filter = OperationFilter::Failed;
                 let change = Change::ForgetOperations { resource, node: None, filter };
-                self.ask(some, step, Ask::Change(change));
+                self.send_request(any_host, action, ClientRequest::Change(change));
             }
         }
     }
 
     /// A write of an unused node attribute.
-    fn note(&mut self) -> Ask {
-        let number = self.rng.any();
+    fn random_attribute_write(&mut self) -> ClientRequest {
+        let number = self.rng.next_u64();
         let node = self.rng.index(self.hosts.len());
         // Attributes are deleted with their node, and the first node is never removed.
         let node = if self.profile.members > 0 { 0 } else { node };
-        Ask::Change(attribute(
+        ClientRequest::Change(set_attribute_change(
             self.hosts[node].id.to_string().into(),
             format!("note-{number:016x}").into(),
             NewValue::Set(format!("{}", self.now / MS).into()),
         ))
     }
 
-    fn score(&self, host: usize) -> Ask {
-        Ask::Change(Change::SetAttribute(AttributeChange {
+    fn promotion_score_write(&self, host: usize) -> ClientRequest {
+        ClientRequest::Change(Change::SetAttribute(AttributeChange {
             node: self.hosts[host].id.to_string().into(),
             name: "master-pg".into(),
             value: NewValue::Set(format!("{}", 10 + host).into()),
@@ -229,113 +285,122 @@ impl World {
         }))
     }
 
-    pub(crate) fn told(&mut self, place: usize, request: RequestId, told: &Told) {
-        let Some((_, step)) = self.client.asked.remove(&request) else { return };
-        let value = self.client.values.remove(&request);
-        let asked = place;
-        if step == Step::Write {
-            self.answered(request, !matches!(told, Told::Refused(_)));
+    pub(crate) fn on_reply(&mut self, host_index: usize, request: RequestId, reply: &ClientReply) {
+        let Some((_, action)) = self.client.pending_requests.remove(&request) else { return };
+        let value = self.client.pending_writes.remove(&request);
+        let responder = host_index;
+        if action == ClientAction::Write {
+            self.on_write_reply(request, !matches!(reply, ClientReply::Refused(_)));
         }
-        match told {
-            Told::Done(_) => {
-                self.client.done.push(step.clone());
-                self.done(place, step, value);
+        match reply {
+            ClientReply::Done(_) => {
+                self.client.done.push(action.clone());
+                self.on_request_succeeded(host_index, action, value);
             }
-            Told::Admitted { newcomer, members } => {
-                let Step::Admit(place) = step else { return };
+            ClientReply::Admitted { newcomer, members } => {
+                let ClientAction::Admit(host_index) = action else { return };
                 if self.client.configured {
-                    self.is_new_member(place, newcomer);
-                } else if newcomer.id != self.hosts[place].id {
-                    return self
-                        .violated(format!("{} was to be number {}", newcomer.name, newcomer.id));
+                    self.on_node_readmitted(host_index, newcomer);
+                } else if newcomer.id != self.hosts[host_index].id {
+                    return self.record_violation(format!(
+                        "{} was to be number {}",
+                        newcomer.name, newcomer.id
+                    ));
                 }
-                self.give_keys(place, asked);
-                self.hosts[place].disk.provisioned = true;
-                self.hosts[place].disk.roster.clone_from(members);
-                self.start_daemon(place);
+                self.provision_keys(host_index, responder);
+                self.hosts[host_index].disk.provisioned = true;
+                self.hosts[host_index].disk.roster.clone_from(members);
+                self.start_daemon(host_index);
                 if self.client.configured {
                     return;
                 }
-                if place + 1 < self.hosts.len() {
-                    self.later(500 * MS, What::Client(Step::Token(place + 1)));
+                if host_index + 1 < self.hosts.len() {
+                    self.schedule(500 * MS, SimEvent::Client(ClientAction::Token(host_index + 1)));
                 } else {
-                    self.later(self.settles, What::Client(Step::Configure));
+                    self.schedule(self.settles, SimEvent::Client(ClientAction::Configure));
                 }
             }
-            Told::Refused(why) => {
-                self.tell(format!("client at {}: {step:?} refused: {why}", self.name(place)));
-                self.client.refused.push((step, why.clone()));
+            ClientReply::Refused(why) => {
+                self.log(format!("client at {}: {action:?} refused: {why}", self.name(host_index)));
+                self.client.refused.push((action, why.clone()));
             }
-            Told::Idle => {
-                self.client.done.push(step);
-                self.expect_nothing_to_do();
+            ClientReply::Idle => {
+                self.client.done.push(action);
+                self.check_idle_reply();
             }
         }
     }
 
-    fn done(&mut self, place: usize, step: Step, value: Option<(Text, Text)>) {
-        match step {
-            Step::Token(newcomer) => self.later(0, What::Client(Step::Admit(newcomer))),
-            Step::Configure => self.client.configured = true,
-            Step::Remove(node) => self.was_removed(node),
-            Step::Fence(node) => self.may_be_switched_on(node),
-            Step::TakeBack(node) => {
-                self.tell(format!("client at {}: {step:?} is taken", self.name(place)));
-                self.may_be_switched_on(node);
+    fn on_request_succeeded(
+        &mut self,
+        host_index: usize,
+        action: ClientAction,
+        value: Option<(Text, Text)>,
+    ) {
+        match action {
+            ClientAction::Token(newcomer) => {
+                self.schedule(0, SimEvent::Client(ClientAction::Admit(newcomer)))
             }
-            Step::SwitchOff(node) => {
-                self.tell(format!("client at {}: {step:?} is taken", self.name(place)));
-                self.is_to_stay_off(node);
+            ClientAction::Configure => self.client.configured = true,
+            ClientAction::Remove(node) => self.on_node_removed(node),
+            ClientAction::Fence(node) => self.allow_power_on(node),
+            ClientAction::TakeBack(node) => {
+                self.log(format!("client at {}: {action:?} is taken", self.name(host_index)));
+                self.allow_power_on(node);
             }
-            Step::Change => {
-                let applied = self.hosts[place]
+            ClientAction::SwitchOff(node) => {
+                self.log(format!("client at {}: {action:?} is taken", self.name(host_index)));
+                self.record_power_off_ack(node);
+            }
+            ClientAction::Change => {
+                let applied = self.hosts[host_index]
                     .daemon
                     .as_ref()
-                    .map_or(0, |daemon| daemon.node.replica().applied().0);
+                    .map_or(0, |daemon| daemon.node.replica().applied_index().0);
                 if let Some((name, value)) = value {
-                    self.checks.promised(name, value, applied);
+                    self.checks.record_acked_write(name, value, applied);
                 }
             }
-            Step::Cleanup(which) => {
-                let leaves = self.setup.leaves();
-                if let Some(resource) = leaves.get(which) {
-                    self.was_cleaned_up(resource);
+            ClientAction::Cleanup(which) => {
+                let primitives = self.setup.primitive_ids();
+                if let Some(resource) = primitives.get(which) {
+                    self.record_cleanup(resource);
                 }
-                if which + 1 < leaves.len() {
-                    self.later(0, What::Client(Step::Cleanup(which + 1)));
+                if which + 1 < primitives.len() {
+                    self.schedule(0, SimEvent::Client(ClientAction::Cleanup(which + 1)));
                 }
             }
-            Step::Admit(_)
-            | Step::Score(_)
-            | Step::Write
-            | Step::Admin
-            | Step::Standby(_, _)
-            | Step::Leave(_)
-            | Step::Confirm(_)
-            | Step::Wait => {}
+            ClientAction::Admit(_)
+            | ClientAction::Score(_)
+            | ClientAction::Write
+            | ClientAction::Admin
+            | ClientAction::Standby(_, _)
+            | ClientAction::Leave(_)
+            | ClientAction::Confirm(_)
+            | ClientAction::Wait => {}
         }
     }
 
     /// Creates and configures the cluster, as an administrator would.
-    pub fn found(&mut self) {
-        for place in 0..self.hosts.len() {
-            self.power_on(place, SECOND);
+    pub fn bootstrap(&mut self) {
+        for host_index in 0..self.hosts.len() {
+            self.power_on(host_index, SECOND);
         }
-        self.begin_before();
+        self.start_preexisting_services();
         if self.hosts.len() > 1 {
-            self.later(3 * SECOND, What::Client(Step::Token(1)));
+            self.schedule(3 * SECOND, SimEvent::Client(ClientAction::Token(1)));
         } else {
-            self.later(3 * SECOND, What::Client(Step::Configure));
+            self.schedule(3 * SECOND, SimEvent::Client(ClientAction::Configure));
         }
-        self.later(SECOND, What::Look);
+        self.schedule(SECOND, SimEvent::Look);
     }
 }
 
-fn digest(newcomer: usize) -> [u8; 32] {
+fn token_digest(newcomer: usize) -> [u8; 32] {
     [u8::try_from(newcomer).unwrap_or(u8::MAX); 32]
 }
 
-fn attribute(node: Text, name: Text, value: NewValue) -> Change {
+fn set_attribute_change(node: Text, name: Text, value: NewValue) -> Change {
     Change::SetAttribute(AttributeChange {
         node,
         name,
@@ -347,6 +412,6 @@ fn attribute(node: Text, name: Text, value: NewValue) -> Change {
 }
 
 /// The name of the host with this index.
-pub fn name_of(place: usize) -> NodeName {
-    NodeName::from(format!("n{}", place + 1).as_str())
+pub fn host_name(host_index: usize) -> NodeName {
+    NodeName::from(format!("n{}", host_index + 1).as_str())
 }

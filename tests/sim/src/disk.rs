@@ -10,22 +10,24 @@ use rota_replica::{
 
 use crate::clock::{MS, Time};
 
+pub use crate::compat::disk_aliases::*;
+
 /// What the operating system says of a full disk.
-pub const NO_ROOM: &str = "no space left on device";
+pub const NO_SPACE_MESSAGE: &str = "no space left on device";
 
 /// A disk whose syncs take longer counts as faulty.
-const SLOW: Time = 300 * MS;
+const SLOW_SYNC_THRESHOLD: Time = 300 * MS;
 
 /// The daemon's pause after a failed write.
 const RETRY_AFTER: Time = 500 * MS;
 
 /// The log's store on a host's disk. Clones are the same disk.
 #[derive(Clone, Debug)]
-pub struct SimDisk(Rc<RefCell<Inner>>);
+pub struct SimDisk(Rc<RefCell<DiskState>>);
 
 #[derive(Clone, Debug)]
-struct Inner {
-    me: u64,
+struct DiskState {
+    node_id: u64,
     /// The daemon's memory.
     buffer: WriteBuffer,
     /// Its unsynced steps are in the page cache.
@@ -37,9 +39,9 @@ struct Inner {
     retry_at: Time,
     full: bool,
     syncs_fail: bool,
-    takes: Time,
+    sync_latency: Time,
     /// Writes and syncs until the host loses power.
-    calls_left: u64,
+    calls_until_power_cut: u64,
     votes_given: u64,
     syncs: u64,
 }
@@ -54,27 +56,30 @@ enum Integrity {
     Corrupt,
 }
 
-impl Inner {
+impl DiskState {
     fn reload(&mut self) {
         self.buffer = WriteBuffer::load(&self.file).expect("reading memory cannot fail");
         (self.job, self.retry_at) = (None, 0);
     }
 
     fn count_call(&mut self) -> Result<(), StoreError> {
-        let left = self.calls_left.checked_sub(1);
-        self.calls_left = left.ok_or_else(|| StoreError::Disk("simulated crash".to_owned()))?;
+        let left = self.calls_until_power_cut.checked_sub(1);
+        self.calls_until_power_cut =
+            left.ok_or_else(|| StoreError::Disk("simulated crash".to_owned()))?;
         Ok(())
     }
 
     /// Does the work of the writing thread that is due.
-    fn work(&mut self) -> Result<(), StoreError> {
+    fn run_due_writes(&mut self) -> Result<(), StoreError> {
         while self.now >= self.retry_at {
-            if let Some((job, _)) = self.job.take_if(|(_, since)| self.now - *since >= self.takes) {
-                self.finish(&job)?;
+            if let Some((job, _)) =
+                self.job.take_if(|(_, since)| self.now - *since >= self.sync_latency)
+            {
+                self.finish_write(&job)?;
             } else if self.job.is_none()
                 && let Some(job) = self.buffer.next_job()
             {
-                self.begin(job)?;
+                self.begin_write(job)?;
             } else {
                 break;
             }
@@ -82,10 +87,10 @@ impl Inner {
         Ok(())
     }
 
-    fn begin(&mut self, job: WriteJob) -> Result<(), StoreError> {
+    fn begin_write(&mut self, job: WriteJob) -> Result<(), StoreError> {
         self.count_call()?;
         if self.full {
-            self.fail();
+            self.fail_write();
             return Ok(());
         }
         if job.new_store().is_none() {
@@ -95,14 +100,14 @@ impl Inner {
         Ok(())
     }
 
-    fn finish(&mut self, job: &WriteJob) -> Result<(), StoreError> {
+    fn finish_write(&mut self, job: &WriteJob) -> Result<(), StoreError> {
         self.count_call()?;
         self.syncs += 1;
         if self.syncs_fail {
             if job.new_store().is_none() && self.integrity == Integrity::Intact {
                 self.integrity = Integrity::PagesDropped;
             }
-            self.fail();
+            self.fail_write();
             return Ok(());
         }
         if let Some(id) = job.new_store() {
@@ -115,18 +120,18 @@ impl Inner {
         self.file.sync()
     }
 
-    fn fail(&mut self) {
-        self.buffer.distrust_file();
+    fn fail_write(&mut self) {
+        self.buffer.require_rewrite();
         self.retry_at = self.now + RETRY_AFTER;
     }
 }
 
 impl SimDisk {
     /// An empty disk of the node of this number.
-    pub fn new(me: u64, id: u64) -> Self {
+    pub fn new(node_id: u64, id: u64) -> Self {
         let file = MemStore::new(StoreId(id));
-        Self(Rc::new(RefCell::new(Inner {
-            me,
+        Self(Rc::new(RefCell::new(DiskState {
+            node_id,
             buffer: WriteBuffer::load(&file).expect("reading memory cannot fail"),
             file,
             integrity: Integrity::Intact,
@@ -135,8 +140,8 @@ impl SimDisk {
             retry_at: 0,
             full: false,
             syncs_fail: false,
-            takes: 0,
-            calls_left: u64::MAX,
+            sync_latency: 0,
+            calls_until_power_cut: u64::MAX,
             votes_given: 0,
             syncs: 0,
         })))
@@ -151,13 +156,13 @@ impl SimDisk {
     pub(crate) fn advance(&self, now: Time) -> Result<(), StoreError> {
         let mut inner = self.0.borrow_mut();
         inner.now = now;
-        inner.work()
+        inner.run_due_writes()
     }
 
     /// When the running sync will complete.
     pub(crate) fn busy_until(&self) -> Option<Time> {
         let inner = self.0.borrow();
-        inner.job.as_ref().and_then(|(_, since)| since.checked_add(inner.takes))
+        inner.job.as_ref().and_then(|(_, since)| since.checked_add(inner.sync_latency))
     }
 
     /// Whether the next boot would find the file damaged.
@@ -166,25 +171,25 @@ impl SimDisk {
     }
 
     /// The steps that a power cut could undo now.
-    pub fn unsynced(&self) -> usize {
-        self.0.borrow().file.unsynced()
+    pub fn unsynced_steps(&self) -> usize {
+        self.0.borrow().file.unsynced_count()
     }
 
     /// Cuts the power, which tears the running write: only its first `keep` steps survive.
     pub fn power_cut(&self, keep: usize) {
         let mut inner = self.0.borrow_mut();
         inner.file.power_cut(keep);
-        (inner.integrity, inner.calls_left) = (Integrity::Intact, u64::MAX);
+        (inner.integrity, inner.calls_until_power_cut) = (Integrity::Intact, u64::MAX);
         inner.reload();
     }
 
     /// The host loses power after this many more writes and syncs.
     pub fn fail_after(&self, calls: u64) {
-        self.0.borrow_mut().calls_left = calls;
+        self.0.borrow_mut().calls_until_power_cut = calls;
     }
 
     /// Replaces the store with an empty one.
-    pub fn lose(&self, id: u64) {
+    pub fn wipe(&self, id: u64) {
         self.0.borrow_mut().file = MemStore::new(StoreId(id));
         self.power_cut(0);
     }
@@ -195,7 +200,7 @@ impl SimDisk {
     }
 
     /// Sets whether writes fail for lack of space, the log's reserve included.
-    pub fn fill(&self, full: bool) {
+    pub fn set_full(&self, full: bool) {
         self.0.borrow_mut().full = full;
     }
 
@@ -205,24 +210,24 @@ impl SimDisk {
     }
 
     /// Sets how long each sync takes, the running one included.
-    pub fn slow(&self, takes: Time) {
-        self.0.borrow_mut().takes = takes;
+    pub fn set_sync_latency(&self, latency: Time) {
+        self.0.borrow_mut().sync_latency = latency;
     }
 
     /// How long a sync takes.
-    pub fn takes(&self) -> Time {
-        self.0.borrow().takes
+    pub fn sync_latency(&self) -> Time {
+        self.0.borrow().sync_latency
     }
 
     /// How often the log was synced.
-    pub fn syncs(&self) -> u64 {
+    pub fn sync_count(&self) -> u64 {
         self.0.borrow().syncs
     }
 
     /// Whether the disk is full, failing or slow.
-    pub fn is_ill(&self) -> bool {
+    pub fn is_faulty(&self) -> bool {
         let inner = self.0.borrow();
-        inner.full || inner.syncs_fail || inner.takes > SLOW
+        inner.full || inner.syncs_fail || inner.sync_latency > SLOW_SYNC_THRESHOLD
     }
 
     /// How often a vote for another node was written.
@@ -278,7 +283,7 @@ impl LogStore for SimDisk {
         let before = inner.buffer.hard_state();
         if let Some(hard) = hard
             && hard.vote != 0
-            && hard.vote != inner.me
+            && hard.vote != inner.node_id
             && (hard.vote, hard.term) != (before.vote, before.term)
         {
             inner.votes_given += 1;
@@ -297,13 +302,13 @@ impl LogStore for SimDisk {
     }
 
     fn sync(&mut self) -> Result<(), StoreError> {
-        let takes = std::mem::take(&mut self.0.borrow_mut().takes);
+        let latency = std::mem::take(&mut self.0.borrow_mut().sync_latency);
         self.0.borrow_mut().retry_at = 0;
-        let begun = self.begin_sync();
-        self.slow(takes);
-        begun?;
+        let started = self.begin_sync();
+        self.set_sync_latency(latency);
+        started?;
         match self.sync_progress().is_pending() {
-            true => Err(StoreError::Disk(NO_ROOM.to_owned())),
+            true => Err(StoreError::Disk(NO_SPACE_MESSAGE.to_owned())),
             false => Ok(()),
         }
     }
@@ -311,7 +316,7 @@ impl LogStore for SimDisk {
     fn begin_sync(&mut self) -> Result<(), StoreError> {
         let mut inner = self.0.borrow_mut();
         inner.buffer.begin_sync()?;
-        inner.work()
+        inner.run_due_writes()
     }
 
     fn sync_progress(&self) -> SyncProgress {

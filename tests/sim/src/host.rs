@@ -5,18 +5,20 @@ use std::collections::BTreeMap;
 use rota_ids::{BootId, Incarnation, NodeId, NodeName};
 use rota_membership::Membership;
 use rota_node::entry::Member;
-use rota_node::keys::Ring;
+use rota_node::keys::KeyRing;
 use rota_node::{Event, Node};
 
-use crate::agents::Services;
+use crate::agents::HostServices;
+use crate::bmc::BmcBehaviour;
 use crate::clock::{Clock, SECOND, Time};
+use crate::daemon::watchdog::ArmedWatchdog;
 use crate::disk::SimDisk;
-use crate::fence::Mood;
-use crate::shell::watchdog::Dog;
-use crate::world::What;
+use crate::world::SimEvent;
+
+pub use crate::compat::host_aliases::*;
 
 /// The simulated cluster's name, as encoded in a daemon's runtime state.
-pub(crate) const OWN_CLUSTER: &[u8] = b"\xa3sim";
+pub(crate) const ENCODED_CLUSTER_NAME: &[u8] = b"\xa3sim";
 
 /// One host.
 pub struct Host {
@@ -29,7 +31,7 @@ pub struct Host {
     /// Its monotonic clock, of this boot.
     pub clock: Clock,
     /// Its BMC.
-    pub card: Mood,
+    pub card: BmcBehaviour,
     /// Whether its `/run` was ever emptied while it ran.
     pub has_lost_memory: bool,
     /// The feature level of its Rota release.
@@ -37,7 +39,7 @@ pub struct Host {
     /// What survives a power-cut.
     pub disk: Disk,
     /// What does not.
-    pub run: Volatile,
+    pub run: VolatileState,
     /// The daemon, while it runs.
     pub daemon: Option<Daemon>,
     /// The daemon was shut down, and is not restarted automatically.
@@ -51,9 +53,9 @@ pub struct Host {
     /// An extra delay of the messages and watchdog feeds of this host.
     pub letters_late: Time,
     /// What waits for the end of a pause.
-    pub deferred: Vec<What>,
+    pub deferred: Vec<SimEvent>,
     /// What waits for the main loop.
-    pub deferred_loop: Vec<What>,
+    pub deferred_loop: Vec<SimEvent>,
     /// A BMC has powered it off, and not on again.
     pub off_by_card: bool,
     /// The PDUs that have cut one of its two power supplies.
@@ -75,22 +77,22 @@ pub struct Disk {
     /// Whether it has already created the cluster.
     pub founded: bool,
     /// Its keys, represented only by their numbers.
-    pub keys: Ring<()>,
+    pub keys: KeyRing<()>,
     /// Its list of nodes.
     pub roster: Vec<Member>,
 }
 
 /// What a power cut destroys: `/run` and all processes.
 #[derive(Default)]
-pub struct Volatile {
+pub struct VolatileState {
     /// How often the daemon was started in this boot.
     pub starts: u32,
     /// The daemon's saved runtime state.
     pub memory: Option<Vec<u8>>,
     /// Its watchdog, while that is armed.
-    pub dog: Option<Dog>,
+    pub dog: Option<ArmedWatchdog>,
     /// Services and agents.
-    pub services: Services,
+    pub services: HostServices,
 }
 
 /// A running daemon.
@@ -121,7 +123,7 @@ pub struct Daemon {
     pub checked: u64,
 }
 
-impl Volatile {
+impl VolatileState {
     /// The state after a power cut, which only broken agents survive.
     pub fn after_power_cut(&mut self) -> Self {
         let mut left = Self::default();
@@ -131,12 +133,14 @@ impl Volatile {
 }
 
 /// How long a main loop may stall and still count as responsive.
-const STILL_FOLLOWS: Time = 2 * SECOND;
+const RESPONSIVE_STALL_MAX: Time = 2 * SECOND;
 
 impl Host {
     /// Whether the daemon responds, possibly after a short stall.
-    pub fn follows(&self, now: Time) -> bool {
-        self.daemon.is_some() && now >= self.paused_until && now + STILL_FOLLOWS >= self.hung_until
+    pub fn is_responsive(&self, now: Time) -> bool {
+        self.daemon.is_some()
+            && now >= self.paused_until
+            && now + RESPONSIVE_STALL_MAX >= self.hung_until
     }
 
     /// Whether the daemon is running and not stalled.

@@ -5,30 +5,32 @@
 //! refusing or mute. The [`checks`] are independent of the product. A failing seed is printed and is reproducible.
 
 pub mod admin;
+pub mod agent_models;
+pub mod agent_options;
+mod agent_writes;
 pub mod agents;
-pub mod bugs;
+pub mod bmc;
 pub mod chaos;
 pub mod checks;
 pub mod client;
 pub mod clock;
 mod compat;
+mod daemon;
 pub mod disk;
-pub mod expect;
-pub mod fence;
-pub mod habits;
 pub mod host;
+pub mod injected_bugs;
+pub mod invariants;
+mod main_loop;
+mod manual_actions;
 pub mod net;
-mod operator;
-pub mod pieces;
 pub mod remotes;
+pub mod resources;
 pub mod rng;
-mod rounds;
 pub mod run;
-pub mod script;
 pub mod segregation;
 pub mod setup;
-mod shell;
+mod setup_variants;
 mod table_check;
-mod tangles;
 pub mod world;
-mod writing;
+
+pub use crate::compat::root_aliases::*;

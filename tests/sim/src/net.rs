@@ -5,12 +5,14 @@ use std::collections::BTreeSet;
 use crate::clock::{MS, Time};
 use crate::rng::Rng;
 
+pub use crate::compat::net_aliases::*;
+
 /// A loss rate, per thousand, that must not cost a host its membership.
-const MILD_LOSS: u32 = 50;
+const TOLERATED_LOSS_PERMILLE: u32 = 50;
 
 /// One direction of one network between two hosts.
 #[derive(Clone, Copy, Debug)]
-pub struct Path {
+pub struct NetworkPath {
     /// Nothing gets through.
     pub cut: bool,
     /// Streams get through, and datagrams do not.
@@ -23,25 +25,25 @@ pub struct Path {
     pub delay_max: Time,
 }
 
-impl Path {
+impl NetworkPath {
     /// A good LAN.
-    pub const GOOD: Self =
+    pub const HEALTHY: Self =
         Self { cut: false, streams_only: false, loss: 0, delay_min: MS / 20, delay_max: MS / 4 };
 }
 
 /// Faults of the messages from one host to another, on any network. Like a firewall or a wrong MTU, they do not affect
 /// heartbeats.
 #[derive(Clone, Copy, Debug)]
-pub struct Post {
+pub struct MessageFaults {
     /// All messages are lost.
     pub cut: bool,
     /// Messages of more bytes than this are lost.
     pub longest: usize,
 }
 
-impl Post {
+impl MessageFaults {
     /// Every message arrives.
-    pub const GOOD: Self = Self { cut: false, longest: usize::MAX };
+    pub const NONE: Self = Self { cut: false, longest: usize::MAX };
 }
 
 /// What was sent so far.
@@ -60,8 +62,8 @@ pub struct Traffic {
 pub struct Net {
     hosts: usize,
     links: usize,
-    paths: Vec<Path>,
-    post: Vec<Post>,
+    paths: Vec<NetworkPath>,
+    message_faults: Vec<MessageFaults>,
     /// What all hosts have sent.
     pub sent: Traffic,
     /// Which hosts cannot reach the BMCs.
@@ -73,7 +75,7 @@ pub struct Net {
     pub migrates_apart: bool,
     /// Old action requests that are replayed with a new token (a deliberate bug).
     pub dressed: BTreeSet<Vec<u8>>,
-    last_letter: Vec<Time>,
+    last_delivery_at: Vec<Time>,
 }
 
 impl Net {
@@ -82,14 +84,14 @@ impl Net {
         Self {
             hosts,
             links,
-            paths: vec![Path::GOOD; hosts * hosts * links],
-            post: vec![Post::GOOD; hosts * hosts],
+            paths: vec![NetworkPath::HEALTHY; hosts * hosts * links],
+            message_faults: vec![MessageFaults::NONE; hosts * hosts],
             sent: Traffic::default(),
             no_bmc: vec![false; hosts],
             rough: false,
             migrates_apart: false,
             dressed: BTreeSet::new(),
-            last_letter: vec![0; hosts * hosts],
+            last_delivery_at: vec![0; hosts * hosts],
         }
     }
 
@@ -99,48 +101,49 @@ impl Net {
     }
 
     /// One direction of one network.
-    pub fn path(&mut self, link: usize, from: usize, to: usize) -> &mut Path {
-        let place = self.place(link, from, to);
-        &mut self.paths[place]
+    pub fn path(&mut self, link: usize, from: usize, to: usize) -> &mut NetworkPath {
+        let index = self.path_index(link, from, to);
+        &mut self.paths[index]
     }
 
     /// The message faults from one host to the other.
-    pub fn post(&mut self, from: usize, to: usize) -> &mut Post {
-        &mut self.post[from * self.hosts + to]
+    pub fn message_faults_mut(&mut self, from: usize, to: usize) -> &mut MessageFaults {
+        &mut self.message_faults[from * self.hosts + to]
     }
 
-    fn place(&self, link: usize, from: usize, to: usize) -> usize {
+    fn path_index(&self, link: usize, from: usize, to: usize) -> usize {
         (link * self.hosts + from) * self.hosts + to
     }
 
     /// Whether anything can get from one host to the other.
     pub fn reaches(&self, from: usize, to: usize) -> bool {
-        (0..self.links).any(|link| !self.paths[self.place(link, from, to)].cut)
+        (0..self.links).any(|link| !self.paths[self.path_index(link, from, to)].cut)
     }
 
     /// Whether two hosts exchange heartbeats on any network, with at most mild loss.
-    pub fn hear_each_other(&self, a: usize, b: usize) -> bool {
-        let hears = |from: usize, to: usize| {
-            let mut paths = (0..self.links).map(|link| self.paths[self.place(link, from, to)]);
-            paths.any(|path| !path.cut && !path.streams_only && path.loss <= MILD_LOSS)
+    pub fn exchange_heartbeats(&self, a: usize, b: usize) -> bool {
+        let reaches = |from: usize, to: usize| {
+            let mut paths = (0..self.links).map(|link| self.paths[self.path_index(link, from, to)]);
+            paths
+                .any(|path| !path.cut && !path.streams_only && path.loss <= TOLERATED_LOSS_PERMILLE)
         };
-        hears(a, b) && hears(b, a)
+        reaches(a, b) && reaches(b, a)
     }
 
     /// The same, and every message arrives.
-    pub fn understand_each_other(&self, a: usize, b: usize) -> bool {
-        self.hear_each_other(a, b) && self.delivers(a, b) && self.delivers(b, a)
+    pub fn fully_connected(&self, a: usize, b: usize) -> bool {
+        self.exchange_heartbeats(a, b) && self.delivers_all(a, b) && self.delivers_all(b, a)
     }
 
     /// Whether every message from one host to the other arrives.
-    pub fn delivers(&self, from: usize, to: usize) -> bool {
-        let post = self.post[from * self.hosts + to];
-        !post.cut && post.longest == usize::MAX
+    pub fn delivers_all(&self, from: usize, to: usize) -> bool {
+        let faults = self.message_faults[from * self.hosts + to];
+        !faults.cut && faults.longest == usize::MAX
     }
 
     /// Whether at least small messages arrive, which is enough for a follower to look healthy.
-    pub fn answers(&self, from: usize, to: usize) -> bool {
-        !self.post[from * self.hosts + to].cut
+    pub fn delivers_small(&self, from: usize, to: usize) -> bool {
+        !self.message_faults[from * self.hosts + to].cut
     }
 
     /// Cuts or restores one direction on all networks.
@@ -160,15 +163,21 @@ impl Net {
 
     /// Ends all network faults.
     pub fn heal(&mut self) {
-        self.paths.fill(Path::GOOD);
-        self.post.fill(Post::GOOD);
+        self.paths.fill(NetworkPath::HEALTHY);
+        self.message_faults.fill(MessageFaults::NONE);
         self.no_bmc.fill(false);
         self.rough = false;
     }
 
     /// When a datagram arrives, if it does.
-    pub fn datagram(&self, rng: &mut Rng, link: usize, from: usize, to: usize) -> Option<Time> {
-        let path = self.paths[self.place(link, from, to)];
+    pub fn datagram_delay(
+        &self,
+        rng: &mut Rng,
+        link: usize,
+        from: usize,
+        to: usize,
+    ) -> Option<Time> {
+        let path = self.paths[self.path_index(link, from, to)];
         if path.cut || path.streams_only || (path.loss > 0 && rng.chance(path.loss)) {
             return None;
         }
@@ -176,7 +185,7 @@ impl Net {
     }
 
     /// The arrival times of a message of this size: none, one or two.
-    pub fn letter(
+    pub fn message_arrivals(
         &mut self,
         rng: &mut Rng,
         now: Time,
@@ -184,23 +193,23 @@ impl Net {
         (from, to): (usize, usize),
         bytes: usize,
     ) -> Vec<Time> {
-        let path = self.paths[self.place(link, from, to)];
-        let post = self.post[from * self.hosts + to];
-        if path.cut || post.cut || bytes > post.longest {
+        let path = self.paths[self.path_index(link, from, to)];
+        let faults = self.message_faults[from * self.hosts + to];
+        if path.cut || faults.cut || bytes > faults.longest {
             return Vec::new();
         }
-        let travels = rng.between(path.delay_min, path.delay_max);
+        let delay = rng.between(path.delay_min, path.delay_max);
         if self.rough {
-            return self.rough_letter(rng, path, now + travels);
+            return self.unreliable_arrivals(rng, path, now + delay);
         }
         // A stream retransmits lost data, and later data waits for it.
         let again = if path.loss > 0 && rng.chance(path.loss) { 200 * MS } else { 0 };
-        let last = &mut self.last_letter[from * self.hosts + to];
-        *last = (*last + 1).max(now + travels + again);
+        let last = &mut self.last_delivery_at[from * self.hosts + to];
+        *last = (*last + 1).max(now + delay + again);
         vec![*last]
     }
 
-    fn rough_letter(&self, rng: &mut Rng, path: Path, at: Time) -> Vec<Time> {
+    fn unreliable_arrivals(&self, rng: &mut Rng, path: NetworkPath, at: Time) -> Vec<Time> {
         if rng.chance(path.loss.max(10)) {
             return Vec::new();
         }

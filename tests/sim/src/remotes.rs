@@ -8,19 +8,20 @@ mod streams;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rota_executor::remote::{Gateway, RemoteNode, Saved};
+use rota_executor::remote::{Gateway, RemoteNode, RemoteSavedState};
 use rota_fencing::{Action, Reply};
-use rota_ids::{BootId, Machine, NodeName, Text};
-use rota_node::message::DeviceOrder;
+use rota_ids::{BootId, MachineDigest, NodeName, Text};
+use rota_node::message::FenceDeviceRequest;
 use rota_node::{Event, RunId, StreamId};
 
 pub use self::chaos::run;
-pub use self::config::{DEVICE, Fleet};
+pub use self::config::{FENCE_DEVICE_ID, RemoteFleet};
 use self::streams::Stream;
-use crate::agents::Services;
+use crate::agents::HostServices;
 use crate::clock::{MS, SECOND, Time};
-use crate::table_check::hidden;
-use crate::world::{What, World};
+pub use crate::compat::remotes_aliases::*;
+use crate::table_check::find_untracked_role;
+use crate::world::{SimEvent, World};
 
 /// The networks of each remote host: management and storage.
 pub const NETWORKS: usize = 2;
@@ -52,7 +53,7 @@ pub struct RemoteHost {
     /// None while it is off.
     pub boot: Option<BootId>,
     /// What really runs.
-    pub services: Services,
+    pub services: HostServices,
     /// The networks that are cut.
     pub cut: [bool; NETWORKS],
     /// The members that it cannot reach.
@@ -64,8 +65,8 @@ pub struct RemoteHost {
     /// Its daemon is compromised, and reports under this name.
     pub poses_as: Option<NodeName>,
     daemon: Option<RemoteNode>,
-    starts: u32,
-    saved: Option<Saved>,
+    daemon_starts: u32,
+    saved_state: Option<RemoteSavedState>,
     gateways: Vec<Gateway>,
     stream: Option<StreamId>,
     wakes_at: Option<Time>,
@@ -78,15 +79,15 @@ impl RemoteHost {
             parent,
             gateways,
             boot: None,
-            services: Services::default(),
+            services: HostServices::default(),
             cut: [false; NETWORKS],
             unreachable: BTreeSet::new(),
             paused_until: 0,
             is_bmc_dead: false,
             poses_as: None,
             daemon: None,
-            starts: 0,
-            saved: None,
+            daemon_starts: 0,
+            saved_state: None,
             stream: None,
             wakes_at: None,
         }
@@ -95,7 +96,7 @@ impl RemoteHost {
 
 /// An event. Those for a host name its index and boot.
 #[derive(Clone, Debug)]
-pub enum Step {
+pub enum RemoteEvent {
     /// Its daemon starts, unless it runs.
     Start(usize, BootId),
     /// Its daemon's timer expires.
@@ -107,7 +108,7 @@ pub enum Step {
     /// A round of network checks ends on a member.
     Checked(usize, u64, Vec<bool>),
     /// An order of a member's daemon arrives at a BMC.
-    Switch(usize, u64, Box<DeviceOrder>),
+    Switch(usize, u64, Box<FenceDeviceRequest>),
     /// A random fault occurs.
     Fault,
     /// A host's faults end, and it is powered on.
@@ -119,144 +120,174 @@ impl World {
     ///
     /// # Panics
     /// If there is none.
-    pub fn remote_named(&self, name: &str) -> usize {
+    pub fn remote_index(&self, name: &str) -> usize {
         self.remotes.by_name[&NodeName::from(name)]
     }
 
     /// The nodes of any kind on which a resource is really active.
-    pub fn holders(&self, resource: &str) -> Vec<NodeName> {
+    pub fn active_nodes(&self, resource: &str) -> Vec<NodeName> {
         self.nodes_with(|services| services.active.contains(resource))
     }
 
     /// The nodes of any kind on which a resource is really promoted.
-    pub fn primaries(&self, resource: &str) -> Vec<NodeName> {
+    pub fn promoted_nodes(&self, resource: &str) -> Vec<NodeName> {
         self.nodes_with(|services| services.promoted.contains(resource))
     }
 
-    fn nodes_with(&self, has: impl Fn(&Services) -> bool) -> Vec<NodeName> {
+    fn nodes_with(&self, predicate: impl Fn(&HostServices) -> bool) -> Vec<NodeName> {
         let members = self.hosts.iter().map(|host| (&host.name, &host.run.services));
         let remotes = self.remotes.hosts.iter().map(|host| (&host.name, &host.services));
         members
             .chain(remotes)
-            .filter(|(_, services)| has(services))
+            .filter(|(_, services)| predicate(services))
             .map(|it| it.0.clone())
             .collect()
     }
 
     /// Powers a remote host on.
-    pub fn remote_on(&mut self, at: usize, boots_for: Time) {
-        if self.remotes.hosts[at].boot.is_none() {
-            let boot = BootId::of(Machine(1_000 + at as u16), self.rng.any());
-            self.remotes.hosts[at].boot = Some(boot);
-            self.later(boots_for, What::Remote(Step::Start(at, boot)));
+    pub fn power_on_remote(&mut self, remote_index: usize, boot_time: Time) {
+        if self.remotes.hosts[remote_index].boot.is_none() {
+            let boot = BootId::new(MachineDigest(1_000 + remote_index as u16), self.rng.next_u64());
+            self.remotes.hosts[remote_index].boot = Some(boot);
+            self.schedule(boot_time, SimEvent::Remote(RemoteEvent::Start(remote_index, boot)));
         }
     }
 
     /// Cuts a remote host's power.
-    pub fn remote_off(&mut self, at: usize) {
-        let host = &mut self.remotes.hosts[at];
+    pub fn power_off_remote(&mut self, remote_index: usize) {
+        let host = &mut self.remotes.hosts[remote_index];
         if host.boot.take().is_some() {
-            (host.daemon, host.saved, host.stream, host.wakes_at) = (None, None, None, None);
-            (host.services, host.starts, host.paused_until) = (Services::default(), 0, 0);
+            (host.daemon, host.saved_state, host.stream, host.wakes_at) = (None, None, None, None);
+            (host.services, host.daemon_starts, host.paused_until) =
+                (HostServices::default(), 0, 0);
             let line = format!("* remote {} is powered off", host.name);
-            self.tell(line);
+            self.log(line);
         }
     }
 
     /// A guest has power exactly while the resource that it runs in is active.
-    pub(crate) fn follow_parents(&mut self) {
-        for at in self.remotes.guests.clone() {
-            let parent = self.remotes.hosts[at].parent.as_deref().unwrap_or_default();
+    pub(crate) fn sync_guest_power(&mut self) {
+        for remote_index in self.remotes.guests.clone() {
+            let parent = self.remotes.hosts[remote_index].parent.as_deref().unwrap_or_default();
             let members = self.hosts.iter().map(|host| &host.run.services);
             let mut all = members.chain(self.remotes.hosts.iter().map(|host| &host.services));
             if all.any(|services| services.active.contains(parent)) {
-                self.remote_on(at, 2 * SECOND);
+                self.power_on_remote(remote_index, 2 * SECOND);
             } else {
-                self.remote_off(at);
+                self.power_off_remote(remote_index);
             }
         }
     }
 
-    pub(crate) fn remote_step(&mut self, step: Step) {
-        if let Step::Start(at, boot) | Step::Wake(at, boot) | Step::AgentEnds(at, boot, _) = step {
-            let host = &self.remotes.hosts[at];
+    pub(crate) fn on_remote_event(&mut self, event: RemoteEvent) {
+        if let RemoteEvent::Start(remote_index, boot)
+        | RemoteEvent::Wake(remote_index, boot)
+        | RemoteEvent::AgentEnds(remote_index, boot, _) = event
+        {
+            let host = &self.remotes.hosts[remote_index];
             if host.boot != Some(boot) {
                 return;
             }
             if self.now < host.paused_until {
-                return self.later(100 * MS, What::Remote(step));
+                return self.schedule(100 * MS, SimEvent::Remote(event));
             }
         }
-        match step {
-            Step::Start(at, boot) => self.start_remote(at, boot),
-            Step::Wake(at, _) => self.wake_remote(at),
-            Step::AgentEnds(at, _, run) => self.remote_agent_ends(at, run),
-            Step::Deliver(stream) => self.deliver(stream),
-            Step::Checked(place, serial, _) if !self.is_life(place, serial) => {}
-            Step::Checked(place, ..) if !self.hosts[place].is_working(self.now) => {
-                self.later(100 * MS, What::Remote(step))
+        match event {
+            RemoteEvent::Start(remote_index, boot) => self.start_remote(remote_index, boot),
+            RemoteEvent::Wake(remote_index, _) => self.wake_remote(remote_index),
+            RemoteEvent::AgentEnds(remote_index, _, run) => {
+                self.finish_remote_agent(remote_index, run)
             }
-            Step::Checked(place, _, answered) => {
-                self.event(place, Event::NetworksChecked(answered))
+            RemoteEvent::Deliver(stream) => self.deliver_stream(stream),
+            RemoteEvent::Checked(host_index, daemon_serial, _)
+                if !self.is_current_daemon(host_index, daemon_serial) => {}
+            RemoteEvent::Checked(host_index, ..)
+                if !self.hosts[host_index].is_working(self.now) =>
+            {
+                self.schedule(100 * MS, SimEvent::Remote(event))
             }
-            Step::Switch(place, serial, order) => self.bmc_acts(place, serial, &order),
-            Step::Fault => self.remote_fault(),
-            Step::Repair(at) => self.repair_remote(at),
+            RemoteEvent::Checked(host_index, _, answered) => {
+                self.push_event(host_index, Event::NetworksChecked(answered))
+            }
+            RemoteEvent::Switch(host_index, daemon_serial, order) => {
+                self.execute_remote_bmc_command(host_index, daemon_serial, &order)
+            }
+            RemoteEvent::Fault => self.inject_remote_fault(),
+            RemoteEvent::Repair(remote_index) => self.repair_remote(remote_index),
         }
     }
 
-    pub(crate) fn switch_remote(&mut self, place: usize, serial: u64, order: DeviceOrder) {
-        let Some(&at) = self.remotes.by_name.get(&order.target) else { return };
-        if self.remotes.hosts[at].is_bmc_dead || self.net.no_bmc[place] {
+    pub(crate) fn send_remote_bmc_command(
+        &mut self,
+        host_index: usize,
+        daemon_serial: u64,
+        order: FenceDeviceRequest,
+    ) {
+        let Some(&remote_index) = self.remotes.by_name.get(&order.target) else { return };
+        if self.remotes.hosts[remote_index].is_bmc_dead || self.net.no_bmc[host_index] {
             let reply = Reply::TimedOut { why: "no answer in time".into() };
-            return self
-                .later(order.timeout_ms * MS, What::CardSaid(place, serial, order.attempt, reply));
+            return self.schedule(
+                order.timeout_ms * MS,
+                SimEvent::CardSaid(host_index, daemon_serial, order.attempt, reply),
+            );
         }
         let delay = self.rng.between(20 * MS, 400 * MS);
-        self.later(delay, What::Remote(Step::Switch(place, serial, Box::new(order))));
+        self.schedule(
+            delay,
+            SimEvent::Remote(RemoteEvent::Switch(host_index, daemon_serial, Box::new(order))),
+        );
     }
 
-    fn bmc_acts(&mut self, place: usize, serial: u64, order: &DeviceOrder) {
-        let at = self.remotes.by_name[&order.target];
+    fn execute_remote_bmc_command(
+        &mut self,
+        host_index: usize,
+        daemon_serial: u64,
+        order: &FenceDeviceRequest,
+    ) {
+        let remote_index = self.remotes.by_name[&order.target];
         let reply = match order.action {
             Action::Off => {
                 self.remotes.fenced += 1;
-                self.remote_off(at);
+                self.power_off_remote(remote_index);
                 Reply::ProvenOff { how: "seen off".into() }
             }
             Action::On => {
-                self.remote_on(at, 8 * SECOND);
+                self.power_on_remote(remote_index, 8 * SECOND);
                 Reply::On
             }
-            Action::Status if self.remotes.hosts[at].boot.is_some() => Reply::On,
+            Action::Status if self.remotes.hosts[remote_index].boot.is_some() => Reply::On,
             Action::Status => Reply::Off,
             Action::Monitor => Reply::Works,
         };
-        self.later(20 * MS, What::CardSaid(place, serial, order.attempt, reply));
+        self.schedule(20 * MS, SimEvent::CardSaid(host_index, daemon_serial, order.attempt, reply));
     }
 
     pub(crate) fn check_remote_instances(&mut self) {
         let Remotes { exclusive, promotable, .. } = &self.remotes;
-        let active = exclusive.iter().map(|id| (id, "active", self.holders(id)));
-        let promoted = promotable.iter().map(|id| (id, "promoted", self.primaries(id)));
+        let active = exclusive.iter().map(|id| (id, "active", self.active_nodes(id)));
+        let promoted = promotable.iter().map(|id| (id, "promoted", self.promoted_nodes(id)));
         let twice = active.chain(promoted).find(|(.., nodes)| nodes.len() > 1 && self.setup.fences);
-        if let Some(what) = twice.map(|(id, role, nodes)| format!("{id} is {role} on {nodes:?}")) {
-            self.violated(what);
+        if let Some(description) =
+            twice.map(|(id, role, nodes)| format!("{id} is {role} on {nodes:?}"))
+        {
+            self.record_violation(description);
         }
     }
 
     /// The table must allow whatever runs on a remote node. Large fleets skip this, because it is linear per entry.
     pub(crate) fn check_remote_tables(&mut self) {
         let is_checked = self.setup.fences && self.remotes.hosts.len() <= 16;
-        let Some(table) = self.checks.latest.table.as_ref().filter(|_| is_checked) else { return };
+        let Some(table) = self.checks.latest_table.table.as_ref().filter(|_| is_checked) else {
+            return;
+        };
         let states =
             || self.hosts.iter().filter_map(|host| Some(host.daemon.as_ref()?.node.state()));
         let found = self.remotes.hosts.iter_mut().find_map(|host| {
             let id = states().find_map(|state| state.remote_named(&host.name))?.node.id;
-            hidden(table, (id, &host.name), &mut host.services)
+            find_untracked_role(table, (id, &host.name), &mut host.services)
         });
-        if let Some(what) = found {
-            self.violated(what);
+        if let Some(description) = found {
+            self.record_violation(description);
         }
     }
 }

@@ -12,11 +12,11 @@ impl Rng {
 
     /// A generator of its own, so that one part of a world does not disturb another.
     pub fn fork(&mut self) -> Self {
-        Self(self.any())
+        Self(self.next_u64())
     }
 
     /// Any number.
-    pub fn any(&mut self) -> u64 {
+    pub fn next_u64(&mut self) -> u64 {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mut mixed = self.0;
         mixed = (mixed ^ (mixed >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
@@ -26,7 +26,7 @@ impl Rng {
 
     /// A number below `bound`; 0 when there is none.
     pub fn below(&mut self, bound: u64) -> u64 {
-        if bound == 0 { 0 } else { self.any() % bound }
+        if bound == 0 { 0 } else { self.next_u64() % bound }
     }
 
     /// An index into a list of this length.

@@ -2,28 +2,30 @@
 
 use std::time::Duration;
 
-use rota_node::Ask;
+use rota_node::ClientRequest;
 
-use crate::bugs::Bug;
-use crate::chaos::Profile;
+use crate::chaos::FaultProfile;
 use crate::checks::Violation;
-use crate::client::Step;
+use crate::client::ClientAction;
 use crate::clock::{SECOND, Time};
-use crate::setup::Setup;
+use crate::injected_bugs::InjectedBug;
+use crate::setup::ClusterSetup;
 use crate::world::{World, seconds};
 
+pub use crate::compat::run_aliases::*;
+
 /// How long the cluster may take to be created and settle.
-pub(crate) const FOUNDING: Time = 40 * SECOND;
+pub(crate) const BOOTSTRAP_TIMEOUT: Time = 40 * SECOND;
 
 /// How long the cluster may take to converge after all faults have ended.
-const HEALING: Time = 150 * SECOND;
+const CONVERGENCE_TIMEOUT: Time = 150 * SECOND;
 
 /// How long it must have been quiet by then.
-const QUIET: Time = 30 * SECOND;
+const QUIET_PERIOD: Time = 30 * SECOND;
 
 /// How a seed is run.
 #[derive(Clone, Debug)]
-pub struct Plan {
+pub struct RunOptions {
     /// The seed.
     pub seed: u64,
     /// Simulated minutes.
@@ -35,33 +37,37 @@ pub struct Plan {
     /// The feature level of all hosts. Older levels have the bugs that later ones fixed.
     pub level: u32,
     /// A deliberate bug.
-    pub bug: Option<Bug>,
+    pub bug: Option<InjectedBug>,
     /// Faults other than the seed's own.
-    pub profile: Option<Profile>,
+    pub profile: Option<FaultProfile>,
     /// A setup other than the seed's own.
-    pub setup: Option<Setup>,
+    pub setup: Option<ClusterSetup>,
     /// Stop at this time, for inspection.
     pub until: Option<Time>,
     /// The detection time that the cluster is given before the faults begin.
     pub lost_after: Option<Duration>,
 }
 
-impl Plan {
+impl RunOptions {
     /// The rough run of a seed.
-    pub fn rough(seed: u64, minutes: u64) -> Self {
-        let setup = Some(Setup::rough(seed));
-        Self { setup, profile: Some(Profile::rough(seed)), ..Self::of(seed, minutes) }
+    pub fn extended(seed: u64, minutes: u64) -> Self {
+        let setup = Some(ClusterSetup::extended_from_seed(seed));
+        Self {
+            setup,
+            profile: Some(FaultProfile::extended_from_seed(seed)),
+            ..Self::new(seed, minutes)
+        }
     }
 
     /// The plain run of a seed.
-    pub fn of(seed: u64, minutes: u64) -> Self {
+    pub fn new(seed: u64, minutes: u64) -> Self {
         let (bug, profile, setup, until, lost_after) = (None, None, None, None, None);
         Self {
             seed,
             minutes,
             verbose: false,
             migrates_apart: false,
-            level: rota_node::level::LEVEL,
+            level: rota_node::level::LATEST,
             bug,
             profile,
             setup,
@@ -81,11 +87,11 @@ pub struct Outcome {
 
 impl Outcome {
     /// The last lines of the simulation log.
-    pub fn tail(&self, lines: usize) -> String {
-        let story = &self.world.story;
-        let skip = story.len().saturating_sub(lines);
+    pub fn log_tail(&self, lines: usize) -> String {
+        let log = &self.world.story;
+        let skip = log.len().saturating_sub(lines);
         let mut text = String::new();
-        for (at, line) in story.iter().skip(skip) {
+        for (at, line) in log.iter().skip(skip) {
             text += &format!("{:>10.3}  {line}\n", seconds(*at));
         }
         text
@@ -93,36 +99,37 @@ impl Outcome {
 }
 
 /// Runs a seed.
-pub fn run(plan: &Plan) -> Outcome {
-    let setup = plan.setup.clone().unwrap_or_else(|| Setup::of_seed(plan.seed));
-    let mut world = World::new(plan.seed, setup);
-    world.profile = plan.profile.clone().unwrap_or_else(|| Profile::of_seed(plan.seed));
-    world.net.migrates_apart = plan.migrates_apart;
-    world.hosts.iter_mut().for_each(|host| host.level = plan.level);
-    world.bug = plan.bug;
-    world.verbose = plan.verbose;
-    world.tell(format!("seed {}: {:?} {:?}", plan.seed, world.setup, world.profile));
-    world.found();
-    world.run_until(FOUNDING);
+pub fn run(options: &RunOptions) -> Outcome {
+    let setup = options.setup.clone().unwrap_or_else(|| ClusterSetup::from_seed(options.seed));
+    let mut world = World::new(options.seed, setup);
+    world.profile =
+        options.profile.clone().unwrap_or_else(|| FaultProfile::from_seed(options.seed));
+    world.net.migrates_apart = options.migrates_apart;
+    world.hosts.iter_mut().for_each(|host| host.level = options.level);
+    world.bug = options.bug;
+    world.verbose = options.verbose;
+    world.log(format!("seed {}: {:?} {:?}", options.seed, world.setup, world.profile));
+    world.bootstrap();
+    world.run_until(BOOTSTRAP_TIMEOUT);
     if !world.client.configured {
-        world.violated("the cluster was not founded in time");
-    } else if let Some(what) = world.unrest(0) {
-        world.violated(format!("no peace after founding: {what}"));
+        world.record_violation("the cluster was not founded in time");
+    } else if let Some(description) = world.convergence_problem(0) {
+        world.record_violation(format!("no peace after founding: {description}"));
     }
-    if plan.lost_after.is_some() {
-        world.ask(0, Step::Change, Ask::LostAfter(plan.lost_after));
+    if options.lost_after.is_some() {
+        world.send_request(0, ClientAction::Change, ClientRequest::LostAfter(options.lost_after));
         world.run_for(SECOND);
     }
-    let end = plan.minutes * 60 * SECOND;
-    world.unleash();
-    let until = plan.until.unwrap_or(Time::MAX);
-    world.run_until(until.min(end.saturating_sub(HEALING)));
+    let end = options.minutes * 60 * SECOND;
+    world.start_faults();
+    let until = options.until.unwrap_or(Time::MAX);
+    world.run_until(until.min(end.saturating_sub(CONVERGENCE_TIMEOUT)));
     if world.violation.is_none() && world.now < until {
         world.heal();
-        world.run_until(until.min(end.max(world.now + HEALING)));
+        world.run_until(until.min(end.max(world.now + CONVERGENCE_TIMEOUT)));
     }
-    if world.violation.is_none() && plan.until.is_none() {
-        world.check_peace(QUIET);
+    if world.violation.is_none() && options.until.is_none() {
+        world.check_converged(QUIET_PERIOD);
     }
     Outcome { violation: world.violation.clone(), world }
 }

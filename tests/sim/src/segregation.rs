@@ -4,38 +4,43 @@ use std::collections::BTreeSet;
 
 use rota_ids::Text;
 
-use crate::client::name_of;
-use crate::pieces::{Piece, Pieces};
+use crate::client::host_name;
+use crate::resources::{ResourceSpec, Workload};
 use crate::rng::Rng;
-use crate::setup::Setup;
+use crate::setup::ClusterSetup;
+
+pub use crate::compat::segregation_aliases::*;
 
 /// The ban of a service from a host that lacks its agent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Exile {
+pub struct MissingAgentBan {
     /// The index of the host.
     pub host: usize,
     /// `resource-discovery` of the ban.
     pub discovery: &'static str,
 }
 
-impl Setup {
+impl ClusterSetup {
     /// The same with randomly chosen segregated services.
     pub fn segregated(mut self, seed: u64) -> Self {
         let mut rng = Rng::new(seed ^ 0x005e_96e9);
-        let host = self.serving() - 1;
-        if let Some(Pieces { pieces, ties, .. }) = &mut self.pieces {
-            for (place, piece) in pieces.iter_mut().enumerate() {
+        let host = self.service_host_count() - 1;
+        if let Some(Workload { pieces: specs, ties: dependencies, .. }) = &mut self.pieces {
+            for (index, spec) in specs.iter_mut().enumerate() {
                 // In a healthy cluster every resource must be able to run, and clones on all hosts.
-                let mut own = ties.iter().filter(|tie| tie.first == place || tie.then == place);
-                let is_bound =
-                    own.any(|tie| tie.colocation.is_some_and(|it| it.ends_with("INFINITY")));
-                if !piece.is_clone() && !is_bound && rng.chance(700) {
+                let mut own = dependencies
+                    .iter()
+                    .filter(|dependency| dependency.first == index || dependency.then == index);
+                let is_bound = own.any(|dependency| {
+                    dependency.colocation.is_some_and(|it| it.ends_with("INFINITY"))
+                });
+                if !spec.is_clone() && !is_bound && rng.chance(700) {
                     let discovery = ["always", "never"][rng.index(2)];
-                    piece.habits.exile = Some(Exile { host, discovery });
-                    piece.habits.begun_before = false;
-                    piece.habits.watched_off_s = None;
+                    spec.habits.exile = Some(MissingAgentBan { host, discovery });
+                    spec.habits.begun_before = false;
+                    spec.habits.watched_off_s = None;
                     // Otherwise each expiry would probe that host again, and the cluster would never be quiet.
-                    piece.failure_timeout_s.take_if(|_| discovery == "always");
+                    spec.failure_timeout_s.take_if(|_| discovery == "always");
                 }
             }
         }
@@ -43,22 +48,22 @@ impl Setup {
     }
 
     /// The primitives whose agents a host does not have.
-    pub(crate) fn lacking_on(&self, host: usize) -> BTreeSet<Text> {
-        let pieces = self.pieces.iter().flat_map(|pieces| &pieces.pieces);
-        let exiled = pieces.filter(|piece| piece.habits.exile.is_some_and(|it| it.host == host));
-        exiled.flat_map(Piece::leaves).collect()
+    pub(crate) fn missing_agents_on(&self, host: usize) -> BTreeSet<Text> {
+        let specs = self.pieces.iter().flat_map(|specs| &specs.pieces);
+        let banned = specs.filter(|spec| spec.habits.exile.is_some_and(|it| it.host == host));
+        banned.flat_map(ResourceSpec::primitive_ids).collect()
     }
 }
 
-impl Piece {
+impl ResourceSpec {
     /// The constraint that keeps it from the host that lacks its agent, if there is one.
-    pub(crate) fn exile(&self) -> Option<String> {
-        let Exile { host, discovery } = self.habits.exile?;
+    pub(crate) fn missing_agent_ban_xml(&self) -> Option<String> {
+        let MissingAgentBan { host, discovery } = self.habits.exile?;
         Some(format!(
             "<rsc_location id='exile-{0}' rsc='{0}' node='{1}' score='-INFINITY' \
              resource-discovery='{discovery}'/>",
             self.name(),
-            name_of(host)
+            host_name(host)
         ))
     }
 }

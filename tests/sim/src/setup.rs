@@ -1,15 +1,17 @@
 //! What a world is made of: how many hosts and networks, and what the cluster is to run.
 
-use rota_cib::change::{Edit, Item, Place};
+use rota_cib::change::{Edit, InsertPosition, Item};
 use rota_cib::resource::{CloneChild, Resource};
 use rota_ids::Text;
 
-use crate::pieces::{Kind, Piece, Pieces, Tie};
+use crate::resources::{Dependency, ResourceKind, ResourceSpec, Workload};
 use crate::rng::Rng;
+
+pub use crate::compat::setup_aliases::*;
 
 /// What a world is made of.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Setup {
+pub struct ClusterSetup {
     /// How many hosts.
     pub hosts: usize,
     /// How many networks between them.
@@ -25,7 +27,7 @@ pub struct Setup {
     /// Whether resources have a `failure-timeout`.
     pub forgets_failures: bool,
     /// The services of a rough world, in place of those above.
-    pub pieces: Option<Pieces>,
+    pub pieces: Option<Workload>,
     /// `stonith-enabled`. Without it, a resource may run twice.
     pub fences: bool,
     /// `no-quorum-policy`, where it is given.
@@ -42,7 +44,7 @@ pub struct Setup {
     pub supplies: bool,
 }
 
-impl Setup {
+impl ClusterSetup {
     /// Three hosts, one network, one service of each kind.
     pub const SMALL: Self = Self {
         hosts: 3,
@@ -63,43 +65,47 @@ impl Setup {
     };
 
     /// Three hosts with these services.
-    pub fn of_pieces(pieces: Vec<Piece>, ties: Vec<Tie>) -> Self {
-        let pieces = Pieces { pieces, ties, pinged: None };
-        Self { pieces: Some(pieces), ..Self::SMALL }
+    pub fn from_resources(specs: Vec<ResourceSpec>, dependencies: Vec<Dependency>) -> Self {
+        let specs = Workload { pieces: specs, ties: dependencies, pinged: None };
+        Self { pieces: Some(specs), ..Self::SMALL }
     }
 
     /// The rough setup of a seed.
-    pub fn rough(seed: u64) -> Self {
-        let plain = Self::plain(seed);
+    pub fn extended_from_seed(seed: u64) -> Self {
+        let plain = Self::basic_from_seed(seed);
         let mut rng = Rng::new(seed ^ 0x0000_5ea7);
         // More hosts than Raft voters.
         let hosts = if rng.chance(30) { 8 + rng.index(2) } else { plain.hosts };
         let fences = !rng.chance(60);
         let policies = ["freeze", "demote", "stop"];
         let no_quorum = rng.chance(120).then(|| policies[rng.index(policies.len())]);
-        Self { pieces: Some(Pieces::of_seed(seed)), hosts, fences, no_quorum, ..plain }
+        Self { pieces: Some(Workload::from_seed(seed)), hosts, fences, no_quorum, ..plain }
     }
 
     /// On how many hosts services may run.
-    pub fn serving(&self) -> usize {
+    pub fn service_host_count(&self) -> usize {
         self.hosts - usize::from(self.witness)
     }
 
     /// The edits that put a constraint into a configuration.
-    pub(crate) fn constraint(text: &str) -> Vec<Edit> {
-        let none = Self::of_pieces(Vec::new(), Vec::new());
-        let edits = edits_of(&none.document_of("", text)).into_iter();
+    pub(crate) fn constraint_edits(text: &str) -> Vec<Edit> {
+        let none = Self::from_resources(Vec::new(), Vec::new());
+        let edits = edits_from_xml(&none.cib_xml_with("", text)).into_iter();
         edits.filter(|edit| matches!(edit, Edit::Put { item, .. } if matches!(**item, Item::Constraint(_)))).collect()
     }
 
     /// The setup of a seed.
-    pub fn of_seed(seed: u64) -> Self {
+    pub fn from_seed(seed: u64) -> Self {
         let mut rng = Rng::new(seed ^ 0x00c1_0e5e);
-        Self { promotable: rng.chance(600), migratable: rng.chance(400), ..Self::plain(seed) }
+        Self {
+            promotable: rng.chance(600),
+            migratable: rng.chance(400),
+            ..Self::basic_from_seed(seed)
+        }
     }
 
     /// The setup of a seed with nothing in it that can be promoted or migrate.
-    pub fn plain(seed: u64) -> Self {
+    pub fn basic_from_seed(seed: u64) -> Self {
         let mut rng = Rng::new(seed ^ 0x0005_e70b);
         Self {
             hosts: if rng.chance(150) { 5 } else { 3 },
@@ -121,25 +127,25 @@ impl Setup {
     }
 
     /// The configuration as CIB XML.
-    fn document(&self) -> String {
-        if let Some(pieces) = &self.pieces {
-            return self.document_of(&pieces.resources(), &pieces.constraints());
+    fn cib_xml(&self) -> String {
+        if let Some(specs) = &self.pieces {
+            return self.cib_xml_with(&specs.resources_xml(), &specs.constraints_xml());
         }
         let mut resources = String::new();
-        resources += &primitive("vip", 10);
-        resources += &primitive("db", 1_000);
-        resources += &primitive("app", 2_000);
+        resources += &primitive_xml("vip", 10);
+        resources += &primitive_xml("db", 1_000);
+        resources += &primitive_xml("app", 2_000);
         if self.group {
             let members: String =
-                ["g1", "g2", "g3"].map(|member| primitive(member, 5_000)).concat();
+                ["g1", "g2", "g3"].map(|member| primitive_xml(member, 5_000)).concat();
             resources += &format!("<group id='g'>{members}</group>");
         }
         if self.clone {
-            resources += &format!("<clone id='everywhere'>{}</clone>", primitive("web", 1_000));
+            resources += &format!("<clone id='everywhere'>{}</clone>", primitive_xml("web", 1_000));
         }
         let mut constraints = String::new();
         if self.promotable {
-            resources += &promotable("pg");
+            resources += &promotable_xml("pg");
             constraints += "<rsc_colocation id='vip-pg' rsc='vip' with-rsc='pg-clone' \
                             with-rsc-role='Promoted' score='INFINITY'/>\
                             <rsc_order id='pg-vip' first='pg-clone' first-action='promote' \
@@ -149,21 +155,21 @@ impl Setup {
             let allow = "<meta_attributes id='vm-meta'>\
                          <nvpair id='vm-migrate' name='allow-migrate' value='true'/>\
                          </meta_attributes>";
-            resources +=
-                &primitive("vm", 3_000).replace("<operations>", &format!("{allow}<operations>"));
+            resources += &primitive_xml("vm", 3_000)
+                .replace("<operations>", &format!("{allow}<operations>"));
         }
         if self.forgets_failures {
-            resources = forgetting(&resources);
+            resources = add_failure_timeouts(&resources);
         }
         let constraints = format!(
             "<rsc_colocation id='app-db' rsc='app' with-rsc='db' score='INFINITY'/>\
              <rsc_order id='db-app' first='db' then='app'/>{constraints}"
         );
-        self.document_of(&resources, &constraints)
+        self.cib_xml_with(&resources, &constraints)
     }
 
-    fn document_of(&self, resources: &str, constraints: &str) -> String {
-        let (devices, levels) = self.fencing();
+    fn cib_xml_with(&self, resources: &str, constraints: &str) -> String {
+        let (devices, levels) = self.fencing_xml();
         let policy = self.no_quorum.map(|policy| {
             format!("<nvpair id='sim-quorum' name='no-quorum-policy' value='{policy}'/>")
         });
@@ -183,33 +189,30 @@ impl Setup {
     }
 
     /// The fence devices, and their levels.
-    fn fencing(&self) -> (String, String) {
+    fn fencing_xml(&self) -> (String, String) {
         let hosts = || 1..=self.hosts;
         if !self.supplies {
-            return (hosts().map(|n| fence_device(n, "", "8s")).collect(), String::new());
+            return (hosts().map(|n| fence_device_xml(n, "", "8s")).collect(), String::new());
         }
-        let strips = |n| SUPPLIES.map(|supply| fence_device(n, supply, "25s"));
+        let pdus = |n| PDU_SUFFIXES.map(|supply| fence_device_xml(n, supply, "25s"));
         let level = |n| {
-            let devices = SUPPLIES.map(|supply| format!("fence-n{n}{supply}")).join(",");
+            let devices = PDU_SUFFIXES.map(|supply| format!("fence-n{n}{supply}")).join(",");
             format!("<fencing-level id='level-n{n}' target='n{n}' index='1' devices='{devices}'/>")
         };
         let levels: String = hosts().map(level).collect();
-        (
-            hosts().flat_map(strips).collect(),
-            format!("<fencing-topology>{levels}</fencing-topology>"),
-        )
+        (hosts().flat_map(pdus).collect(), format!("<fencing-topology>{levels}</fencing-topology>"))
     }
 
     /// The edits that make a new cluster's configuration this one.
     pub fn edits(&self) -> Vec<Edit> {
-        edits_of(&self.document())
+        edits_from_xml(&self.cib_xml())
     }
 
     /// Resources of which at most one may be active anywhere.
-    pub fn unique(&self) -> Vec<Text> {
-        if let Some(pieces) = &self.pieces {
-            let single = pieces.pieces.iter().filter(|piece| !piece.is_clone());
-            return single.flat_map(Piece::leaves).collect();
+    pub fn singleton_resources(&self) -> Vec<Text> {
+        if let Some(specs) = &self.pieces {
+            let single = specs.pieces.iter().filter(|spec| !spec.is_clone());
+            return single.flat_map(ResourceSpec::primitive_ids).collect();
         }
         let mut unique: Vec<Text> = vec!["vip".into(), "db".into(), "app".into()];
         if self.group {
@@ -222,34 +225,35 @@ impl Setup {
     }
 
     /// Whether a resource is monitored and is recovered when it dies.
-    pub fn is_watched(&self, leaf: &str) -> bool {
-        let piece = self.pieces.as_ref().and_then(|pieces| pieces.of(leaf));
-        piece.is_none_or(|piece| {
-            let is_left = matches!(piece.on_fail_of("monitor"), Some("ignore" | "block" | "stop"));
-            piece.monitor_s.is_some() && !is_left
+    pub fn recovers_on_failure(&self, primitive: &str) -> bool {
+        let spec = self.pieces.as_ref().and_then(|specs| specs.find_by_primitive(primitive));
+        spec.is_none_or(|spec| {
+            let is_left = matches!(spec.on_fail_of("monitor"), Some("ignore" | "block" | "stop"));
+            spec.monitor_s.is_some() && !is_left
         })
     }
 
     /// Whether a service may stay dead and be probed again each time that its failure expires.
-    pub fn forgets_what_it_ignores(&self) -> bool {
-        self.pieces.iter().flat_map(|pieces| &pieces.pieces).any(|piece| {
-            piece.failure_timeout_s.is_some() && piece.on_fail_of("monitor") == Some("ignore")
+    pub fn expires_ignored_failures(&self) -> bool {
+        self.pieces.iter().flat_map(|specs| &specs.pieces).any(|spec| {
+            spec.failure_timeout_s.is_some() && spec.on_fail_of("monitor") == Some("ignore")
         })
     }
 
     /// Resources that run everywhere.
-    pub fn everywhere(&self) -> Vec<Text> {
-        if let Some(pieces) = &self.pieces {
+    pub fn cloned_resources(&self) -> Vec<Text> {
+        if let Some(specs) = &self.pieces {
             // An instance that is ordered after a promotion runs only where there is one.
-            let waits = |place: usize| {
-                pieces.ties.iter().any(|tie| {
-                    let is_promoted = matches!(pieces.pieces[tie.first].kind, Kind::Promotable(_));
-                    tie.then == place && tie.order.is_some() && is_promoted
+            let waits = |index: usize| {
+                specs.ties.iter().any(|dependency| {
+                    let is_promoted =
+                        matches!(specs.pieces[dependency.first].kind, ResourceKind::Promotable(_));
+                    dependency.then == index && dependency.order.is_some() && is_promoted
                 })
             };
-            let clones = pieces.pieces.iter().enumerate();
-            let clones = clones.filter(|(place, piece)| piece.is_clone() && !waits(*place));
-            return clones.flat_map(|(_, piece)| piece.leaves()).collect();
+            let clones = specs.pieces.iter().enumerate();
+            let clones = clones.filter(|(index, spec)| spec.is_clone() && !waits(*index));
+            return clones.flat_map(|(_, spec)| spec.primitive_ids()).collect();
         }
         let mut everywhere: Vec<Text> = Vec::new();
         if self.clone {
@@ -268,25 +272,25 @@ impl Setup {
     /// What can be promoted, and how many instances of it may be.
     pub fn promotables(&self) -> Vec<(Text, usize)> {
         let plain = self.promotable().map(|pg| (pg.clone(), 1));
-        let pieces = self.pieces.iter().flat_map(|pieces| &pieces.pieces);
-        let rough = pieces.filter_map(|piece| match piece.kind {
-            Kind::Promotable(most) => Some((piece.id.into(), most)),
+        let specs = self.pieces.iter().flat_map(|specs| &specs.pieces);
+        let rough = specs.filter_map(|spec| match spec.kind {
+            ResourceKind::Promotable(most) => Some((spec.id.into(), most)),
             _ => None,
         });
         plain.into_iter().chain(rough).collect()
     }
 
     /// All resources that have a history.
-    pub fn leaves(&self) -> Vec<Text> {
-        let mut leaves = Vec::new();
+    pub fn primitive_ids(&self) -> Vec<Text> {
+        let mut primitives = Vec::new();
         for edit in self.edits() {
             if let Edit::Put { item, .. } = edit
                 && let Item::Resource(resource) = *item
             {
-                leaves.extend(leaves_of(&resource));
+                primitives.extend(primitive_ids_of(&resource));
             }
         }
-        leaves
+        primitives
     }
 }
 
@@ -295,12 +299,12 @@ impl Setup {
 /// # Panics
 /// When the document is invalid.
 #[expect(clippy::panic, reason = "the document is part of this program")]
-pub(crate) fn edits_of(document: &str) -> Vec<Edit> {
+pub(crate) fn edits_from_xml(document: &str) -> Vec<Edit> {
     let cib = match rota_cib::xml::read(document.as_bytes()) {
         Ok(cib) => cib,
         Err(error) => panic!("the simulator's own configuration is wrong: {error}"),
     };
-    let put = |item| Edit::Put { item: Box::new(item), place: Place::Same };
+    let put = |item| Edit::Put { item: Box::new(item), place: InsertPosition::Same };
     let properties = cib.config.properties.into_iter().map(Item::Properties);
     let templates = cib.config.templates.into_iter().map(Item::Template);
     let resources = cib.config.resources.iter().cloned().map(Item::Resource);
@@ -309,7 +313,7 @@ pub(crate) fn edits_of(document: &str) -> Vec<Edit> {
     properties.chain(templates).chain(resources).chain(constraints).chain(levels).map(put).collect()
 }
 
-fn leaves_of(resource: &Resource) -> Vec<Text> {
+fn primitive_ids_of(resource: &Resource) -> Vec<Text> {
     match resource {
         Resource::Primitive(primitive) => vec![primitive.id.clone()],
         Resource::Group(group) => group.members.iter().map(|member| member.id.clone()).collect(),
@@ -323,7 +327,7 @@ fn leaves_of(resource: &Resource) -> Vec<Text> {
     }
 }
 
-pub(crate) fn primitive(id: &str, interval_ms: u32) -> String {
+pub(crate) fn primitive_xml(id: &str, interval_ms: u32) -> String {
     let interval = interval_ms.max(1_000);
     format!(
         "<primitive id='{id}' class='ocf' provider='sim' type='Service'><operations>\
@@ -334,7 +338,7 @@ pub(crate) fn primitive(id: &str, interval_ms: u32) -> String {
     )
 }
 
-pub(crate) fn promotable(id: &str) -> String {
+pub(crate) fn promotable_xml(id: &str) -> String {
     let roles = [("Promoted", 5), ("Unpromoted", 6)].map(|(role, seconds)| {
         format!(
             "<op id='{id}-{role}' name='monitor' role='{role}' interval='{seconds}s' timeout='4s'/>"
@@ -353,7 +357,7 @@ pub(crate) fn promotable(id: &str) -> String {
 }
 
 /// Adds a `failure-timeout` of 20 s to the resources that have no meta attributes.
-fn forgetting(resources: &str) -> String {
+fn add_failure_timeouts(resources: &str) -> String {
     let forgets = |primitive: &str| {
         if primitive.contains("<meta_attributes") {
             return primitive.to_owned();
@@ -371,9 +375,9 @@ fn forgetting(resources: &str) -> String {
 }
 
 /// The name suffixes of a host's PDUs.
-pub(crate) const SUPPLIES: [&str; 2] = ["-a", "-b"];
+pub(crate) const PDU_SUFFIXES: [&str; 2] = ["-a", "-b"];
 
-fn fence_device(number: usize, supply: &str, timeout: &str) -> String {
+fn fence_device_xml(number: usize, supply: &str, timeout: &str) -> String {
     let id = format!("fence-n{number}{supply}");
     let pair = |name: &str, value: &str| {
         format!("<nvpair id='{id}-{name}' name='{name}' value='{value}'/>")

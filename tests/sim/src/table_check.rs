@@ -1,63 +1,68 @@
 //! Checks the invariant of the instance table against what really runs.
 
 use rota_ids::{NodeId, NodeName};
-use rota_node::table::{Key, Role, Table};
+use rota_node::table::{InstanceTable, Key, Role};
 
-use crate::agents::Services;
+use crate::agents::HostServices;
 use crate::world::World;
 
 /// The table at the highest log index that any replica has applied.
 #[derive(Default)]
 pub(crate) struct LatestTable {
     index: u64,
-    pub table: Option<Table>,
+    pub table: Option<InstanceTable>,
 }
 
 impl World {
     /// Takes this host's table, if it is the most recent one.
-    pub(crate) fn note_table(&mut self, place: usize) {
-        let Some(daemon) = &self.hosts[place].daemon else { return };
-        let index = daemon.node.replica().applied().0;
-        if index > self.checks.latest.index {
+    pub(crate) fn update_latest_table(&mut self, host_index: usize) {
+        let Some(daemon) = &self.hosts[host_index].daemon else { return };
+        let index = daemon.node.replica().applied_index().0;
+        if index > self.checks.latest_table.index {
             let state = daemon.node.state();
             // Actions from before the activation end before their executor registers.
-            let is_complete = |table: &&Table| {
+            let is_complete = |table: &&InstanceTable| {
                 let mut members = state.view.members.iter();
-                self.checks.latest.table.is_some()
+                self.checks.latest_table.table.is_some()
                     || state.unclean.is_empty()
-                        && members.all(|(node, life)| table.is_registered(*node, *life))
+                        && members
+                            .all(|(node, incarnation)| table.is_registered(*node, *incarnation))
             };
-            self.checks.latest =
-                LatestTable { index, table: state.table().filter(is_complete).cloned() };
-            (0..self.hosts.len()).for_each(|host| self.check_table(host));
+            self.checks.latest_table =
+                LatestTable { index, table: state.instance_table().filter(is_complete).cloned() };
+            (0..self.hosts.len()).for_each(|host| self.check_instance_table(host));
             self.check_remote_tables();
         }
     }
 
     /// Whatever an agent has started or promoted on this host, the table considers possible.
-    pub(crate) fn check_table(&mut self, place: usize) {
+    pub(crate) fn check_instance_table(&mut self, host_index: usize) {
         // Without fencing the cluster guesses, and a planted bug is for another checker to find.
         let applies = self.setup.fences && self.bug.is_none();
-        let Some(table) = self.checks.latest.table.as_ref().filter(|_| applies) else { return };
-        let host = &mut self.hosts[place];
-        if let Some(what) = hidden(table, (host.id, &host.name), &mut host.run.services) {
-            self.violated(what);
+        let Some(table) = self.checks.latest_table.table.as_ref().filter(|_| applies) else {
+            return;
+        };
+        let host = &mut self.hosts[host_index];
+        if let Some(description) =
+            find_untracked_role(table, (host.id, &host.name), &mut host.run.services)
+        {
+            self.record_violation(description);
         }
     }
 }
 
 /// A role that an agent has brought about on a node, and that the table rules out.
-pub(crate) fn hidden(
-    table: &Table,
+pub(crate) fn find_untracked_role(
+    table: &InstanceTable,
     (node, host): (NodeId, &NodeName),
-    services: &mut Services,
+    services: &mut HostServices,
 ) -> Option<String> {
     services.activated.retain(|name, role| {
         *role = if services.promoted.contains(name) { *role } else { Role::Started };
         services.active.contains(name)
     });
     services.activated.iter().find_map(|(name, role)| {
-        let possible = table.get(&Key { node, name: name.clone() }).map(|it| it.possible());
+        let possible = table.get(&Key { node, name: name.clone() }).map(|it| it.possible_roles());
         let is_hidden = possible.is_none_or(|roles| roles.highest() < *role);
         is_hidden
             .then(|| format!("{name} is {role:?} on {host}, and the table allows {possible:?}"))

@@ -4,34 +4,35 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap, VecDeque};
 
 use rota_fencing::{AttemptId, Reply};
-use rota_ids::{BootId, LinkId, Machine, NodeId, NodeName};
+use rota_ids::{BootId, LinkId, MachineDigest, NodeId, NodeName};
 use rota_membership::{Heartbeat, Report};
 use rota_node::entry::Member;
-use rota_node::message::{DeviceOrder, Message};
-use rota_node::{AgentOutcome, PlanMade, RunId};
+use rota_node::message::{FenceDeviceRequest, Message};
+use rota_node::{AgentOutcome, RunId, SchedulerResult};
 
-use crate::bugs::Bug;
-use crate::checks::{Checks, Violation};
+use crate::bmc::BmcBehaviour;
+use crate::checks::{SafetyChecker, Violation};
 use crate::client::Client;
 use crate::clock::{Clock, MS, SECOND, Time};
 use crate::disk::SimDisk;
-use crate::fence::Mood;
-use crate::host::{Disk, Host, Volatile};
+use crate::host::{Disk, Host, VolatileState};
+use crate::injected_bugs::InjectedBug;
 use crate::net::Net;
 use crate::rng::Rng;
-use crate::setup::Setup;
+use crate::setup::ClusterSetup;
 
 pub use crate::compat::Bugs;
+pub use crate::compat::world_aliases::*;
 
 /// How many lines of the simulation log are kept.
-const STORY_MAX: usize = 20_000;
+const LOG_LINES_MAX: usize = 20_000;
 
 /// Selects the messages to drop.
-pub type Loses = fn(&Message) -> bool;
+pub type DropFilter = fn(&Message) -> bool;
 
 /// A scheduled event.
 #[derive(Clone, Debug)]
-pub enum What {
+pub enum SimEvent {
     /// The host has booted: its daemon is started.
     Booted(usize, BootId),
     /// The daemon is started (again) in this boot.
@@ -45,13 +46,13 @@ pub enum What {
     /// The main loop runs a round.
     Round(usize, u64),
     /// A scheduler run completes.
-    Planned(usize, u64, Box<PlanMade>),
+    Planned(usize, u64, Box<SchedulerResult>),
     /// A state digest is computed.
     Digested(usize, u64, rota_node::consistency::StateDigest),
     /// A heartbeat arrives: receiver, sender and link.
     Heartbeat(usize, usize, LinkId, Box<Heartbeat>),
     /// A message arrives: receiver and sender.
-    Letter(usize, usize, Letter),
+    Letter(usize, usize, WireMessage),
     /// The heartbeat thread tells the main loop something.
     Report(usize, u64, Box<Report>),
     /// The transport tells the main loop that a peer cannot be reached.
@@ -59,15 +60,15 @@ pub enum What {
     /// An agent exits.
     AgentEnds(usize, BootId, RunId),
     /// A running agent writes an attribute.
-    AgentWrites(usize, BootId, RunId, Box<crate::script::Write>),
+    AgentWrites(usize, BootId, RunId, Box<crate::agent_models::AttributeWrite>),
     /// The daemon receives an agent's result.
     AgentSaid(usize, u64, RunId, AgentOutcome),
     /// A BMC executes a command.
-    CardActs(Box<CardOrder>),
+    CardActs(Box<BmcCommand>),
     /// A BMC's reply arrives.
     CardSaid(usize, u64, AttemptId, Reply),
     /// An ARP check finds a node cut off.
-    RollCalled(usize, u64, AttemptId, rota_fencing::roll_call::CutOff),
+    RollCalled(usize, u64, AttemptId, rota_fencing::arp_check::IsolatedHost),
     /// A watchdog may expire.
     Bite(usize, BootId),
     /// A pause of the host may be over.
@@ -77,20 +78,20 @@ pub enum What {
     /// The next random fault occurs.
     Chance,
     /// A fault ends.
-    Undo(crate::chaos::Undo),
+    Undo(crate::chaos::FaultEvent),
     /// The administrator or a client does something.
-    Client(crate::client::Step),
+    Client(crate::client::ClientAction),
     /// An administrator changes the configuration.
-    Admin(crate::admin::Deed),
+    Admin(crate::admin::AdminAction),
     /// Something happens to a remote node or its stream.
-    Remote(crate::remotes::Step),
+    Remote(crate::remotes::RemoteEvent),
     /// The periodic checks run.
     Look,
 }
 
 /// A BMC command in transit.
 #[derive(Clone, Debug)]
-pub struct CardOrder {
+pub struct BmcCommand {
     /// The host that sent it.
     pub executor: usize,
     /// The serial of its daemon.
@@ -98,42 +99,42 @@ pub struct CardOrder {
     /// The host that the BMC belongs to.
     pub target: usize,
     /// The request.
-    pub order: DeviceOrder,
+    pub order: FenceDeviceRequest,
     /// When it was asked.
     pub told_at: Time,
     /// How long after this the answer comes; never, if none.
     pub answers_after: Option<Time>,
     /// The BMC's behaviour.
-    pub mood: Mood,
+    pub mood: BmcBehaviour,
 }
 
 /// A message between daemons, other than a heartbeat.
 #[derive(Clone, Debug)]
-pub enum Letter {
+pub enum WireMessage {
     /// A Raft message.
     Raft(Vec<u8>),
     /// Everything else, as bytes.
     Peer(Vec<u8>),
 }
 
-struct Item {
+struct ScheduledEvent {
     at: Time,
     seq: u64,
-    what: What,
+    event: SimEvent,
 }
 
-impl PartialEq for Item {
+impl PartialEq for ScheduledEvent {
     fn eq(&self, other: &Self) -> bool {
         (self.at, self.seq) == (other.at, other.seq)
     }
 }
-impl Eq for Item {}
-impl PartialOrd for Item {
+impl Eq for ScheduledEvent {}
+impl PartialOrd for ScheduledEvent {
     fn partial_cmp(&self, other: &Self) -> Option<std::cmp::Ordering> {
         Some(self.cmp(other))
     }
 }
-impl Ord for Item {
+impl Ord for ScheduledEvent {
     fn cmp(&self, other: &Self) -> std::cmp::Ordering {
         (self.at, self.seq).cmp(&(other.at, other.seq))
     }
@@ -142,7 +143,7 @@ impl Ord for Item {
 /// The simulation of one seed.
 pub struct World {
     /// What it is made of.
-    pub setup: Setup,
+    pub setup: ClusterSetup,
     /// The time.
     pub now: Time,
     /// The shared random number generator.
@@ -154,13 +155,13 @@ pub struct World {
     /// The networks.
     pub net: Net,
     /// The checkers.
-    pub checks: Checks,
+    pub checks: SafetyChecker,
     /// The checkers of rough worlds.
-    pub expect: crate::expect::Expect,
+    pub expect: crate::invariants::InvariantCheckers,
     /// The clients' requests and their answers.
     pub client: Client,
     /// A deliberate bug.
-    pub bug: Option<Bug>,
+    pub bug: Option<InjectedBug>,
     /// How long after the last host was admitted the cluster is configured.
     pub settles: Time,
     /// Caps the random duration of a scheduler run, for scenarios that bound the recovery time.
@@ -172,35 +173,35 @@ pub struct World {
     /// The first thing that a checker found.
     pub violation: Option<Violation>,
     /// The messages to drop, from any sender.
-    pub loses: Option<Loses>,
+    pub loses: Option<DropFilter>,
     /// Random faults are off.
     pub calm: bool,
     /// The next promotion or fencing is the moment to hit the DC.
-    pub(crate) ambush: bool,
+    pub(crate) dc_fault_armed: bool,
     /// How often each kind of fault happens.
-    pub profile: crate::chaos::Profile,
+    pub profile: crate::chaos::FaultProfile,
     /// The number of events so far.
     pub events: u64,
     /// If set, collects what the nodes report, each with its host.
-    pub reports: Option<Vec<(usize, rota_node::Story)>>,
+    pub reports: Option<Vec<(usize, rota_node::LogEvent)>>,
     /// If set, computing a transition takes this long instead of a random time.
     pub planning_time: Option<Time>,
-    queue: BinaryHeap<Reverse<Item>>,
+    queue: BinaryHeap<Reverse<ScheduledEvent>>,
     seq: u64,
-    serial: u64,
+    last_serial: u64,
     /// The cancelled BMC commands.
-    pub(crate) cancelled_cards: BTreeMap<(usize, AttemptId), Time>,
+    pub(crate) cancelled_bmc_commands: BTreeMap<(usize, AttemptId), Time>,
 }
 
 impl World {
     /// The world of this seed, with all hosts switched off and nothing begun.
-    pub fn new(seed: u64, setup: Setup) -> Self {
+    pub fn new(seed: u64, setup: ClusterSetup) -> Self {
         let mut rng = Rng::new(seed ^ 0x5eed_5eed_5eed_5eed);
-        let hosts = (0..setup.hosts).map(|place| new_host(&mut rng, place)).collect();
+        let hosts = (0..setup.hosts).map(|host_index| new_host(&mut rng, host_index)).collect();
         let net = Net::new(setup.hosts, setup.links);
         Self {
-            checks: Checks::new(&setup),
-            expect: crate::expect::Expect::new(&setup),
+            checks: SafetyChecker::new(&setup),
+            expect: crate::invariants::InvariantCheckers::new(&setup),
             client: Client::default(),
             net,
             remotes: Default::default(),
@@ -216,52 +217,52 @@ impl World {
             violation: None,
             loses: None,
             calm: false,
-            ambush: false,
-            profile: crate::chaos::Profile::of_seed(seed),
+            dc_fault_armed: false,
+            profile: crate::chaos::FaultProfile::from_seed(seed),
             events: 0,
             reports: None,
             planning_time: None,
             queue: BinaryHeap::new(),
             seq: 0,
-            serial: 0,
-            cancelled_cards: BTreeMap::new(),
+            last_serial: 0,
+            cancelled_bmc_commands: BTreeMap::new(),
         }
     }
 
     /// Schedules an event.
-    pub fn later(&mut self, delay: Time, what: What) {
+    pub fn schedule(&mut self, delay: Time, event: SimEvent) {
         self.seq += 1;
-        self.queue.push(Reverse(Item { at: self.now + delay, seq: self.seq, what }));
+        self.queue.push(Reverse(ScheduledEvent { at: self.now + delay, seq: self.seq, event }));
     }
 
     /// The events that have not happened yet, in no particular order.
-    pub fn scheduled(&self) -> impl Iterator<Item = &What> {
-        self.queue.iter().map(|Reverse(item)| &item.what)
+    pub fn scheduled(&self) -> impl Iterator<Item = &SimEvent> {
+        self.queue.iter().map(|Reverse(item)| &item.event)
     }
 
     /// A new serial number.
     pub(crate) fn next_serial(&mut self) -> u64 {
-        self.serial += 1;
-        self.serial
+        self.last_serial += 1;
+        self.last_serial
     }
 
     /// Adds a line to the simulation log.
-    pub fn tell(&mut self, line: String) {
+    pub fn log(&mut self, line: String) {
         if self.verbose {
             println!("{:>10.3}  {line}", seconds(self.now));
         }
-        if self.story.len() == STORY_MAX {
+        if self.story.len() == LOG_LINES_MAX {
             self.story.pop_front();
         }
         self.story.push_back((self.now, line));
     }
 
     /// Records a violation. Only the first is kept.
-    pub fn violated(&mut self, what: impl Into<String>) {
-        let what = what.into();
-        self.tell(format!("VIOLATION: {what}"));
+    pub fn record_violation(&mut self, description: impl Into<String>) {
+        let description = description.into();
+        self.log(format!("VIOLATION: {description}"));
         let at = self.now;
-        self.violation.get_or_insert(Violation { at, what });
+        self.violation.get_or_insert(Violation { at, what: description });
     }
 
     /// Lets time pass, until then or until a checker finds something.
@@ -275,224 +276,258 @@ impl World {
             };
             self.now = item.at;
             self.events += 1;
-            self.happen(item.what);
-            self.follow_parents();
+            self.dispatch(item.event);
+            self.sync_guest_power();
         }
     }
 
     /// Lets so much time pass.
-    pub fn run_for(&mut self, span: Time) {
-        self.run_until(self.now + span);
+    pub fn run_for(&mut self, duration: Time) {
+        self.run_until(self.now + duration);
     }
 
     /// Runs until a condition holds. Returns whether it did in time.
-    pub fn run_till(&mut self, patience: Time, mut is_so: impl FnMut(&Self) -> bool) -> bool {
-        let end = self.now + patience;
+    pub fn run_until_true(
+        &mut self,
+        timeout: Time,
+        mut predicate: impl FnMut(&Self) -> bool,
+    ) -> bool {
+        let end = self.now + timeout;
         while self.now < end && self.violation.is_none() {
-            if is_so(self) {
+            if predicate(self) {
                 return true;
             }
             self.run_for(10 * MS);
         }
-        is_so(self)
+        predicate(self)
     }
 
     /// The index of the host with this node ID.
-    pub fn place_of(&self, id: NodeId) -> Option<usize> {
+    pub fn index_by_id(&self, id: NodeId) -> Option<usize> {
         self.hosts.iter().position(|host| host.id == id)
     }
 
     /// The index of the host with this name.
-    pub fn place_named(&self, name: &NodeName) -> Option<usize> {
+    pub fn index_by_name(&self, name: &NodeName) -> Option<usize> {
         self.hosts.iter().position(|host| host.name == *name)
     }
 
     /// A host's roster entry.
-    pub fn member(&self, place: usize) -> Member {
+    pub fn member(&self, host_index: usize) -> Member {
         let links = (0..self.setup.links)
             .map(|link| {
-                let octet = u8::try_from(place + 1).unwrap_or(u8::MAX);
+                let octet = u8::try_from(host_index + 1).unwrap_or(u8::MAX);
                 let net = u8::try_from(link).unwrap_or(u8::MAX);
                 std::net::SocketAddr::from(([10, 0, net, octet], 5405))
             })
             .collect();
-        Member { id: self.hosts[place].id, name: self.hosts[place].name.clone(), links }
+        Member { id: self.hosts[host_index].id, name: self.hosts[host_index].name.clone(), links }
     }
 
-    fn happen(&mut self, what: What) {
-        let Some(what) = self.hold_back(what) else { return };
-        match what {
-            What::Booted(place, boot) => self.booted(place, boot),
-            What::Start(place, boot) => {
-                if self.hosts[place].boot == Some(boot) {
-                    self.start_daemon(place);
+    fn dispatch(&mut self, event: SimEvent) {
+        let Some(event) = self.defer_if_stalled(event) else { return };
+        match event {
+            SimEvent::Booted(host_index, boot) => self.on_booted(host_index, boot),
+            SimEvent::Start(host_index, boot) => {
+                if self.hosts[host_index].boot == Some(boot) {
+                    self.start_daemon(host_index);
                 }
             }
-            What::Tick(place, serial) => self.tick(place, serial),
-            What::NodeWake(place, serial) => self.node_wake(place, serial),
-            What::Round(place, serial) => self.round(place, serial),
-            What::Digested(place, serial, digest) => self.digested(place, serial, digest),
-            What::Planned(place, serial, made) => self.planned(place, serial, made),
-            What::MemberWake(place, serial, wish) => self.member_wake(place, serial, wish),
-            What::Heartbeat(to, from, link, heartbeat) => {
-                self.heartbeat_arrives(to, from, link, *heartbeat);
+            SimEvent::Tick(host_index, daemon_serial) => self.tick(host_index, daemon_serial),
+            SimEvent::NodeWake(host_index, daemon_serial) => {
+                self.on_node_timer(host_index, daemon_serial)
             }
-            What::Letter(to, from, letter) => self.letter_arrives(to, from, letter),
-            What::Report(place, serial, report) => self.report(place, serial, *report),
-            What::Unreachable(place, serial, peer) => self.unreachable(place, serial, peer),
-            What::AgentEnds(place, boot, run) => self.agent_ends(place, boot, run),
-            What::AgentWrites(place, boot, run, write) => {
-                self.agent_writes(place, boot, run, *write);
+            SimEvent::Round(host_index, daemon_serial) => {
+                self.run_loop_iteration(host_index, daemon_serial)
             }
-            What::AgentSaid(place, serial, run, outcome) => {
-                self.agent_said(place, serial, run, outcome);
+            SimEvent::Digested(host_index, daemon_serial, digest) => {
+                self.on_digest(host_index, daemon_serial, digest)
             }
-            What::RollCalled(place, serial, race, who) => {
-                self.roll_called(place, serial, race, who)
+            SimEvent::Planned(host_index, daemon_serial, result) => {
+                self.on_scheduler_result(host_index, daemon_serial, result)
             }
-            What::CardActs(order) => self.card_acts(*order),
-            What::CardSaid(place, serial, attempt, reply) => {
-                self.card_said(place, serial, attempt, reply);
+            SimEvent::MemberWake(host_index, daemon_serial, timer_id) => {
+                self.on_heartbeat_timer(host_index, daemon_serial, timer_id)
             }
-            What::Bite(place, boot) => self.bite(place, boot),
-            What::Resume(place) => self.resume(place),
-            What::Unhang(place) => self.unhang(place),
-            What::Chance => self.chance(),
-            What::Undo(undo) => self.undo(undo),
-            What::Client(step) => self.client_step(step),
-            What::Admin(deed) => self.administer(deed),
-            What::Remote(step) => self.remote_step(step),
-            What::Look => {
-                self.look();
-                self.expect_now();
-                self.later(500 * MS, What::Look);
+            SimEvent::Heartbeat(to, from, link, heartbeat) => {
+                self.on_heartbeat(to, from, link, *heartbeat);
+            }
+            SimEvent::Letter(to, from, message) => self.on_message(to, from, message),
+            SimEvent::Report(host_index, daemon_serial, report) => {
+                self.on_membership_report(host_index, daemon_serial, *report)
+            }
+            SimEvent::Unreachable(host_index, daemon_serial, peer) => {
+                self.on_peer_unreachable(host_index, daemon_serial, peer)
+            }
+            SimEvent::AgentEnds(host_index, boot, run) => self.finish_agent(host_index, boot, run),
+            SimEvent::AgentWrites(host_index, boot, run, write) => {
+                self.on_agent_write(host_index, boot, run, *write);
+            }
+            SimEvent::AgentSaid(host_index, daemon_serial, run, outcome) => {
+                self.on_agent_result(host_index, daemon_serial, run, outcome);
+            }
+            SimEvent::RollCalled(host_index, daemon_serial, race, isolated) => {
+                self.on_arp_check_result(host_index, daemon_serial, race, isolated)
+            }
+            SimEvent::CardActs(order) => self.execute_bmc_command(*order),
+            SimEvent::CardSaid(host_index, daemon_serial, attempt, reply) => {
+                self.on_bmc_reply(host_index, daemon_serial, attempt, reply);
+            }
+            SimEvent::Bite(host_index, boot) => self.on_watchdog_timer(host_index, boot),
+            SimEvent::Resume(host_index) => self.resume(host_index),
+            SimEvent::Unhang(host_index) => self.resume_main_loop(host_index),
+            SimEvent::Chance => self.on_fault_timer(),
+            SimEvent::Undo(fault) => self.on_fault_event(fault),
+            SimEvent::Client(step) => self.run_client_action(step),
+            SimEvent::Admin(action) => self.run_admin_action(action),
+            SimEvent::Remote(step) => self.on_remote_event(step),
+            SimEvent::Look => {
+                self.check_minority_stops();
+                self.run_periodic_checks();
+                self.schedule(500 * MS, SimEvent::Look);
             }
         }
     }
 
     /// Defers the events of a paused or hung host.
-    fn hold_back(&mut self, what: What) -> Option<What> {
-        let (place, needs_loop) = match &what {
-            What::Booted(place, _) | What::Start(place, _) => (*place, false),
-            What::MemberWake(place, _, _) | What::AgentEnds(place, _, _) => (*place, false),
-            What::AgentWrites(place, ..) => (*place, false),
-            What::Heartbeat(to, ..) => (*to, false),
-            What::Tick(place, _) | What::NodeWake(place, _) => (*place, true),
-            What::Round(place, _) | What::Planned(place, ..) | What::Digested(place, ..) => {
-                (*place, true)
+    fn defer_if_stalled(&mut self, event: SimEvent) -> Option<SimEvent> {
+        let (host_index, needs_loop) = match &event {
+            SimEvent::Booted(host_index, _) | SimEvent::Start(host_index, _) => {
+                (*host_index, false)
             }
-            What::Letter(to, ..) => (*to, true),
-            What::Report(place, _, _) | What::Unreachable(place, _, _) => (*place, true),
-            What::AgentSaid(place, ..)
-            | What::CardSaid(place, ..)
-            | What::RollCalled(place, ..) => (*place, true),
-            What::CardActs(_)
-            | What::Bite(..)
-            | What::Resume(_)
-            | What::Unhang(_)
-            | What::Chance
-            | What::Undo(_)
-            | What::Client(_)
-            | What::Admin(_)
-            | What::Remote(_)
-            | What::Look => return Some(what),
+            SimEvent::MemberWake(host_index, _, _) | SimEvent::AgentEnds(host_index, _, _) => {
+                (*host_index, false)
+            }
+            SimEvent::AgentWrites(host_index, ..) => (*host_index, false),
+            SimEvent::Heartbeat(to, ..) => (*to, false),
+            SimEvent::Tick(host_index, _) | SimEvent::NodeWake(host_index, _) => {
+                (*host_index, true)
+            }
+            SimEvent::Round(host_index, _)
+            | SimEvent::Planned(host_index, ..)
+            | SimEvent::Digested(host_index, ..) => (*host_index, true),
+            SimEvent::Letter(to, ..) => (*to, true),
+            SimEvent::Report(host_index, _, _) | SimEvent::Unreachable(host_index, _, _) => {
+                (*host_index, true)
+            }
+            SimEvent::AgentSaid(host_index, ..)
+            | SimEvent::CardSaid(host_index, ..)
+            | SimEvent::RollCalled(host_index, ..) => (*host_index, true),
+            SimEvent::CardActs(_)
+            | SimEvent::Bite(..)
+            | SimEvent::Resume(_)
+            | SimEvent::Unhang(_)
+            | SimEvent::Chance
+            | SimEvent::Undo(_)
+            | SimEvent::Client(_)
+            | SimEvent::Admin(_)
+            | SimEvent::Remote(_)
+            | SimEvent::Look => return Some(event),
         };
-        let host = &mut self.hosts[place];
+        let host = &mut self.hosts[host_index];
         if self.now < host.paused_until {
-            host.deferred.push(what);
+            host.deferred.push(event);
             None
         } else if needs_loop && self.now < host.hung_until {
-            host.deferred_loop.push(what);
+            host.deferred_loop.push(event);
             None
         } else {
-            Some(what)
+            Some(event)
         }
     }
 
     /// Stops all software of a host for a while (SIGSTOP of everything, or a hypervisor's pause).
-    pub fn pause(&mut self, place: usize, span: Time) {
-        let until = self.now + span;
-        self.fell(place);
-        self.hosts[place].paused_until = until;
-        self.tell(format!("* {} stands still for {:.3} s", self.hosts[place].name, seconds(span)));
-        self.later(span, What::Resume(place));
+    pub fn pause(&mut self, host_index: usize, duration: Time) {
+        let until = self.now + duration;
+        self.record_outage(host_index);
+        self.hosts[host_index].paused_until = until;
+        self.log(format!(
+            "* {} stands still for {:.3} s",
+            self.hosts[host_index].name,
+            seconds(duration)
+        ));
+        self.schedule(duration, SimEvent::Resume(host_index));
     }
 
-    fn resume(&mut self, place: usize) {
-        if self.now < self.hosts[place].paused_until {
+    fn resume(&mut self, host_index: usize) {
+        if self.now < self.hosts[host_index].paused_until {
             return;
         }
-        for what in std::mem::take(&mut self.hosts[place].deferred) {
-            self.later(0, what);
+        for event in std::mem::take(&mut self.hosts[host_index].deferred) {
+            self.schedule(0, event);
         }
     }
 
     /// Stops the main loop of a daemon for a while.
-    pub fn hang(&mut self, place: usize, span: Time) {
-        self.fell(place);
-        self.hosts[place].hung_until = self.now + span;
-        self.tell(format!("* main loop of {} hangs {:.3} s", self.name(place), seconds(span)));
-        self.later(span, What::Unhang(place));
+    pub fn hang(&mut self, host_index: usize, duration: Time) {
+        self.record_outage(host_index);
+        self.hosts[host_index].hung_until = self.now + duration;
+        self.log(format!(
+            "* main loop of {} hangs {:.3} s",
+            self.name(host_index),
+            seconds(duration)
+        ));
+        self.schedule(duration, SimEvent::Unhang(host_index));
     }
 
-    fn unhang(&mut self, place: usize) {
-        if self.now < self.hosts[place].hung_until {
+    fn resume_main_loop(&mut self, host_index: usize) {
+        if self.now < self.hosts[host_index].hung_until {
             return;
         }
-        for what in std::mem::take(&mut self.hosts[place].deferred_loop) {
-            self.later(0, what);
+        for event in std::mem::take(&mut self.hosts[host_index].deferred_loop) {
+            self.schedule(0, event);
         }
     }
 
     /// A host's name.
-    pub fn name(&self, place: usize) -> NodeName {
-        self.hosts[place].name.clone()
+    pub fn name(&self, host_index: usize) -> NodeName {
+        self.hosts[host_index].name.clone()
     }
 
     /// Switches a host on; its daemon starts when it has booted.
-    pub fn power_on(&mut self, place: usize, boots_for: Time) {
-        if self.hosts[place].boot.is_some() {
+    pub fn power_on(&mut self, host_index: usize, boot_time: Time) {
+        if self.hosts[host_index].boot.is_some() {
             return;
         }
-        self.may_be_switched_on(place);
-        let boot = BootId::of(Machine(1 + place as u16), self.rng.any());
+        self.allow_power_on(host_index);
+        let boot = BootId::new(MachineDigest(1 + host_index as u16), self.rng.next_u64());
         let skew = i32::try_from(self.rng.below(401)).unwrap_or(200) - 200;
         let now = self.now;
-        let host = &mut self.hosts[place];
+        let host = &mut self.hosts[host_index];
         host.boot = Some(boot);
         host.clock = Clock::new(now, skew);
         host.run = host.run.after_power_cut();
         host.booting = true;
         host.on_since = now;
         host.off_by_card = false;
-        if host.dead_supplies.len() == crate::setup::SUPPLIES.len() {
+        if host.dead_supplies.len() == crate::setup::PDU_SUFFIXES.len() {
             // An administrator has restored both supplies.
             host.dead_supplies.clear();
         }
         host.departed = false;
-        self.tell(format!("* {} is switched on", self.hosts[place].name));
-        self.later(boots_for, What::Booted(place, boot));
+        self.log(format!("* {} is switched on", self.hosts[host_index].name));
+        self.schedule(boot_time, SimEvent::Booted(host_index, boot));
     }
 
-    fn booted(&mut self, place: usize, boot: BootId) {
-        if self.hosts[place].boot != Some(boot) {
+    fn on_booted(&mut self, host_index: usize, boot: BootId) {
+        if self.hosts[host_index].boot != Some(boot) {
             return;
         }
-        self.hosts[place].booting = false;
-        self.start_daemon(place);
+        self.hosts[host_index].booting = false;
+        self.start_daemon(host_index);
     }
 
     /// Cuts a host's power, which loses everything that is not on its disk.
-    pub fn power_off(&mut self, place: usize) {
-        if self.hosts[place].boot.is_none() {
+    pub fn power_off(&mut self, host_index: usize) {
+        if self.hosts[host_index].boot.is_none() {
             return;
         }
-        self.tell(format!("* {} loses its power", self.hosts[place].name));
-        self.fell(place);
-        self.daemon_gone(place);
-        let unsynced = self.hosts[place].disk.log.unsynced();
+        self.log(format!("* {} loses its power", self.hosts[host_index].name));
+        self.record_outage(host_index);
+        self.terminate_daemon(host_index);
+        let unsynced = self.hosts[host_index].disk.log.unsynced_steps();
         let keep = self.rng.index(unsynced + 1);
-        let host = &mut self.hosts[place];
+        let host = &mut self.hosts[host_index];
         host.disk.log.power_cut(keep);
         host.boot = None;
         host.booting = false;
@@ -512,52 +547,52 @@ impl World {
             leads.then(|| node.replica().term().0)
         };
         let all = self.hosts.iter().enumerate();
-        all.filter_map(|(place, host)| led(host).map(|term| (place, term))).collect()
+        all.filter_map(|(host_index, host)| led(host).map(|term| (host_index, term))).collect()
     }
 
     /// The CIB of a leader, or of any node if there is none.
     pub fn cib(&self) -> Option<&rota_cib::Cib> {
-        let leader = self.leaders().first().map(|(place, _)| *place);
+        let leader = self.leaders().first().map(|(host_index, _)| *host_index);
         let daemons = || self.hosts.iter().filter_map(|host| host.daemon.as_ref());
-        let daemon = leader.and_then(|place| self.hosts[place].daemon.as_ref());
+        let daemon = leader.and_then(|host_index| self.hosts[host_index].daemon.as_ref());
         daemon.or_else(|| daemons().next()).map(|daemon| &*daemon.node.state().cib)
     }
 
     /// The hosts on which a resource is really active.
-    pub fn active(&self, resource: &str) -> Vec<usize> {
+    pub fn active_hosts(&self, resource: &str) -> Vec<usize> {
         let all = self.hosts.iter().enumerate();
         all.filter(|(_, host)| host.run.services.active.contains(resource))
-            .map(|(place, _)| place)
+            .map(|(host_index, _)| host_index)
             .collect()
     }
 
     /// The hosts on which a resource is really promoted.
-    pub fn promoted(&self, resource: &str) -> Vec<usize> {
+    pub fn promoted_hosts(&self, resource: &str) -> Vec<usize> {
         let all = self.hosts.iter().enumerate();
         all.filter(|(_, host)| host.run.services.promoted.contains(resource))
-            .map(|(place, _)| place)
+            .map(|(host_index, _)| host_index)
             .collect()
     }
 }
 
-fn new_host(rng: &mut Rng, place: usize) -> Host {
-    let number = u32::try_from(place + 1).unwrap_or(u32::MAX);
+fn new_host(rng: &mut Rng, host_index: usize) -> Host {
+    let number = u32::try_from(host_index + 1).unwrap_or(u32::MAX);
     Host {
         name: NodeName::from(format!("n{number}").as_str()),
         id: NodeId(number),
         boot: None,
         clock: Clock::new(0, 0),
-        card: Mood::Good,
+        card: BmcBehaviour::Good,
         has_lost_memory: false,
-        level: rota_node::level::LEVEL,
+        level: rota_node::level::LATEST,
         disk: Disk {
             log: SimDisk::new(u64::from(number), 1_000 + rng.below(1_000)),
-            provisioned: place == 0,
-            keys: rota_node::keys::Ring::of(0, ()),
+            provisioned: host_index == 0,
+            keys: rota_node::keys::KeyRing::new(0, ()),
             founded: false,
             roster: Vec::new(),
         },
-        run: Volatile::default(),
+        run: VolatileState::default(),
         daemon: None,
         departed: false,
         paused_until: 0,

@@ -3,35 +3,35 @@
 // Tells clippy that helper functions are test code too.
 #![cfg(test)]
 
-mod bugs;
-mod by_reading;
+mod agent_faults;
+mod changed_definitions;
+mod clone_notifications;
 mod common;
-mod crowd;
-mod expiry;
+mod detection_time;
+mod failover_edge_cases;
+mod failure_expiry;
 mod fencing;
-mod forgotten;
-mod found;
-mod gaps;
-mod hands_off;
-mod keys;
-mod looks;
+mod injected_bugs;
+mod interrupted_recovery;
+mod key_rotation;
+mod large_clusters;
+mod lost_history;
 mod membership;
 mod migrations;
-mod pairs;
-mod random;
-mod read;
-mod redefined;
+mod missing_agents;
+mod node_lifecycle;
+mod random_faults;
+mod recovery_races;
 mod regressions;
 mod remotes;
-mod roles;
-mod rough;
+mod role_failures;
 mod seeds;
-mod segregated;
-mod stale;
-mod stories;
-mod timing;
-mod told;
-mod two_nodes;
+mod single_faults;
+mod stale_dc_state;
+mod stale_probes;
+mod two_node_fencing;
+mod two_node_split_brain;
+mod unmanaged;
 mod watchdog;
 
 /// A simulation allocates for each event.

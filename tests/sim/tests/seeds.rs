@@ -6,13 +6,13 @@
 
 use std::process::Command;
 
-use rota_sim::run::{Plan, run};
-use rota_sim::setup::Setup;
+use rota_sim::run::{RunOptions, run};
+use rota_sim::setup::ClusterSetup;
 
 #[track_caller]
-fn assert_no_violation(plan: &Plan) {
+fn assert_no_violation(plan: &RunOptions) {
     let outcome = run(plan);
-    assert!(outcome.violation.is_none(), "seed {}:\n{}", plan.seed, outcome.tail(120));
+    assert!(outcome.violation.is_none(), "seed {}:\n{}", plan.seed, outcome.log_tail(120));
 }
 
 /// Runs `rota-sim --rough` with each list of arguments.
@@ -95,14 +95,17 @@ fn long_runs_with_plain_resources() {
     let five_minutes = [3, 5, 90, 110, 141, 202, 215].map(|seed| (seed, 5));
     let ten_minutes = [5017, 20352, 20495, 20605, 20677, 30234].map(|seed| (seed, 10));
     for (seed, minutes) in five_minutes.into_iter().chain(ten_minutes) {
-        assert_no_violation(&Plan { setup: Some(Setup::plain(seed)), ..Plan::of(seed, minutes) });
+        assert_no_violation(&RunOptions {
+            setup: Some(ClusterSetup::basic_from_seed(seed)),
+            ..RunOptions::new(seed, minutes)
+        });
     }
 }
 
 #[test]
 fn long_runs_with_promotion_and_migration() {
     for seed in [40112, 40334, 40410, 40572, 40584, 60490, 70556, 80996, 400_094] {
-        assert_no_violation(&Plan::of(seed, 10));
+        assert_no_violation(&RunOptions::new(seed, 10));
     }
 }
 
@@ -111,16 +114,16 @@ fn long_runs_with_misbehaving_agents() {
     for seed in
         [700_017, 700_083, 1_080_045, 1_120_360, 12_000_092, 12_000_206, 13_002_652, 15_002_762]
     {
-        assert_no_violation(&Plan::rough(seed, 10));
+        assert_no_violation(&RunOptions::extended(seed, 10));
     }
-    assert_no_violation(&Plan::rough(1_010_287, 5));
-    assert_no_violation(&Plan::rough(1_060_108, 8));
+    assert_no_violation(&RunOptions::extended(1_010_287, 5));
+    assert_no_violation(&RunOptions::extended(1_060_108, 8));
 
-    let mut three_hosts = Plan::rough(1_240_007, 10);
+    let mut three_hosts = RunOptions::extended(1_240_007, 10);
     three_hosts.setup.as_mut().unwrap().hosts = 3;
     assert_no_violation(&three_hosts);
 
-    let mut clock_jumps = Plan::rough(1_160_123, 4);
+    let mut clock_jumps = RunOptions::extended(1_160_123, 4);
     clock_jumps.setup.as_mut().unwrap().forgets_failures = true;
     clock_jumps.profile.as_mut().unwrap().walls = 3;
     assert_no_violation(&clock_jumps);

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use proc_macro2::{TokenStream, TokenTree};
 
-use crate::source::{rust_files, source, sources, top};
+use crate::source::{parse_source, parse_sources, repo_root, rust_files};
 
 /// All identifiers, including those in macro calls. Comments and strings have none.
 fn identifiers(code: &str) -> Vec<String> {
@@ -23,13 +23,13 @@ fn identifiers(code: &str) -> Vec<String> {
 }
 
 fn is_in_module(file: &Path, module: &str) -> bool {
-    file.strip_prefix(top()).unwrap().with_extension("").iter().any(|part| part == module)
+    file.strip_prefix(repo_root()).unwrap().with_extension("").iter().any(|part| part == module)
 }
 
 #[test]
 fn at_most_five_live_files_name_legacy() {
     assert_eq!(identifiers("f!(legacy_x, \"legacy\") // legacy"), ["f", "legacy_x"]);
-    let mut files = rust_files(&top());
+    let mut files = rust_files(&repo_root());
     // In a crate without such a module the word has its ordinary meaning.
     let crates: Vec<_> = files
         .iter()
@@ -50,14 +50,15 @@ fn at_most_five_live_files_name_legacy() {
 fn applying_a_log_entry_calls_no_scheduler_code() {
     const SCHEDULER: &str = "rota_policy";
     const RULES: [&str; 4] = ["state", "table", "legacy/state", "legacy/book"];
-    let src = top().join("crmd/node/src");
+    let src = repo_root().join("crmd/node/src");
     let mut forbidden = vec![SCHEDULER.to_owned(), "planner".to_owned()];
     // The rules use `cib`, which may re-export a module of the scheduler but not call one.
-    for path in sources(&src.join("cib")).iter().flat_map(|file| &file.paths) {
+    for path in parse_sources(&src.join("cib")).iter().flat_map(|file| &file.referenced_paths) {
         if let Some(module) = path.strip_prefix(&format!("{SCHEDULER}::")) {
-            let file = top().join(format!("crmd/policy/src/{module}.rs"));
+            let file = repo_root().join(format!("crmd/policy/src/{module}.rs"));
             assert!(file.exists(), "`cib` uses {path}");
-            forbidden.extend(source(&file).functions.into_iter().map(|(name, _)| name));
+            forbidden
+                .extend(parse_source(&file).function_lengths.into_iter().map(|(name, _)| name));
         }
     }
     for dir in RULES.map(|module| src.join(module)) {

@@ -3,17 +3,17 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 
-use crate::source::{rust_files, source, sources, top};
+use crate::source::{parse_source, parse_sources, repo_root, rust_files};
 
 /// For each top-level module of a crate, the others that it names. `legacy` and `compat` extend the
 /// types of all layers, and are left out, as is `protocol`, the alias of a lower crate.
 fn dependencies(crate_dir: &str) -> BTreeMap<String, BTreeSet<String>> {
     let mut all: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
-    for source in sources(&top().join(crate_dir).join("src")) {
+    for source in parse_sources(&repo_root().join(crate_dir).join("src")) {
         let file = source.name.split_once("/src/").unwrap().1.trim_end_matches(".rs");
         let place: Vec<&str> = file.trim_end_matches("/mod").split('/').collect();
         let to_root = "super::".repeat(place.len());
-        let named = source.paths.iter().filter_map(|path| {
+        let named = source.referenced_paths.iter().filter_map(|path| {
             path.strip_prefix("crate::").or(path.strip_prefix(&to_root))?.split("::").next()
         });
         let others =
@@ -40,7 +40,7 @@ fn top_level_modules_have_no_cycle() {
 
 #[test]
 fn history_markers_and_side_tables_are_used_only_by_legacy_code() {
-    const MARKERS: [&str; 2] = ["is_marked(", "Mark::"];
+    const MARKERS: [&str; 2] = ["is_marked(", "RecordFlag::"];
     const TABLES: [&str; 14] = [
         "unclean",
         "ended",
@@ -58,15 +58,17 @@ fn history_markers_and_side_tables_are_used_only_by_legacy_code() {
         "being_sent",
     ];
     let mut found = Vec::new();
-    for source in sources(&top().join("crmd")) {
+    for source in parse_sources(&repo_root().join("crmd")) {
         let is_exempt = source.name.contains("/legacy") || source.name.ends_with("/marks.rs");
         // The node lifecycle owns the first six tables, as a projection of its records.
         let is_owner = source.name == "crmd/node/src/state/lifecycle.rs";
         if is_owner || !source.name.contains("/src/") || is_exempt {
             continue;
         }
-        let text: String =
-            fs::read_to_string(top().join(&source.name)).unwrap().split_whitespace().collect();
+        let text: String = fs::read_to_string(repo_root().join(&source.name))
+            .unwrap()
+            .split_whitespace()
+            .collect();
         let own = source.name.starts_with("crmd/node/src/state").then_some("self");
         let owners = ["state", "state()", "legacy"].into_iter().chain(own);
         let fields = owners.flat_map(|owner| TABLES.map(|table| format!("{owner}.{table}")));
@@ -85,18 +87,18 @@ fn message_pack_is_used_only_where_a_format_is_defined() {
         "crmd/cib/src/codec.rs",
         "crmd/daemon/src/fencing/reachability.rs",
         "crmd/daemon/src/peer/keys.rs",
-        "crmd/daemon/src/plan_inputs.rs",
+        "crmd/daemon/src/scheduler_inputs.rs",
         "crmd/executor/src/remote/codec.rs",
         "crmd/status/src/history/record.rs",
         "crmd/node/src/",
         "crmd/protocol/src/",
-        "crmd/settings/src/join_line.rs",
+        "crmd/settings/src/join_token.rs",
     ];
-    let found: Vec<String> = rust_files(&top())
+    let found: Vec<String> = rust_files(&repo_root())
         .iter()
         .filter(|file| fs::read_to_string(file).unwrap().contains("rmp_serde"))
-        .map(|file| source(file))
-        .filter(|source| source.paths.iter().any(|path| path.starts_with("rmp_serde")))
+        .map(|file| parse_source(file))
+        .filter(|source| source.referenced_paths.iter().any(|path| path.starts_with("rmp_serde")))
         .map(|source| source.name)
         .filter(|name| !name.contains("tests/") && !OWNERS.iter().any(|it| name.starts_with(it)))
         .collect();

@@ -3,12 +3,12 @@
 // Tells clippy that helper functions are test code too.
 #![cfg(test)]
 
-mod extensible;
+mod docs_coverage;
+mod extensible_types;
 mod frozen_rules;
 mod layers;
-mod layout;
-mod links;
-mod manual;
+mod markdown_links;
 mod old_names;
 mod source;
-mod tree;
+mod source_rules;
+mod test_layout;

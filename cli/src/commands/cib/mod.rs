@@ -10,16 +10,18 @@ use rota_cib::nvset::{NvPair, NvSet};
 use rota_cib::{Cib, Config, xml};
 
 use crate::args::Command;
-use crate::args::Words;
-use crate::client::{Client, Histories};
+use crate::args::CommandArgs;
+use crate::client::{Client, OpHistory};
 use crate::commands::cib::scope::Scope;
 use crate::document::{limits, schema};
-use crate::edit::{VEIL, objection_for_lost_nodes, pointless};
+use crate::edit::{REDACTED, lint, objection_for_lost_nodes};
 use crate::error::Error;
 use crate::host::files::write_private;
 use crate::host::input;
 use crate::transaction::merge::merge;
-use rota_tree::Element;
+use rota_xml::Element;
+
+pub use crate::compat::commands_cib_aliases::*;
 
 /// The commands of this module.
 pub const COMMANDS: &[Command] = &[
@@ -46,28 +48,28 @@ pub const COMMANDS: &[Command] = &[
 ];
 
 /// The maximum number of attempts when other clients change the configuration concurrently.
-const ATTEMPTS: usize = 20;
+const MAX_ATTEMPTS: usize = 20;
 
 /// Prints the CIB or a part of it, or writes it to a file that only its owner reads: it holds the
 /// passwords of fence devices.
 ///
 /// # Errors
 /// When the daemon or the file refuses.
-pub fn query(words: &Words<'_>) -> Result<(), Error> {
-    let (path, scope) = match words.words() {
+pub fn query(args: &CommandArgs<'_>) -> Result<(), Error> {
+    let (path, scope) = match args.positionals() {
         [] => (None, None),
         [scope] if scope.starts_with("scope=") => (None, Some(*scope)),
         [path] => (Some(*path), None),
         [path, scope] => (Some(*path), Some(*scope)),
         _ => return Err(Error::Usage("rota cluster cib [FILE] [scope=SCOPE | --config]".into())),
     };
-    let scope = Scope::asked(scope, words.has("--config"))?;
+    let scope = Scope::from_args(scope, args.has_option("--config"))?;
     let mut client = Client::connect()?;
     let text = match scope {
         None => client.cib_xml()?,
-        Some(scope) => scope.write(&client.cib()?)?.into_bytes(),
+        Some(scope) => scope.export_section(&client.cib()?)?.into_bytes(),
     };
-    if holds_veils(&text) {
+    if has_redacted_secrets(&text) {
         eprintln!(
             "fence device passwords are redacted in this export; run as root to include them"
         );
@@ -85,53 +87,66 @@ pub fn query(words: &Words<'_>) -> Result<(), Error> {
 }
 
 /// Whether a CIB has redacted passwords, and so cannot be used to recreate the cluster.
-pub fn holds_veils(text: &[u8]) -> bool {
-    let veil = format!("value=\"{VEIL}\"");
-    text.windows(veil.len()).any(|part| part == veil.as_bytes())
+pub fn has_redacted_secrets(text: &[u8]) -> bool {
+    let redacted = format!("value=\"{REDACTED}\"");
+    text.windows(redacted.len()).any(|part| part == redacted.as_bytes())
 }
 
 /// Replaces the configuration with that of a file. The status section is ignored, because probes determine it.
 ///
 /// # Errors
 /// When the file is not a CIB, the cluster refuses it, or the configuration has changed since the export.
-pub fn replace(words: &Words<'_>) -> Result<(), Error> {
+pub fn replace(args: &CommandArgs<'_>) -> Result<(), Error> {
     let usage =
         || Error::Usage("rota cluster cib-push FILE [diff-against=FILE | scope=SCOPE]".into());
-    let (path, option) = match words.words() {
+    let (path, option) = match args.positionals() {
         [path] => (*path, None),
         [path, option] => (*path, Some(*option)),
         _ => return Err(usage()),
     };
-    let text = read(path)?;
+    let text = read_xml_file(path)?;
     let mut client = Client::connect()?;
     match option.and_then(|option| option.split_once('=')) {
         Some(("diff-against", original)) => {
-            let (original, mine) = (parse(original, &read(original)?)?, parse(path, &text)?);
-            push(&mut client, words, |now| Ok((merge(&original.config, &mine.config, now)?, now)))?;
+            let (original, edited) =
+                (parse(original, &read_xml_file(original)?)?, parse(path, &text)?);
+            push_config(&mut client, args, |current| {
+                Ok((merge(&original.config, &edited.config, current)?, current))
+            })?;
         }
-        None if option.is_none() && !words.has("--config") => {
-            let mine = parse(path, &text)?;
-            push(&mut client, words, |now| whole(path, &mine, now, words.has("--force")))?;
+        None if option.is_none() && !args.has_option("--config") => {
+            let edited = parse(path, &text)?;
+            push_config(&mut client, args, |current| {
+                check_full_replace(path, &edited, current, args.has_option("--force"))
+            })?;
         }
         Some(("scope", _)) | None => {
-            let scope = Scope::asked(option, words.has("--config"))?.ok_or_else(usage)?;
-            push(&mut client, words, |now| {
-                let part = scope.read(path, &text, now)?;
-                if !words.has("--force") && part.as_of != Some(as_of(now)) {
+            let scope = Scope::from_args(option, args.has_option("--config"))?.ok_or_else(usage)?;
+            push_config(&mut client, args, |current| {
+                let part = scope.import_section(path, &text, current)?;
+                if !args.has_option("--force") && part.base_version != Some(version_label(current))
+                {
                     let advice = "export the section again and repeat your change";
-                    return Err(stale(path, part.as_of.as_deref(), now, advice));
+                    return Err(stale_file_error(
+                        path,
+                        part.base_version.as_deref(),
+                        current,
+                        advice,
+                    ));
                 }
-                Ok((part.config, now))
+                Ok((part.config, current))
             })?;
         }
         Some(_) => return Err(usage()),
     }
-    crate::transaction::wait_if_asked(&mut client, words)
+    crate::transaction::wait_if_requested(&mut client, args)
 }
 
 /// An XML file's content as UTF-8. `-` is standard input.
-pub fn read(path: &str) -> Result<Vec<u8>, Error> {
-    input::xml(path).map(String::into_bytes).map_err(|error| Error::unreadable(path, &error))
+pub fn read_xml_file(path: &str) -> Result<Vec<u8>, Error> {
+    input::read_xml(path)
+        .map(String::into_bytes)
+        .map_err(|error| Error::unreadable_file(path, &error))
 }
 
 /// Parses a CIB file.
@@ -139,7 +154,7 @@ pub fn read(path: &str) -> Result<Vec<u8>, Error> {
 /// # Errors
 /// When it is invalid or has no configuration section.
 pub fn parse(path: &str, text: &[u8]) -> Result<Cib, Error> {
-    let cib = xml::read(text).map_err(|error| Error::document(path, &error))?;
+    let cib = xml::read(text).map_err(|error| Error::invalid_document(path, &error))?;
     let root = Element::from_xml(&String::from_utf8_lossy(text));
     let has_any = |root: Element| root.children.iter().any(|part| part.name == "configuration");
     if !root.is_ok_and(has_any) {
@@ -152,42 +167,42 @@ pub fn parse(path: &str, text: &[u8]) -> Result<Cib, Error> {
     Ok(cib)
 }
 
-/// Commits the configuration that `work_out` derives from the current one. Retries after a concurrent change.
+/// Commits the configuration that `build_config` derives from the current one. Retries after a concurrent change.
 ///
 /// # Errors
-/// When `work_out` or the cluster refuses.
-pub fn push(
+/// When `build_config` or the cluster refuses.
+pub fn push_config(
     client: &mut Client,
-    words: &Words<'_>,
-    work_out: impl for<'c> Fn(&'c Cib) -> Result<(Config, &'c Cib), Error>,
+    args: &CommandArgs<'_>,
+    build_config: impl for<'c> Fn(&'c Cib) -> Result<(Config, &'c Cib), Error>,
 ) -> Result<(), Error> {
-    client.set_write_timeout(words.wait()?);
+    client.set_write_timeout(args.wait_timeout()?);
     // The document may have been read at a node that is ahead of this one.
     client.catch_up()?;
-    for attempt in 1..=ATTEMPTS {
-        let (now, _) = client.cib_and_name(Histories::LeftOut)?;
-        let (config, base) = work_out(&now)?;
-        keeps_something(&config, &now.config, words.has("--force"))?;
-        keeps_fencing(&now, &config, words.has("--force"))?;
-        limits::check(&now.config, &config)?;
-        if !words.has("--force") {
-            schema::check(&now.config, &config)?;
+    for attempt in 1..=MAX_ATTEMPTS {
+        let (current, _) = client.cib_and_local_node(OpHistory::Omit)?;
+        let (config, base) = build_config(&current)?;
+        check_resources_remain(&config, &current.config, args.has_option("--force"))?;
+        check_fencing_preserved(&current, &config, args.has_option("--force"))?;
+        limits::check_size_limits(&current.config, &config)?;
+        if !args.has_option("--force") {
+            schema::check_schema(&current.config, &config)?;
         }
-        let left_out = strangers(&config, &now.config);
-        let warnings = pointless::new_in(&config, &now.config);
-        let asked = ReplaceConfig {
+        let skipped_nodes = unknown_node_names(&config, &current.config);
+        let warnings = lint::new_warnings(&config, &current.config);
+        let request = ReplaceConfig {
             base: Some(base.header.version),
             config: Box::new(config),
-            force: words.has("--force"),
+            force: args.has_option("--force"),
             author: Author { client: "rota".into(), ..Author::default() },
             ..ReplaceConfig::default()
         };
-        match client.change(&Change::ReplaceConfig(asked)) {
-            Err(Error::Stale(_)) if attempt < ATTEMPTS => {}
-            done => {
-                done?;
+        match client.commit_change(&Change::ReplaceConfig(request)) {
+            Err(Error::Stale(_)) if attempt < MAX_ATTEMPTS => {}
+            result => {
+                result?;
                 warnings.iter().for_each(|warning| eprintln!("{warning}"));
-                if let Some(names) = left_out {
+                if let Some(names) = skipped_nodes {
                     eprintln!(
                         "the configuration was applied, but these nodes are not in this cluster: {names}. Their \
                          attributes and utilization were skipped. To set those too, join the nodes and push the \
@@ -203,13 +218,13 @@ pub fn push(
 }
 
 /// The nodes that have attributes or utilization in `wanted` but are not in this cluster.
-fn strangers(wanted: &Config, now: &Config) -> Option<String> {
-    let says_something = |node: &&Node| !node.attributes.is_empty() || !node.utilization.is_empty();
-    let is_known = |node: &&Node| now.nodes.iter().any(|known| known.uname == node.uname);
+fn unknown_node_names(wanted: &Config, current: &Config) -> Option<String> {
+    let has_attributes = |node: &&Node| !node.attributes.is_empty() || !node.utilization.is_empty();
+    let is_known = |node: &&Node| current.nodes.iter().any(|known| known.uname == node.uname);
     let full = wanted.nodes.iter().filter(|node| node.kind != Some(NodeKind::Remote));
     let names: Vec<&str> = full
         .filter(|node| !is_known(node))
-        .filter(says_something)
+        .filter(has_attributes)
         .map(|node| node.uname.as_str())
         .collect();
     (!names.is_empty()).then(|| names.join(", "))
@@ -219,19 +234,21 @@ fn strangers(wanted: &Config, now: &Config) -> Option<String> {
 ///
 /// # Errors
 /// When it does, unless `force` is set.
-pub fn keeps_fencing(now: &Cib, wanted: &Config, force: bool) -> Result<(), Error> {
-    match objection_for_lost_nodes(now, wanted, crate::host::clock::now()) {
-        Some(why) if !force => Err(Error::Doubted(format!("{why}. To do it anyway, use --force"))),
+pub fn check_fencing_preserved(current: &Cib, wanted: &Config, force: bool) -> Result<(), Error> {
+    match objection_for_lost_nodes(current, wanted, crate::host::clock::now()) {
+        Some(reason) if !force => {
+            Err(Error::Doubted(format!("{reason}. To do it anyway, use --force")))
+        }
         _ => Ok(()),
     }
 }
 
 /// Refuses to delete all resources without `--force`, so that a truncated or empty file stops nothing.
-fn keeps_something(wanted: &Config, now: &Config, force: bool) -> Result<(), Error> {
-    if !wanted.resources.is_empty() || now.resources.is_empty() {
+fn check_resources_remain(wanted: &Config, current: &Config, force: bool) -> Result<(), Error> {
+    if !wanted.resources.is_empty() || current.resources.is_empty() {
         return Ok(());
     }
-    let ids: Vec<&str> = now.resources.iter().map(|resource| resource.id().as_str()).collect();
+    let ids: Vec<&str> = current.resources.iter().map(|resource| resource.id().as_str()).collect();
     let ids = ids.join(", ");
     if !force {
         return Err(Error::Doubted(format!(
@@ -244,7 +261,7 @@ fn keeps_something(wanted: &Config, now: &Config, force: bool) -> Result<(), Err
 }
 
 /// Identifies the configuration that a document was exported from. `rota -f FILE …` does not change this value.
-pub fn as_of(cib: &Cib) -> String {
+pub fn version_label(cib: &Cib) -> String {
     let version = cib.header.version;
     let written = cib.header.other.iter().find(|(name, _)| name == "cib-last-written");
     let written = written.map(|(_, date)| format!(", written {date}")).unwrap_or_default();
@@ -252,30 +269,35 @@ pub fn as_of(cib: &Cib) -> String {
 }
 
 /// Accepts a whole document unless it is based on an outdated configuration.
-fn whole<'c>(
+fn check_full_replace<'c>(
     path: &str,
-    mine: &Cib,
-    now: &'c Cib,
+    edited: &Cib,
+    current: &'c Cib,
     force: bool,
 ) -> Result<(Config, &'c Cib), Error> {
-    let is_same = mine.config == now.config;
-    if force || is_same || as_of(mine) == as_of(now) || has_nothing_to_lose(&now.config) {
-        return Ok((mine.config.clone(), now));
+    let is_same = edited.config == current.config;
+    if force
+        || is_same
+        || version_label(edited) == version_label(current)
+        || is_initial_config(&current.config)
+    {
+        return Ok((edited.config.clone(), current));
     }
     let advice = format!(
         "to push only what you changed, name the file as it was before you edited it: rota cluster \
          cib-push {path} diff-against=ORIGINAL"
     );
-    Err(stale(path, Some(&as_of(mine)), now, &advice))
+    Err(stale_file_error(path, Some(&version_label(edited)), current, &advice))
 }
 
 /// Whether the configuration is still that of a new cluster, which any document may replace.
-pub fn has_nothing_to_lose(config: &Config) -> bool {
-    let begins_so = |sets: &[NvSet]| sets.iter().flat_map(|set| &set.pairs).all(is_of_founding);
+pub fn is_initial_config(config: &Config) -> bool {
+    let has_only_defaults =
+        |sets: &[NvSet]| sets.iter().flat_map(|set| &set.pairs).all(is_bootstrap_default);
     let is_bare = |node: &Node| {
         // A witness starts with one attribute: standby.
-        let said: usize = node.attributes.iter().map(|set| set.pairs.len()).sum();
-        node.utilization.is_empty() && said <= usize::from(node.is_witness())
+        let attribute_count: usize = node.attributes.iter().map(|set| set.pairs.len()).sum();
+        node.utilization.is_empty() && attribute_count <= usize::from(node.is_witness())
     };
     let known = Config {
         properties: config.properties.clone(),
@@ -284,13 +306,13 @@ pub fn has_nothing_to_lose(config: &Config) -> bool {
         ..Config::default()
     };
     *config == known
-        && begins_so(&config.properties)
-        && begins_so(&config.rsc_defaults)
+        && has_only_defaults(&config.properties)
+        && has_only_defaults(&config.rsc_defaults)
         && config.nodes.iter().all(is_bare)
 }
 
 /// Whether this value is set when a cluster is created.
-fn is_of_founding(pair: &NvPair) -> bool {
+fn is_bootstrap_default(pair: &NvPair) -> bool {
     match pair.name.as_deref() {
         Some("cluster-infrastructure" | "cluster-name" | "have-watchdog") => true,
         Some("resource-stickiness") => pair.value.as_deref() == Some("1"),
@@ -298,13 +320,15 @@ fn is_of_founding(pair: &NvPair) -> bool {
     }
 }
 
-fn stale(path: &str, held: Option<&str>, now: &Cib, advice: &str) -> Error {
-    let held =
-        held.map_or_else(|| "an unknown version".to_owned(), |held| format!("version {held}"));
+fn stale_file_error(path: &str, base_version: Option<&str>, current: &Cib, advice: &str) -> Error {
+    let base_version = base_version.map_or_else(
+        || "an unknown version".to_owned(),
+        |base_version| format!("version {base_version}"),
+    );
     Error::Stale(format!(
-        "file {path} is out of date: it is based on {held} of the configuration, but the cluster has version {}: \
+        "file {path} is out of date: it is based on {base_version} of the configuration, but the cluster has version {}: \
          newer changes would be lost. Nothing was changed; {advice}. To replace everything anyway, use --force",
-        as_of(now)
+        version_label(current)
     ))
 }
 
@@ -316,8 +340,8 @@ mod tests {
     fn redacted_passwords_are_detected() {
         let device =
             |password: &str| format!("<nvpair id=\"p\" name=\"passwd\" value=\"{password}\"/>");
-        assert!(holds_veils(device(VEIL).as_bytes()));
-        assert!(!holds_veils(device("a***b").as_bytes()));
+        assert!(has_redacted_secrets(device(REDACTED).as_bytes()));
+        assert!(!has_redacted_secrets(device("a***b").as_bytes()));
     }
 
     /// A backup must be accepted by a cluster that was recreated after the loss of all hosts.
@@ -333,22 +357,22 @@ mod tests {
         };
         let mut witness = set(&[("standby", "on")]);
         witness[0].id = Some("witness-3".into());
-        let founded = Config {
+        let initial = Config {
             properties: set(&[("cluster-name", "shop"), ("have-watchdog", "false")]),
             rsc_defaults: set(&[("resource-stickiness", "1")]),
             nodes: vec![Node::default(), Node { attributes: witness, ..Node::default() }],
             ..Config::default()
         };
-        assert!(has_nothing_to_lose(&founded));
-        let of_people = [
-            Config { properties: set(&[("batch-limit", "7")]), ..founded.clone() },
-            Config { rsc_defaults: set(&[("resource-stickiness", "100")]), ..founded.clone() },
-            Config { op_defaults: set(&[("timeout", "60s")]), ..founded.clone() },
+        assert!(is_initial_config(&initial));
+        let customized = [
+            Config { properties: set(&[("batch-limit", "7")]), ..initial.clone() },
+            Config { rsc_defaults: set(&[("resource-stickiness", "100")]), ..initial.clone() },
+            Config { op_defaults: set(&[("timeout", "60s")]), ..initial.clone() },
             Config {
                 nodes: vec![Node { attributes: set(&[("rack", "a")]), ..Node::default() }],
-                ..founded
+                ..initial
             },
         ];
-        assert!(of_people.iter().all(|config| !has_nothing_to_lose(config)));
+        assert!(customized.iter().all(|config| !is_initial_config(config)));
     }
 }

@@ -2,12 +2,12 @@
 
 use rota_cib::{Cib, Config, xml};
 
-use crate::commands::cib::as_of;
+use crate::commands::cib::version_label;
 use crate::error::Error;
-use rota_tree::Element;
+use rota_xml::Element;
 
 /// The section names of `pcs` and `cibadmin`.
-const NAMES: [&str; 11] = [
+const SECTION_NAMES: [&str; 11] = [
     "acls",
     "alerts",
     "configuration",
@@ -22,18 +22,18 @@ const NAMES: [&str; 11] = [
 ];
 
 /// Delimits the comment that records which configuration a section was exported from.
-const MARK: (&str, &str) = ("<!-- as of ", " -->");
+const VERSION_COMMENT: (&str, &str) = ("<!-- as of ", " -->");
 
 /// A part of the configuration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Scope(&'static str);
 
 /// A section from a file, merged into the current configuration.
-pub struct Part {
+pub struct MergedSection {
     /// The whole configuration with the part in it.
     pub config: Config,
     /// Which configuration the part was read from, if it says so.
-    pub as_of: Option<String>,
+    pub base_version: Option<String>,
 }
 
 impl Scope {
@@ -41,14 +41,14 @@ impl Scope {
     ///
     /// # Errors
     /// When there is no such part.
-    pub fn asked(word: Option<&str>, config: bool) -> Result<Option<Self>, Error> {
-        let Some(word) = word else { return Ok(config.then_some(Self("configuration"))) };
-        let name = word.strip_prefix("scope=").filter(|_| !config);
-        let known = NAMES.into_iter().find(|known| name == Some(known));
+    pub fn from_args(arg: Option<&str>, config: bool) -> Result<Option<Self>, Error> {
+        let Some(arg) = arg else { return Ok(config.then_some(Self("configuration"))) };
+        let name = arg.strip_prefix("scope=").filter(|_| !config);
+        let known = SECTION_NAMES.into_iter().find(|known| name == Some(known));
         known.map(|known| Some(Self(known))).ok_or_else(|| {
             Error::Usage(format!(
-                "'{word}' is not a valid scope; the valid scopes are {}",
-                NAMES.join(", ")
+                "'{arg}' is not a valid scope; the valid scopes are {}",
+                SECTION_NAMES.join(", ")
             ))
         })
     }
@@ -57,25 +57,38 @@ impl Scope {
     ///
     /// # Errors
     /// When the configuration cannot be converted.
-    pub fn write(self, cib: &Cib) -> Result<String, Error> {
-        let odd = |error| Error::Refused(format!("the configuration is invalid: {error}"));
-        let whole = Element::from_xml(&xml::write_config(&cib.config)).map_err(odd)?;
+    pub fn export_section(self, cib: &Cib) -> Result<String, Error> {
+        let invalid = |error| Error::Refused(format!("the configuration is invalid: {error}"));
+        let whole = Element::from_xml(&xml::write_config(&cib.config)).map_err(invalid)?;
         let part = match self.0 {
             "configuration" => Some(&whole),
             name => whole.children.iter().find(|child| child.name == name),
         };
         let part = part.map_or_else(|| format!("<{}/>\n", self.0), Element::text);
-        Ok(format!("{}{}{}\n{}\n", MARK.0, as_of(cib), MARK.1, part.trim_end()))
+        Ok(format!(
+            "{}{}{}\n{}\n",
+            VERSION_COMMENT.0,
+            version_label(cib),
+            VERSION_COMMENT.1,
+            part.trim_end()
+        ))
     }
 
     /// Merges the section from a document into the current configuration.
     ///
     /// # Errors
     /// When the document does not hold it.
-    pub fn read(self, path: &str, text: &[u8], now: &Cib) -> Result<Part, Error> {
+    pub fn import_section(
+        self,
+        path: &str,
+        text: &[u8],
+        current: &Cib,
+    ) -> Result<MergedSection, Error> {
         let refused = |error: String| Error::Refused(format!("{path}: {error}"));
         let text = String::from_utf8_lossy(text);
-        let marked = text.split_once(MARK.0).and_then(|(_, rest)| rest.split_once(MARK.1));
+        let marked = text
+            .split_once(VERSION_COMMENT.0)
+            .and_then(|(_, rest)| rest.split_once(VERSION_COMMENT.1));
         let root = Element::from_xml(&text).map_err(|error| refused(error.to_string()))?;
         let is_whole = root.name == "cib";
         let wrapped = match self.0 {
@@ -86,34 +99,42 @@ impl Scope {
                     root.name
                 )));
             }
-            "configuration" => around("cib", root),
-            _ => around("cib", around("configuration", root)),
+            "configuration" => wrap_element("cib", root),
+            _ => wrap_element("cib", wrap_element("configuration", root)),
         };
-        let found =
-            xml::read(wrapped.text().as_bytes()).map_err(|error| Error::document(path, &error))?;
-        let as_of =
-            if is_whole { Some(as_of(&found)) } else { marked.map(|(of, _)| of.to_owned()) };
-        Ok(Part { config: self.put(found.config, now.config.clone()), as_of })
+        let found = xml::read(wrapped.text().as_bytes())
+            .map_err(|error| Error::invalid_document(path, &error))?;
+        let base_version = if is_whole {
+            Some(version_label(&found))
+        } else {
+            marked.map(|(version, _)| version.to_owned())
+        };
+        Ok(MergedSection {
+            config: self.replace_section(found.config, current.config.clone()),
+            base_version,
+        })
     }
 
-    fn put(self, part: Config, now: Config) -> Config {
+    fn replace_section(self, part: Config, current: Config) -> Config {
         match self.0 {
-            "acls" => Config { acls: part.acls, ..now },
-            "alerts" => Config { alerts: part.alerts, ..now },
-            "constraints" => Config { constraints: part.constraints, ..now },
-            "crm_config" => Config { properties: part.properties, ..now },
-            "fencing-topology" => Config { fencing_topology: part.fencing_topology, ..now },
-            "nodes" => Config { nodes: part.nodes, ..now },
-            "op_defaults" => Config { op_defaults: part.op_defaults, ..now },
-            "resources" => Config { resources: part.resources, templates: part.templates, ..now },
-            "rsc_defaults" => Config { rsc_defaults: part.rsc_defaults, ..now },
-            "tags" => Config { tags: part.tags, ..now },
+            "acls" => Config { acls: part.acls, ..current },
+            "alerts" => Config { alerts: part.alerts, ..current },
+            "constraints" => Config { constraints: part.constraints, ..current },
+            "crm_config" => Config { properties: part.properties, ..current },
+            "fencing-topology" => Config { fencing_topology: part.fencing_topology, ..current },
+            "nodes" => Config { nodes: part.nodes, ..current },
+            "op_defaults" => Config { op_defaults: part.op_defaults, ..current },
+            "resources" => {
+                Config { resources: part.resources, templates: part.templates, ..current }
+            }
+            "rsc_defaults" => Config { rsc_defaults: part.rsc_defaults, ..current },
+            "tags" => Config { tags: part.tags, ..current },
             _ => part,
         }
     }
 }
 
-fn around(name: &str, child: Element) -> Element {
+fn wrap_element(name: &str, child: Element) -> Element {
     Element {
         name: name.to_owned(),
         attributes: Vec::new(),

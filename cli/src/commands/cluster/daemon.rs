@@ -6,23 +6,23 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-use rota_settings::Directory;
+use rota_settings::ConfigDir;
 use rota_status::NodeCondition;
 
-use super::{boot, sibling};
+use super::{sibling_program, systemd};
 use crate::client::{Client, socket_path};
 use crate::error::Error;
-use crate::host::log;
+use crate::host::daemon_log;
 
 /// How long a daemon that has left may still answer.
-const GOES_WITHIN: Duration = Duration::from_secs(3);
+const EXIT_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// How long a daemon may take to answer after its start.
-const START_PATIENCE: Duration = Duration::from_secs(15);
+const START_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// Whether a daemon is running and not about to exit. One that has just left the cluster still answers briefly.
-pub(super) fn runs_on(socket: &Path) -> bool {
-    let deadline = Instant::now() + GOES_WITHIN;
+pub(super) fn is_daemon_running(socket: &Path) -> bool {
+    let deadline = Instant::now() + EXIT_TIMEOUT;
     while Instant::now() < deadline {
         // Test the socket directly: the client can also fail for other reasons while the daemon is running.
         match UnixStream::connect(socket) {
@@ -36,8 +36,10 @@ pub(super) fn runs_on(socket: &Path) -> bool {
         // It may have ended between these two calls: the next round says so.
         let report = Client::connect_to(socket).and_then(|mut client| client.status());
         let is_member = report.is_ok_and(|report| {
-            let own = report.nodes.iter().find(|node| node.name == report.via);
-            own.is_some_and(|n| !matches!(n.state, NodeCondition::Offline | NodeCondition::Pending))
+            let local_node = report.nodes.iter().find(|node| node.name == report.via);
+            local_node.is_some_and(|n| {
+                !matches!(n.state, NodeCondition::Offline | NodeCondition::Pending)
+            })
         });
         if is_member {
             return true;
@@ -48,22 +50,22 @@ pub(super) fn runs_on(socket: &Path) -> bool {
 }
 
 /// Starts the daemon below its own supervisor and waits until it answers.
-pub(super) fn start(place: &Directory) -> Result<(), Error> {
-    if runs_on(&socket_path()) {
+pub(super) fn start(config_dir: &ConfigDir) -> Result<(), Error> {
+    if is_daemon_running(&socket_path()) {
         out!("The daemon is already running.");
         return Ok(());
     }
-    if !place.is_provisioned() {
+    if !config_dir.is_provisioned() {
         return Err(Error::Refused(
             "this host is not in a cluster: create one with 'rota cluster init', or join one with 'rota cluster \
              join'"
                 .to_owned(),
         ));
     }
-    if !boot::start(place)? {
-        spawn(place)?;
+    if !systemd::start_unit(config_dir)? {
+        spawn_supervisor(config_dir)?;
     }
-    let deadline = Instant::now() + START_PATIENCE;
+    let deadline = Instant::now() + START_TIMEOUT;
     while Instant::now() < deadline {
         if Client::connect().and_then(|mut client| client.status_json()).is_ok() {
             out!("The daemon is up.");
@@ -73,18 +75,18 @@ pub(super) fn start(place: &Directory) -> Result<(), Error> {
     }
     Err(Error::NoDaemon(format!(
         "the daemon failed to start; see its log {}",
-        log::path(place).display()
+        daemon_log::log_path(config_dir).display()
     )))
 }
 
-fn spawn(place: &Directory) -> Result<(), Error> {
-    let log = log::file(place)?;
+fn spawn_supervisor(config_dir: &ConfigDir) -> Result<(), Error> {
+    let log = daemon_log::open_log(config_dir)?;
     let errors = log.try_clone().map_err(|error| Error::File(error.to_string()))?;
-    let program = sibling("rotad");
+    let program = sibling_program("rotad");
     Command::new(&program)
         .arg("supervise")
         .arg("--config")
-        .arg(place.path())
+        .arg(config_dir.path())
         .stdin(Stdio::null())
         .stdout(log)
         .stderr(errors)

@@ -5,15 +5,15 @@ use std::fs::File;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
-use rota_settings::{Directory, Settings, supervisor};
+use rota_settings::{ConfigDir, Settings, supervisor};
 
-use super::{daemon, hosts, orphans, remote, run_dir, state_dir};
+use super::{daemon, orphans, run_dir, ssh, start_stop, state_dir};
 use crate::args::Command;
-use crate::args::Words;
+use crate::args::CommandArgs;
 use crate::client::compat;
 use crate::client::socket_path;
 use crate::error::Error;
-use crate::host::directory;
+use crate::host::config_directory;
 
 /// The commands of this module.
 pub const COMMANDS: &[Command] = &[Command::new(
@@ -25,7 +25,7 @@ pub const COMMANDS: &[Command] = &[Command::new(
 )];
 
 /// Rota's files in the settings directory. The settings are removed last, so an interrupted run can be repeated.
-const BESIDE_SETTINGS: [&str; 18] = [
+const CONFIG_FILES: [&str; 18] = [
     rota_settings::formats::FILE,
     "ca.pem",
     "ca.key",
@@ -48,7 +48,7 @@ const BESIDE_SETTINGS: [&str; 18] = [
 
 /// What the daemon keeps in its state directory and in its run directory. A damaged log stays beside
 /// the new one, as `log.damaged-1`.
-const KEPT: [&str; 19] = [
+const STATE_FILES: [&str; 19] = [
     rota_settings::formats::FILE,
     "log",
     "level",
@@ -75,72 +75,76 @@ const KEPT: [&str; 19] = [
 ///
 /// # Errors
 /// When the daemon or its resources are running without `--force`, or confirmation is missing.
-pub fn run(words: &Words<'_>) -> Result<(), Error> {
-    let place = directory(words.value("--config"));
-    let is_forced = words.has("--force");
-    if is_forced && runs(&place) {
-        hosts::stop(words)?;
+pub fn run(args: &CommandArgs<'_>) -> Result<(), Error> {
+    let config_dir = config_directory(args.value("--config"));
+    let is_forced = args.has_option("--force");
+    if is_forced && is_local_daemon_running(&config_dir) {
+        start_stop::stop(args)?;
     }
-    let is_sure = is_forced || words.has("--yes");
-    if words.has("--all") && !is_forced && runs(&place) {
-        let why = "the daemon is running: stop the cluster first, with 'rota cluster stop --all'";
-        return Err(Error::Refused(why.to_owned()));
+    let is_confirmed = is_forced || args.has_option("--yes");
+    if args.has_option("--all") && !is_forced && is_local_daemon_running(&config_dir) {
+        let reason =
+            "the daemon is running: stop the cluster first, with 'rota cluster stop --all'";
+        return Err(Error::Refused(reason.to_owned()));
     }
-    if words.has("--all") && !is_sure && place.is_provisioned() {
-        let why = "this deletes the cluster and its configuration on all hosts. Confirm with --yes";
-        return Err(Error::Refused(why.to_owned()));
+    if args.has_option("--all") && !is_confirmed && config_dir.is_provisioned() {
+        let reason =
+            "this deletes the cluster and its configuration on all hosts. Confirm with --yes";
+        return Err(Error::Refused(reason.to_owned()));
     }
-    let Some(kept) = check(&place, is_sure)? else {
+    let Some(data_dirs) = check_destroyable(&config_dir, is_confirmed)? else {
         // Succeed, so that the command is idempotent.
-        out!("{} holds no cluster. Nothing was removed.", place.path().display());
+        out!("{} holds no cluster. Nothing was removed.", config_dir.path().display());
         return Ok(());
     };
-    let _no_supervisor = keep_supervisors_away(&place)?;
-    match orphans::left_by_daemon(&kept.run) {
-        Some(what) if !is_forced => {
+    let _supervisor_lock = lock_supervisor(&config_dir)?;
+    match orphans::orphaned_resources(&data_dirs.run_dir) {
+        Some(resources) if !is_forced => {
             return Err(Error::Refused(format!(
-                "the daemon crashed on this host, and these resources may still be running: {what}. To stop them, \
+                "the daemon crashed on this host, and these resources may still be running: {resources}. To stop them, \
                  run 'rota cluster start', then 'rota cluster stop'. To continue anyway, use --force"
             )));
         }
-        Some(what) => out!("These resources may still be running; stop them manually: {what}"),
+        Some(resources) => {
+            out!("These resources may still be running; stop them manually: {resources}")
+        }
         None => {}
     }
-    if words.has("--all") {
-        let (own, mut others) = hosts::members(&place)?;
+    if args.has_option("--all") {
+        let (own, mut others) = start_stop::local_and_member_names(&config_dir)?;
         others.retain(|name| *name != own);
-        let asks = ["cluster", "destroy", if is_forced { "--force" } else { "--yes" }];
-        let mut answers = remote::everywhere(&others, &asks);
+        let remote_args = ["cluster", "destroy", if is_forced { "--force" } else { "--yes" }];
+        let mut answers = ssh::run_on_nodes(&others, &remote_args);
         answers.retain(|answer| {
-            !answer.said.as_ref().is_err_and(|why| compat::is_already_destroyed(why))
+            !answer.said.as_ref().is_err_and(|reason| compat::is_already_destroyed(reason))
         });
-        remote::report(&answers, &asks)?;
+        ssh::print_results(&answers, &remote_args)?;
     }
-    forget(&place, &kept)
+    delete_cluster_data(&config_dir, &data_dirs)
 }
 
 /// The previous membership of a host that uses `--anew`. It is deleted only after the join succeeds.
-pub(super) struct Former {
-    kept: Kept,
+pub(super) struct PreviousMembership {
+    data_dirs: DataDirs,
     settings: Settings,
-    _no_supervisor: Option<File>,
+    _supervisor_lock: Option<File>,
 }
 
-impl Former {
+impl PreviousMembership {
     /// This host's previous membership, if any.
     ///
     /// # Errors
     /// When its daemon or its resources are running.
-    pub(super) fn of(place: &Directory) -> Result<Option<Self>, Error> {
-        let Some(kept) = check(place, true)? else { return Ok(None) };
-        let _no_supervisor = keep_supervisors_away(place)?;
-        if let Some(what) = orphans::left_by_daemon(&kept.run) {
+    pub(super) fn load(config_dir: &ConfigDir) -> Result<Option<Self>, Error> {
+        let Some(data_dirs) = check_destroyable(config_dir, true)? else { return Ok(None) };
+        let _supervisor_lock = lock_supervisor(config_dir)?;
+        if let Some(resources) = orphans::orphaned_resources(&data_dirs.run_dir) {
             return Err(Error::Refused(format!(
-                "the daemon crashed on this host, and these resources may still be running: {what}. Stop them, then \
+                "the daemon crashed on this host, and these resources may still be running: {resources}. Stop them, then \
                  run 'rota cluster destroy --force'"
             )));
         }
-        Ok(Some(Self { kept, settings: place.base_settings()?, _no_supervisor }))
+        Ok(Some(Self { data_dirs, settings: config_dir.base_settings()?, _supervisor_lock }))
     }
 
     /// The previous link addresses.
@@ -154,8 +158,12 @@ impl Former {
     }
 
     /// Deletes the previous membership. Returns `new` merged with the host's local settings.
-    pub(super) fn give_way(self, place: &Directory, new: Settings) -> Result<Settings, Error> {
-        forget(place, &self.kept)?;
+    pub(super) fn replace_with(
+        self,
+        config_dir: &ConfigDir,
+        new: Settings,
+    ) -> Result<Settings, Error> {
+        delete_cluster_data(config_dir, &self.data_dirs)?;
         let Settings { cluster, node, node_id, links, founder, key_number, .. } = new;
         let bind = if links == self.settings.links { self.settings.bind } else { Vec::new() };
         Ok(Settings { cluster, node, node_id, links, bind, founder, key_number, ..self.settings })
@@ -163,78 +171,92 @@ impl Former {
 }
 
 /// Whether this directory's daemon is running and is the one that the environment selects.
-fn runs(place: &Directory) -> bool {
-    let run = place.base_settings().map_or_else(|_| run_dir(place), |settings| settings.run_dir);
+fn is_local_daemon_running(config_dir: &ConfigDir) -> bool {
+    let run = config_dir
+        .base_settings()
+        .map_or_else(|_| run_dir(config_dir), |settings| settings.run_dir);
     let socket = run.join("rota.sock");
-    socket == socket_path() && daemon::runs_on(&socket)
+    socket == socket_path() && daemon::is_daemon_running(&socket)
 }
 
 /// Takes the lock of `rotad supervise`. A crash-looping daemon looks stopped between restarts, and would then vote with
 /// a Raft log that is being removed.
-fn keep_supervisors_away(place: &Directory) -> Result<Option<File>, Error> {
+fn lock_supervisor(config_dir: &ConfigDir) -> Result<Option<File>, Error> {
     // If locking is impossible here, no supervisor holds the lock either.
-    let Ok(held) = supervisor::lock(place.path(), supervisor::ENDS_WITHIN) else { return Ok(None) };
-    let why = "a supervisor keeps restarting the daemon: stop 'rotad supervise' first (SIGTERM)";
-    held.map(Some).ok_or_else(|| Error::Refused(why.to_owned()))
+    let Ok(held) = supervisor::lock(config_dir.path(), supervisor::EXIT_TIMEOUT) else {
+        return Ok(None);
+    };
+    let reason = "a supervisor keeps restarting the daemon: stop 'rotad supervise' first (SIGTERM)";
+    held.map(Some).ok_or_else(|| Error::Refused(reason.to_owned()))
 }
 
 /// The state and run directories.
-struct Kept {
-    state: PathBuf,
-    run: PathBuf,
+struct DataDirs {
+    state_dir: PathBuf,
+    run_dir: PathBuf,
 }
 
 /// Checks that the cluster may be destroyed on this host. Returns `None` if there is no cluster.
-fn check(place: &Directory, is_sure: bool) -> Result<Option<Kept>, Error> {
-    let is_there = place.is_provisioned();
-    let settings = place.base_settings().ok();
-    let (state, run) = settings.map_or_else(
-        || (state_dir(place), run_dir(place)),
+fn check_destroyable(
+    config_dir: &ConfigDir,
+    is_confirmed: bool,
+) -> Result<Option<DataDirs>, Error> {
+    let is_provisioned = config_dir.is_provisioned();
+    let settings = config_dir.base_settings().ok();
+    let (state_dir, run_dir) = settings.map_or_else(
+        || (state_dir(config_dir), run_dir(config_dir)),
         |settings| (settings.state_dir, settings.run_dir),
     );
     // Check this directory's daemon, whichever socket the environment selects.
-    if daemon::runs_on(&run.join("rota.sock")) {
+    if daemon::is_daemon_running(&run_dir.join("rota.sock")) {
         return Err(Error::Refused(
             "the daemon is running: stop it first, with 'rota cluster stop'".to_owned(),
         ));
     }
-    if !is_there && !state.join("log").exists() {
+    if !is_provisioned && !state_dir.join("log").exists() {
         return Ok(None);
     }
-    if !is_sure {
+    if !is_confirmed {
         return Err(Error::Refused(format!(
             "this deletes the cluster on this host: Rota's files in {} and the Raft log in {}. Confirm with --yes",
-            place.path().display(),
-            state.display()
+            config_dir.path().display(),
+            state_dir.display()
         )));
     }
-    Ok(Some(Kept { state, run }))
+    Ok(Some(DataDirs { state_dir, run_dir }))
 }
 
-fn forget(place: &Directory, Kept { state, run }: &Kept) -> Result<(), Error> {
+fn delete_cluster_data(
+    config_dir: &ConfigDir,
+    DataDirs { state_dir: state, run_dir: run }: &DataDirs,
+) -> Result<(), Error> {
     // Stale runtime state would confuse the next cluster.
-    for (path, own) in [(state, state_dir(place)), (run, run_dir(place))] {
+    for (path, own) in [(state, state_dir(config_dir)), (run, run_dir(config_dir))] {
         // A custom directory may contain other files.
-        if *path == own { whole(path)? } else { parts(path, &KEPT)? }
+        if *path == own {
+            remove_directory(path)?
+        } else {
+            remove_named_entries(path, &STATE_FILES)?
+        }
     }
-    parts(place.path(), &BESIDE_SETTINGS)
+    remove_named_entries(config_dir.path(), &CONFIG_FILES)
 }
 
 /// Removes a directory's content, following a symlink to it. A mount point itself stays.
-fn whole(path: &Path) -> Result<(), Error> {
+fn remove_directory(path: &Path) -> Result<(), Error> {
     let entries = match std::fs::read_dir(path) {
         Ok(entries) => entries,
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(()),
-        Err(error) => return Err(refused(path, &error)),
+        Err(error) => return Err(file_error(path, &error)),
     };
     for entry in entries {
-        let inside = entry.map_err(|error| refused(path, &error))?;
+        let inside = entry.map_err(|error| file_error(path, &error))?;
         let is_dir = inside.file_type().is_ok_and(|kind| kind.is_dir());
         let removed = match is_dir {
             true => std::fs::remove_dir_all(inside.path()),
             false => std::fs::remove_file(inside.path()),
         };
-        removed.map_err(|error| refused(&inside.path(), &error))?;
+        removed.map_err(|error| file_error(&inside.path(), &error))?;
     }
     match std::fs::remove_dir(path) {
         Ok(()) => out!("Removed {}.", path.display()),
@@ -244,18 +266,18 @@ fn whole(path: &Path) -> Result<(), Error> {
 }
 
 /// Removes the named entries, and the directory if it is then empty.
-fn parts(dir: &Path, names: &[&str]) -> Result<(), Error> {
+fn remove_named_entries(dir: &Path, names: &[&str]) -> Result<(), Error> {
     let entries = match std::fs::read_dir(dir) {
         Ok(entries) => entries.flatten().map(|entry| entry.path()).collect::<Vec<PathBuf>>(),
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(()),
-        Err(error) => return Err(refused(dir, &error)),
+        Err(error) => return Err(file_error(dir, &error)),
     };
     for name in names {
-        for path in entries.iter().filter(|path| is_named(path, name)) {
+        for path in entries.iter().filter(|path| matches_file_name(path, name)) {
             let is_dir = path.symlink_metadata().is_ok_and(|found| found.is_dir());
-            let done =
+            let result =
                 if is_dir { std::fs::remove_dir_all(path) } else { std::fs::remove_file(path) };
-            done.map_err(|error| refused(path, &error))?;
+            result.map_err(|error| file_error(path, &error))?;
         }
     }
     match std::fs::remove_dir(dir) {
@@ -266,18 +288,18 @@ fn parts(dir: &Path, names: &[&str]) -> Result<(), Error> {
 }
 
 /// Matches `name`, its temporary files (`.NAME.new`, `NAME.new`) and copies that were set aside.
-fn is_named(path: &Path, name: &str) -> bool {
+fn matches_file_name(path: &Path, name: &str) -> bool {
     let Some(found) = path.file_name().and_then(OsStr::to_str) else { return false };
     let rest = found.trim_start_matches('.').strip_prefix(name);
-    let is_aside = |rest: &str| {
+    let is_backup_suffix = |rest: &str| {
         [".damaged-", ".forked-", ".diverged-", ".before-recovery-"]
             .iter()
-            .any(|why| rest.starts_with(why))
+            .any(|reason| rest.starts_with(reason))
     };
-    rest.is_some_and(|rest| rest.is_empty() || rest == ".new" || is_aside(rest))
+    rest.is_some_and(|rest| rest.is_empty() || rest == ".new" || is_backup_suffix(rest))
 }
 
-fn refused(path: &Path, error: &std::io::Error) -> Error {
+fn file_error(path: &Path, error: &std::io::Error) -> Error {
     Error::File(format!("{}: {error}", path.display()))
 }
 
@@ -285,7 +307,7 @@ fn refused(path: &Path, error: &std::io::Error) -> Error {
 mod tests {
     use super::*;
 
-    fn names(dir: &Path) -> Vec<String> {
+    fn list_entries(dir: &Path) -> Vec<String> {
         let entries = std::fs::read_dir(dir).into_iter().flatten().flatten();
         let mut names: Vec<String> =
             entries.map(|entry| entry.file_name().to_string_lossy().into_owned()).collect();
@@ -298,9 +320,9 @@ mod tests {
         let root = tempfile::tempdir().expect("a directory");
         let supervisor = File::open(root.path()).expect("it is there");
         supervisor.lock().expect("nobody has it");
-        assert!(keep_supervisors_away(&Directory::at(root.path())).is_err());
+        assert!(lock_supervisor(&ConfigDir::new(root.path())).is_err());
         drop(supervisor);
-        assert!(keep_supervisors_away(&Directory::at(root.path())).is_ok());
+        assert!(lock_supervisor(&ConfigDir::new(root.path())).is_ok());
     }
 
     #[test]
@@ -314,12 +336,12 @@ mod tests {
         for file in ["rotad.toml", "ca.key", ".roster.toml.new", "notes.txt", "log/1", "logbook"] {
             put(file);
         }
-        parts(root.path(), &BESIDE_SETTINGS).expect("done");
-        assert_eq!(names(root.path()), ["log", "logbook", "notes.txt"]);
+        remove_named_entries(root.path(), &CONFIG_FILES).expect("done");
+        assert_eq!(list_entries(root.path()), ["log", "logbook", "notes.txt"]);
         put("log.damaged-1/1");
         put("log.before-recovery-1/1");
         put("gone-on-without-us");
-        parts(root.path(), &KEPT).expect("done");
-        assert_eq!(names(root.path()), ["logbook", "notes.txt"]);
+        remove_named_entries(root.path(), &STATE_FILES).expect("done");
+        assert_eq!(list_entries(root.path()), ["logbook", "notes.txt"]);
     }
 }

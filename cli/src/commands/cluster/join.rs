@@ -8,17 +8,19 @@ use std::time::Duration;
 
 use rota_ids::NodeId;
 use rota_settings::{
-    ANY_MEMBER, Authority, DEFAULT_PORT, Identity, JoinLine, LinkKey, Member, Roster,
+    ANY_MEMBER, CertificateAuthority, DEFAULT_PORT, Identity, JoinToken, LinkKey, Member, Roster,
 };
 use rota_status::votes;
 use rota_wire::join::join_client::JoinClient;
 use rota_wire::join::{JoinReply, JoinRequest};
 use tonic::transport::{Certificate, ClientTlsConfig, Endpoint};
 
-use super::destroy::Former;
-use super::{given_links, node_name, order, refuse_second_cluster, settings, start};
+use super::destroy::PreviousMembership;
+use super::{
+    check_not_provisioned, initial_settings, link_order, links_from_args, node_name, start,
+};
 use crate::args;
-use crate::args::Words;
+use crate::args::CommandArgs;
 use crate::error::Error;
 
 /// The commands of this module.
@@ -34,75 +36,87 @@ pub const COMMANDS: &[args::Command] = &[args::Command::new(
 ///
 /// # Errors
 /// When this host is already in a cluster, or no member accepts it.
-pub(super) fn join(options: &Words<'_>) -> Result<(), Error> {
-    let place = &crate::host::directory(options.value("--config"));
-    let former = options.has("--anew").then(|| Former::of(place)).transpose()?.flatten();
-    let is_repeat = former.is_none() && options.has("--if-needed") && place.is_provisioned();
-    if former.is_none() && !is_repeat {
-        refuse_second_cluster(place)?;
+pub(super) fn join(args: &CommandArgs<'_>) -> Result<(), Error> {
+    let config_dir = &crate::host::config_directory(args.value("--config"));
+    let previous = args
+        .has_option("--anew")
+        .then(|| PreviousMembership::load(config_dir))
+        .transpose()?
+        .flatten();
+    let is_repeat =
+        previous.is_none() && args.has_option("--if-needed") && config_dir.is_provisioned();
+    if previous.is_none() && !is_repeat {
+        check_not_provisioned(config_dir)?;
     }
-    let word = options.words().last().copied().ok_or_else(|| {
-        Error::Usage("the join token is missing: get one with 'rota cluster token'".to_owned())
-    })?;
-    if word != "-" {
-        return Err(take_by_standard_input(word));
-    }
-    let line: JoinLine = crate::host::input::text("-")
-        .map_err(|error| Error::File(format!("could not read the join token: {error}")))?
-        .parse()?;
+    let token = read_join_token(args)?;
     if is_repeat {
-        return super::keep_membership(
-            place,
-            options,
-            place.authority()?.certificate.contains(line.ca_certificate.trim()),
+        return super::verify_existing_membership(
+            config_dir,
+            args,
+            config_dir.authority()?.certificate.contains(token.ca_certificate.trim()),
         );
     }
-    let node = node_name(options.value("--node"))?;
-    let links = match &former {
-        Some(former) if options.values("--link").is_empty() => former.links(),
-        Some(_) | None => given_links(options)?,
+    let node = node_name(args.value("--node"))?;
+    let links = match &previous {
+        Some(previous) if args.values("--link").is_empty() => previous.links(),
+        Some(_) | None => links_from_args(args)?,
     };
-    order::refuse_crossed(&links, &line.addresses)?;
-    let (key, csr) = Identity::request()?;
+    link_order::check_link_order(&links, &token.addresses)?;
+    let (key, csr) = Identity::generate_csr()?;
     // Check write access first: joining consumes the token even if the result cannot be saved.
-    place.try_out()?;
+    config_dir.check_writable()?;
     let request = JoinRequest {
-        secret: line.secret.to_vec(),
+        secret: token.secret.to_vec(),
         name: node.clone(),
         links: links.iter().map(ToString::to_string).collect(),
         csr,
-        witness: options.has("--witness"),
+        witness: args.has_option("--witness"),
     };
-    let reply = ask_to_join(&line, &request)?;
+    let reply = request_join(&token, &request)?;
     let link_key: [u8; 32] = reply.link_key.as_slice().try_into().map_err(|_| {
         Error::Refused(
             "could not join: the cluster's reply is invalid (its heartbeat encryption key has the wrong length)".to_owned(),
         )
     })?;
-    let me = (NodeId(reply.node_id), node);
-    let roster = roster(&reply)?;
+    let local_node = (NodeId(reply.node_id), node);
+    let roster = roster_from_reply(&reply)?;
     // Use the cluster's link numbering.
-    let own = roster.members.iter().find(|member| member.node_id == me.0);
-    let links = own.map_or(links, |own| own.links.clone());
-    let mut settings = settings(place, &reply.cluster_name, me, links, false);
+    let local_member = roster.members.iter().find(|member| member.node_id == local_node.0);
+    let links = local_member.map_or(links, |local_member| local_member.links.clone());
+    let mut settings = initial_settings(config_dir, &reply.cluster_name, local_node, links, false);
     settings.key_number = reply.key_number;
-    let settings =
-        former.map_or(Ok(settings.clone()), |former| former.give_way(place, settings))?;
-    let authority =
-        Authority { certificate: reply.ca_certificate_pem.clone(), key: reply.ca_key_pem.clone() };
+    let settings = previous
+        .map_or(Ok(settings.clone()), |previous| previous.replace_with(config_dir, settings))?;
+    let authority = CertificateAuthority {
+        certificate: reply.ca_certificate_pem.clone(),
+        key: reply.ca_key_pem.clone(),
+    };
     let identity = Identity { certificate: reply.certificate_pem.clone(), key };
-    place.provision(&settings, &authority, &identity, &LinkKey(link_key), &roster)?;
+    config_dir.provision(&settings, &authority, &identity, &LinkKey(link_key), &roster)?;
     out!("This host is node {} of cluster {}.", settings.node, settings.cluster);
     if request.witness && !reply.witness {
-        return Err(joined_as_full_node(&settings.node));
+        return Err(witness_unsupported_error(&settings.node));
     }
-    if let Some(hint) = votes::even(votes::voters(roster.members.len())) {
+    if let Some(hint) = votes::even_votes_warning(votes::voter_count(roster.members.len())) {
         out!("{hint}");
     }
-    if options.has("--no-start") { Ok(()) } else { start(place) }
+    if args.has_option("--no-start") { Ok(()) } else { start(config_dir) }
 }
 
-fn joined_as_full_node(node: &impl std::fmt::Display) -> Error {
+fn read_join_token(args: &CommandArgs<'_>) -> Result<JoinToken, Error> {
+    let word = args.positionals().last().copied().ok_or_else(|| {
+        Error::Usage("the join token is missing: get one with 'rota cluster token'".to_owned())
+    })?;
+    if word != "-" {
+        return Err(reexec_with_stdin_token(word));
+    }
+    let token: JoinToken = crate::host::input::read_text("-")
+        .map_err(|error| Error::File(format!("could not read the join token: {error}")))?
+        .parse()?;
+    Ok(token)
+}
+
+fn witness_unsupported_error(node: &impl std::fmt::Display) -> Error {
     Error::Refused(format!(
         "this host joined as a full node, not as a witness, because the cluster runs an older Rota without \
              witness support. The daemon was not started. To keep resources off this host, run 'rota node standby \
@@ -113,19 +127,19 @@ fn joined_as_full_node(node: &impl std::fmt::Display) -> Error {
 
 /// Re-executes the command with the token on standard input, because any local user can read arguments. Returns only on
 /// failure.
-fn take_by_standard_input(line: &str) -> Error {
-    let begin = || -> std::io::Result<std::convert::Infallible> {
+fn reexec_with_stdin_token(token: &str) -> Error {
+    let reexec = || -> std::io::Result<std::convert::Infallible> {
         let (read, mut write) = std::io::pipe()?;
         // The token fits in the pipe buffer, so this cannot block.
-        write.write_all(line.as_bytes())?;
+        write.write_all(token.as_bytes())?;
         drop(write);
         let mut words = std::env::args_os();
         let name = words.next().unwrap_or_default();
-        let words = words.map(|word| if word == line { "-".into() } else { word });
-        let mut anew = Command::new(std::env::current_exe()?);
-        Err(anew.arg0(name).args(words).stdin(read).exec())
+        let words = words.map(|word| if word == token { "-".into() } else { word });
+        let mut command = Command::new(std::env::current_exe()?);
+        Err(command.arg0(name).args(words).stdin(read).exec())
     };
-    match begin() {
+    match reexec() {
         Err(error) => Error::File(format!(
             "could not run 'rota cluster join' with the token on standard input: {error}"
         )),
@@ -133,7 +147,7 @@ fn take_by_standard_input(line: &str) -> Error {
     }
 }
 
-fn roster(reply: &JoinReply) -> Result<Roster, Error> {
+fn roster_from_reply(reply: &JoinReply) -> Result<Roster, Error> {
     let members = reply
         .members
         .iter()
@@ -152,13 +166,13 @@ fn roster(reply: &JoinReply) -> Result<Roster, Error> {
 }
 
 /// Tries each member in turn, trusting only the CA that the token identifies.
-fn ask_to_join(line: &JoinLine, request: &JoinRequest) -> Result<JoinReply, Error> {
-    let runtime = crate::host::runtime::here().map_err(|error| {
+fn request_join(token: &JoinToken, request: &JoinRequest) -> Result<JoinReply, Error> {
+    let runtime = crate::host::runtime::current_thread_runtime().map_err(|error| {
         Error::File(format!("could not initialise networking for this command: {error}"))
     })?;
     let mut failures = Vec::new();
-    for address in &line.addresses {
-        match runtime.block_on(knock(*address, line, request)) {
+    for address in &token.addresses {
+        match runtime.block_on(request_join_at(*address, token, request)) {
             Ok(reply) => return Ok(reply),
             Err(status) if status.code() == tonic::Code::Unavailable => {
                 failures.push(format!("{address}: {}", status.message()));
@@ -173,9 +187,9 @@ fn ask_to_join(line: &JoinLine, request: &JoinRequest) -> Result<JoinReply, Erro
     )))
 }
 
-async fn knock(
+async fn request_join_at(
     address: SocketAddr,
-    line: &JoinLine,
+    token: &JoinToken,
     request: &JoinRequest,
 ) -> Result<JoinReply, tonic::Status> {
     let unavailable = |error: tonic::transport::Error| {
@@ -186,7 +200,7 @@ async fn knock(
         tonic::Status::unavailable(deepest.to_string())
     };
     let tls = ClientTlsConfig::new()
-        .ca_certificate(Certificate::from_pem(&line.ca_certificate))
+        .ca_certificate(Certificate::from_pem(&token.ca_certificate))
         .domain_name(ANY_MEMBER);
     let channel = Endpoint::from_shared(format!("https://{address}"))
         .and_then(|endpoint| endpoint.tls_config(tls.timeout(Duration::from_secs(3))))

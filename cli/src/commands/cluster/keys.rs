@@ -10,57 +10,59 @@ use crate::args::Command;
 use crate::client::Client;
 use crate::error::Error;
 
+pub use crate::compat::commands_cluster_keys_aliases::*;
+
 /// The commands of this module.
 pub const COMMANDS: &[Command] = &[
     Command::new("cluster keys rotate", "", "Replace the keys of the running cluster", |_| {
-        rotate()
+        rotate_keys()
     }),
     Command::new("cluster authkey corosync", "", "Replace the keys of the running cluster", |_| {
-        rotate()
+        rotate_keys()
     }),
 ];
 
 /// How long to wait for a rotation before assuming that a node is offline.
-const PATIENCE: Duration = Duration::from_secs(10);
+const ROTATION_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Rotates the keys and waits for all nodes.
 ///
 /// # Errors
 /// When it is refused, or there is no quorum.
-pub fn rotate() -> Result<(), Error> {
+pub fn rotate_keys() -> Result<(), Error> {
     let mut client = Client::connect()?;
-    client.alter(What::Keys(NewKeys {}))?;
-    let keys = wait(&mut client, 0)?;
+    client.update_cluster_setting(What::Keys(NewKeys {}))?;
+    let keys = poll_key_generation(&mut client, 0)?;
     if !keys.is_changing {
         out!("All nodes use the new keys, and the old keys are no longer valid.");
     }
-    say_who_is_away(&keys);
+    print_pending_nodes(&keys);
     Ok(())
 }
 
 /// Waits for the key rotation that follows a node removal. It invalidates join tokens, and blocks joins while it runs.
-pub(super) fn wait_for(number: u64) -> Result<(), Error> {
-    say_who_is_away(&wait(&mut Client::connect()?, number)?);
+pub(super) fn wait_for_rotation(generation: u64) -> Result<(), Error> {
+    print_pending_nodes(&poll_key_generation(&mut Client::connect()?, generation)?);
     Ok(())
 }
 
-/// Waits until all nodes use key generation `number` or later, or until the timeout. Returns the last report.
-fn wait(client: &mut Client, number: u64) -> Result<KeysReport, Error> {
-    let deadline = Instant::now() + PATIENCE;
+/// Waits until all nodes use key generation `generation` or later, or until the timeout. Returns the last report.
+fn poll_key_generation(client: &mut Client, generation: u64) -> Result<KeysReport, Error> {
+    let deadline = Instant::now() + ROTATION_TIMEOUT;
     loop {
         let keys = client.status()?.keys;
-        if are_used(&keys, number) || Instant::now() > deadline {
+        if is_generation_active(&keys, generation) || Instant::now() > deadline {
             return Ok(keys);
         }
         std::thread::sleep(Duration::from_millis(50));
     }
 }
 
-fn are_used(keys: &KeysReport, number: u64) -> bool {
-    !keys.is_changing && keys.number >= number
+fn is_generation_active(keys: &KeysReport, generation: u64) -> bool {
+    !keys.is_changing && keys.number >= generation
 }
 
-fn say_who_is_away(keys: &KeysReport) {
+fn print_pending_nodes(keys: &KeysReport) {
     if !keys.is_changing {
         return;
     }
@@ -80,9 +82,15 @@ mod tests {
     /// Otherwise a removed host could not rejoin immediately.
     #[test]
     fn rotation_that_has_not_started_is_not_complete() {
-        let keys = |number, is_changing| KeysReport { number, is_changing, waits_for: Vec::new() };
-        assert!(!are_used(&keys(3, false), 4), "the log has not begun with them");
-        assert!(!are_used(&keys(4, true), 4));
-        assert!(are_used(&keys(4, false), 4) && are_used(&keys(5, false), 4));
+        let keys = |generation, is_changing| KeysReport {
+            number: generation,
+            is_changing,
+            waits_for: Vec::new(),
+        };
+        assert!(!is_generation_active(&keys(3, false), 4), "the log has not begun with them");
+        assert!(!is_generation_active(&keys(4, true), 4));
+        assert!(
+            is_generation_active(&keys(4, false), 4) && is_generation_active(&keys(5, false), 4)
+        );
     }
 }

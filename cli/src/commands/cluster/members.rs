@@ -9,36 +9,42 @@ use rota_settings::{Member, Roster};
 use rota_wire::admin::AgreedReply;
 
 use crate::args::Command;
-use crate::args::Words;
+use crate::args::CommandArgs;
 use crate::client::Client;
 use crate::error::Error;
-use crate::host::directory;
+use crate::host::config_directory;
+
+pub use crate::compat::commands_cluster_members_aliases::*;
 
 /// The commands of this module.
 pub const COMMANDS: &[Command] = &[Command::new(
     "cluster config [show]",
     "[--output-format FORMAT] [--config DIR]",
     "Show node names and addresses (text, json or cmd)",
-    show,
+    show_config,
 )];
 
 /// Prints names and addresses as text, as JSON, or as commands that recreate the cluster.
 ///
 /// # Errors
 /// When this host belongs to no cluster.
-pub fn show(words: &Words<'_>) -> Result<(), Error> {
-    let place = directory(words.value("--config"));
-    let (cluster, roster) = (place.base_settings()?.cluster, place.roster()?);
-    let agreed = Options::of(&place.base_settings()?.run_dir);
-    let witnesses = witnesses(&cluster);
-    match words.value("--output-format").unwrap_or("text") {
+pub fn show_config(args: &CommandArgs<'_>) -> Result<(), Error> {
+    let config_dir = config_directory(args.value("--config"));
+    let (cluster, roster) = (config_dir.base_settings()?.cluster, config_dir.roster()?);
+    let options = ClusterOptions::query(&config_dir.base_settings()?.run_dir);
+    let witnesses = query_witnesses(&cluster);
+    match args.value("--output-format").unwrap_or("text") {
         "text" => {
-            text(&cluster, &roster, &witnesses);
-            agreed.text();
+            print_members(&cluster, &roster, &witnesses);
+            options.print_text();
         }
-        "json" => out!("{:#}", json(&cluster, &roster, &witnesses, &agreed)),
+        "json" => out!("{:#}", members_json(&cluster, &roster, &witnesses, &options)),
         "cmd" => {
-            out!("{}{}", command(&cluster, &roster, &witnesses), agreed.commands(&roster))
+            out!(
+                "{}{}",
+                setup_commands(&cluster, &roster, &witnesses),
+                options.render_commands(&roster)
+            )
         }
         other => {
             return Err(Error::Usage(format!("--output-format {other}: give text, json or cmd")));
@@ -48,71 +54,73 @@ pub fn show(words: &Words<'_>) -> Result<(), Error> {
 }
 
 /// Settings that are stored in the Raft log and not in local files.
-struct Options {
-    priorities: BTreeMap<u32, u32>,
+struct ClusterOptions {
+    link_priorities: BTreeMap<u32, u32>,
     /// `None` for the default mode.
     link_mode: Option<String>,
-    lost_after_ms: Option<u64>,
+    failure_timeout_ms: Option<u64>,
 }
 
-impl Options {
+impl ClusterOptions {
     /// Queries the daemon. Returns the defaults if it does not answer.
-    fn of(run_dir: &Path) -> Self {
+    fn query(run_dir: &Path) -> Self {
         let client = Client::connect_to(&run_dir.join("rota.sock"));
-        let agreed = client.and_then(|mut client| client.agreed()).unwrap_or_else(|_| {
+        let options = client.and_then(|mut client| client.cluster_settings()).unwrap_or_else(|_| {
             eprintln!(
                 "rotad does not answer, so link_mode, the link priorities and the token timeout \
                  are omitted from this output"
             );
             AgreedReply::default()
         });
-        let priorities = agreed.link_priorities.into_iter().collect();
-        let link_mode = Some(agreed.link_mode).filter(|mode| !mode.is_empty());
-        Self { priorities, link_mode, lost_after_ms: agreed.lost_after_ms }
+        let link_priorities = options.link_priorities.into_iter().collect();
+        let link_mode = Some(options.link_mode).filter(|mode| !mode.is_empty());
+        Self { link_priorities, link_mode, failure_timeout_ms: options.lost_after_ms }
     }
 
-    fn text(&self) {
-        if !self.priorities.is_empty() {
+    fn print_text(&self) {
+        if !self.link_priorities.is_empty() {
             out!("Links Options:");
         }
-        for (link, priority) in &self.priorities {
+        for (link, priority) in &self.link_priorities {
             out!("  Link {link}:\n    link_priority: {priority}");
         }
         if let Some(mode) = &self.link_mode {
             out!("Transport Options:\n  link_mode: {mode}");
         }
-        if let Some(token) = self.lost_after_ms {
+        if let Some(token) = self.failure_timeout_ms {
             out!("Totem Options:\n  token: {token}");
         }
     }
 
     /// The commands that set these options, each preceded by a newline. A new cluster has no gaps in link numbers.
-    fn commands(&self, roster: &Roster) -> String {
-        let in_use = roster.members.first().into_iter().flat_map(links).enumerate();
-        let links = in_use.filter_map(|(anew, (link, _))| {
-            let priority = self.priorities.get(&u32::try_from(link).ok()?)?;
-            Some(format!("\nrota cluster link update {anew} options link_priority={priority}"))
+    fn render_commands(&self, roster: &Roster) -> String {
+        let in_use = roster.members.first().into_iter().flat_map(numbered_links).enumerate();
+        let links = in_use.filter_map(|(new_number, (link, _))| {
+            let priority = self.link_priorities.get(&u32::try_from(link).ok()?)?;
+            Some(format!(
+                "\nrota cluster link update {new_number} options link_priority={priority}"
+            ))
         });
         let token = |token| format!("\nrota cluster config update totem token={token}");
         let mode = |mode| format!("\nrota cluster config update transport link_mode={mode}");
         links
             .chain(self.link_mode.as_ref().map(mode))
-            .chain(self.lost_after_ms.map(token))
+            .chain(self.failure_timeout_ms.map(token))
             .collect()
     }
 }
 
 /// A member's links with their numbers, skipping removed ones.
-pub fn links(member: &Member) -> impl Iterator<Item = (usize, &SocketAddr)> {
+pub fn numbered_links(member: &Member) -> impl Iterator<Item = (usize, &SocketAddr)> {
     member.links.iter().enumerate().filter(|(_, address)| **address != NO_LINK)
 }
 
-fn text(cluster: &str, roster: &Roster, witnesses: &[String]) {
+fn print_members(cluster: &str, roster: &Roster, witnesses: &[String]) {
     out!("Cluster Name: {cluster}");
     out!("Nodes:");
     for member in &roster.members {
         out!("  {}:", member.name);
-        for (link, address) in links(member) {
+        for (link, address) in numbered_links(member) {
             out!("    Link {link} address: {address}");
         }
         out!("    nodeid: {}", member.node_id.0);
@@ -122,14 +130,14 @@ fn text(cluster: &str, roster: &Roster, witnesses: &[String]) {
     }
 }
 
-fn json(
+fn members_json(
     cluster: &str,
     roster: &Roster,
     witnesses: &[String],
-    agreed: &Options,
+    options: &ClusterOptions,
 ) -> serde_json::Value {
     let nodes = roster.members.iter().map(|member| {
-        let addresses = links(member).map(|(link, address)| {
+        let addresses = numbered_links(member).map(|(link, address)| {
             let kind = if address.is_ipv4() { "IPv4" } else { "IPv6" };
             serde_json::json!({ "addr": address.ip(), "link": link.to_string(), "type": kind })
         });
@@ -140,12 +148,12 @@ fn json(
             "addrs": addresses.collect::<Vec<_>>(),
         })
     });
-    let links = agreed.priorities.iter().map(|(link, priority)| {
+    let links = options.link_priorities.iter().map(|(link, priority)| {
         let (link, priority) = (link.to_string(), priority.to_string());
         (link.clone(), serde_json::json!({ "linknumber": link, "link_priority": priority }))
     });
-    let totem = agreed.lost_after_ms.map(|token| ("token", token.to_string()));
-    let transport = agreed.link_mode.iter().map(|mode| ("link_mode", mode));
+    let totem = options.failure_timeout_ms.map(|token| ("token", token.to_string()));
+    let transport = options.link_mode.iter().map(|mode| ("link_mode", mode));
     serde_json::json!({
         "cluster_name": cluster,
         "transport_options": transport.collect::<BTreeMap<_, _>>(),
@@ -156,32 +164,33 @@ fn json(
 }
 
 /// The names of the witnesses, which only the daemon knows.
-pub fn witnesses(cluster: &str) -> Vec<String> {
-    let seen = Client::connect().and_then(|mut client| client.status());
-    let Some(seen) = seen.ok().filter(|seen| seen.cluster.as_str() == cluster) else {
+pub fn query_witnesses(cluster: &str) -> Vec<String> {
+    let report = Client::connect().and_then(|mut client| client.status());
+    let Some(report) = report.ok().filter(|report| report.cluster.as_str() == cluster) else {
         eprintln!(
             "rotad is not responding, so this output cannot identify witnesses (nodes that only \
              vote) and lists them as full nodes"
         );
         return Vec::new();
     };
-    seen.nodes.iter().filter(|node| node.witness).map(|node| node.name.to_string()).collect()
+    report.nodes.iter().filter(|node| node.witness).map(|node| node.name.to_string()).collect()
 }
 
 /// The commands that recreate the cluster, witnesses included.
-pub fn command(cluster: &str, roster: &Roster, witnesses: &[String]) -> String {
+pub fn setup_commands(cluster: &str, roster: &Roster, witnesses: &[String]) -> String {
     let host = |member: &Member| {
-        let links = links(member).map(|(_, address)| format!(" addr={address}"));
+        let links = numbered_links(member).map(|(_, address)| format!(" addr={address}"));
         format!(" {}{}", member.name, links.collect::<String>())
     };
     let is_witness = |member: &&Member| witnesses.contains(&member.name);
-    let (apart, others): (Vec<_>, Vec<_>) = roster.members.iter().partition(is_witness);
+    let (witness_members, others): (Vec<_>, Vec<_>) = roster.members.iter().partition(is_witness);
     let others: String = others.into_iter().map(host).collect();
     // A witness cannot create a cluster.
     let others = if others.is_empty() { " NODE addr=ADDRESS" } else { &others };
-    let apart = apart.into_iter().map(host);
-    let apart = apart.map(|host| format!("\nrota cluster node add{host} --witness"));
-    format!("rota cluster setup {cluster}{others}{}", apart.collect::<String>())
+    let witness_members = witness_members.into_iter().map(host);
+    let witness_members =
+        witness_members.map(|host| format!("\nrota cluster node add{host} --witness"));
+    format!("rota cluster setup {cluster}{others}{}", witness_members.collect::<String>())
 }
 
 #[cfg(test)]
@@ -199,7 +208,7 @@ mod tests {
         };
         let roster = Roster { members: (1..=3).map(member).collect() };
         assert_eq!(
-            command("shop", &roster, &["n2".to_owned()]),
+            setup_commands("shop", &roster, &["n2".to_owned()]),
             "rota cluster setup shop n1 addr=10.0.0.1:7610 n3 addr=10.0.0.3:7610\n\
              rota cluster node add n2 addr=10.0.0.2:7610 --witness"
         );

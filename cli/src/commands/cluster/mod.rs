@@ -1,25 +1,25 @@
 //! `rota cluster …`: creating, joining and leaving a cluster.
 
-mod away;
-mod bindable;
-pub mod boot;
-mod claim;
+mod bind_check;
 mod daemon;
 pub mod destroy;
-pub mod enroll;
-pub mod hosts;
+mod exit_wait;
 pub mod import;
 pub mod join;
 pub mod keys;
 pub mod links;
+pub mod setup;
+mod shutdown_claim;
+pub mod start_stop;
+pub mod systemd;
 
+mod already_stopped;
+mod link_order;
 pub mod members;
-mod order;
 mod orphans;
-pub mod remote;
+pub mod raft_store;
 pub mod rename;
-mod stopped;
-pub mod store;
+pub mod ssh;
 pub mod timing;
 mod unmanaged;
 pub mod upgrade;
@@ -30,16 +30,18 @@ use std::time::{Duration, Instant};
 
 use rota_ids::{NodeId, NodeName};
 use rota_settings::{
-    Authority, DEFAULT_PORT, Directory, LinkKey, Member, Roster, Settings, Timing,
+    CertificateAuthority, ConfigDir, DEFAULT_PORT, LinkKey, Member, Roster, Settings, Timing,
 };
 
 use crate::args::Command;
-use crate::args::Words;
-use crate::client::{Client, TOKEN_VALID};
+use crate::args::CommandArgs;
+use crate::client::{Client, DEFAULT_TOKEN_LIFETIME};
 use crate::error::Error;
-use crate::host::beside;
-use bindable::Ports;
+use crate::host::system_or_local_path;
+use bind_check::PortRequirement;
 use daemon::start;
+
+pub use crate::compat::commands_cluster_aliases::*;
 
 /// The commands of this module.
 pub const COMMANDS: &[Command] = &[
@@ -54,40 +56,40 @@ pub const COMMANDS: &[Command] = &[
         "cluster token",
         "[--remote NODE] [--valid TIME]",
         "Print a new join token, for a member or for a remote node",
-        token,
+        print_join_token,
     ),
 ];
 
 /// How long a node may take to stop or move its resources.
-const STOP_PATIENCE: Duration = Duration::from_secs(20 * 60);
+const STOP_TIMEOUT: Duration = Duration::from_secs(20 * 60);
 
-fn init(options: &Words<'_>) -> Result<(), Error> {
-    let place = &crate::host::directory(options.value("--config"));
-    let name = options.value("--name").or(options.words().first().copied());
-    if options.has("--if-needed") && place.is_provisioned() {
-        return keep_membership(
-            place,
-            options,
-            place.base_settings()?.cluster == name.unwrap_or("rota"),
+fn init(args: &CommandArgs<'_>) -> Result<(), Error> {
+    let config_dir = &crate::host::config_directory(args.value("--config"));
+    let name = args.value("--name").or(args.positionals().first().copied());
+    if args.has_option("--if-needed") && config_dir.is_provisioned() {
+        return verify_existing_membership(
+            config_dir,
+            args,
+            config_dir.base_settings()?.cluster == name.unwrap_or("rota"),
         );
     }
     // Before the links are checked: the daemon of an existing cluster has their ports.
-    refuse_second_cluster(place)?;
-    found(
-        place,
+    check_not_provisioned(config_dir)?;
+    bootstrap_cluster(
+        config_dir,
         name.unwrap_or("rota"),
-        node_name(options.value("--node"))?,
-        given_links(options)?,
+        node_name(args.value("--node"))?,
+        links_from_args(args)?,
     )?;
-    if options.has("--no-start") {
+    if args.has_option("--no-start") {
         out!(
             "Start it with 'rota cluster start', then run 'rota cluster token' to add other hosts."
         );
         return Ok(());
     }
-    start(place)?;
+    start(config_dir)?;
     out!("\nRun this on another host to add it (the token is valid once, for a day):\n");
-    token(options)?;
+    print_join_token(args)?;
     out!(
         "\nQuorum needs a majority, so three hosts are better than two. The third can be a small machine that votes \
          and runs no resources: add --witness to the command there."
@@ -96,54 +98,60 @@ fn init(options: &Words<'_>) -> Result<(), Error> {
 }
 
 /// `--if-needed` on a host that is a member: succeeds only if it is the requested node of the requested cluster.
-fn keep_membership(
-    place: &Directory,
-    options: &Words<'_>,
+fn verify_existing_membership(
+    config_dir: &ConfigDir,
+    args: &CommandArgs<'_>,
     is_same_cluster: bool,
 ) -> Result<(), Error> {
-    let Settings { cluster, node, links: present, .. } = place.base_settings()?;
-    let given = options.values("--link");
-    let has_links = given.is_empty() || links(&given)?.iter().all(|link| present.contains(link));
+    let Settings { cluster, node, links: present, .. } = config_dir.base_settings()?;
+    let given = args.values("--link");
+    let has_links =
+        given.is_empty() || parse_links(&given)?.iter().all(|link| present.contains(link));
     let checks = [
         ("cluster", is_same_cluster),
-        ("node name", node == node_name(options.value("--node"))?),
+        ("node name", node == node_name(args.value("--node"))?),
         ("link", has_links),
     ];
-    if let Some((what, _)) = checks.iter().find(|(_, is_same)| !is_same) {
+    if let Some((field, _)) = checks.iter().find(|(_, is_same)| !is_same) {
         return Err(Error::Refused(format!(
-            "this host is already node {node} of cluster {cluster}, and the {what} given on the command line does \
+            "this host is already node {node} of cluster {cluster}, and the {field} given on the command line does \
              not match; nothing was changed"
         )));
     }
     out!("Unchanged: this host is already node {node} of cluster {cluster}.");
-    if options.has("--no-start") { Ok(()) } else { start(place) }
+    if args.has_option("--no-start") { Ok(()) } else { start(config_dir) }
 }
 
 /// Makes this host the first node of a new cluster.
-fn found(place: &Directory, name: &str, node: String, links: Vec<SocketAddr>) -> Result<(), Error> {
-    refuse_second_cluster(place)?;
-    let (node_id, founder) = (NodeId(1), true);
-    let settings = settings(place, name, (node_id, node), links, founder);
-    let authority = Authority::found(name)?;
+fn bootstrap_cluster(
+    config_dir: &ConfigDir,
+    name: &str,
+    node: String,
+    links: Vec<SocketAddr>,
+) -> Result<(), Error> {
+    check_not_provisioned(config_dir)?;
+    let (node_id, is_first_node) = (NodeId(1), true);
+    let settings = initial_settings(config_dir, name, (node_id, node), links, is_first_node);
+    let authority = CertificateAuthority::generate(name)?;
     let identity = authority.issue(settings.node_id)?;
-    let me = Member {
+    let member = Member {
         node_id: settings.node_id,
         name: settings.node.clone(),
         links: settings.links.clone(),
     };
-    let roster = Roster { members: vec![me] };
-    place.provision(&settings, &authority, &identity, &LinkKey::random()?, &roster)?;
+    let roster = Roster { members: vec![member] };
+    config_dir.provision(&settings, &authority, &identity, &LinkKey::random()?, &roster)?;
     out!("Cluster {name} created; this host is node {}.", settings.node);
     Ok(())
 }
 
 /// The initial settings of a new node.
-fn settings(
-    place: &Directory,
+fn initial_settings(
+    config_dir: &ConfigDir,
     cluster: &str,
     (node_id, node): (NodeId, String),
     links: Vec<SocketAddr>,
-    founder: bool,
+    is_first_node: bool,
 ) -> Settings {
     Settings {
         cluster: cluster.to_owned(),
@@ -151,10 +159,10 @@ fn settings(
         node_id,
         links,
         bind: Vec::new(),
-        founder,
+        founder: is_first_node,
         key_number: 0,
-        state_dir: state_dir(place),
-        run_dir: run_dir(place),
+        state_dir: state_dir(config_dir),
+        run_dir: run_dir(config_dir),
         tools_dir: tools_dir(),
         ocf_root: None,
         agent_env: std::collections::BTreeMap::new(),
@@ -166,32 +174,32 @@ fn settings(
     }
 }
 
-fn token(options: &Words<'_>) -> Result<(), Error> {
-    let valid = match options.value("--valid") {
-        None => TOKEN_VALID,
+fn print_join_token(args: &CommandArgs<'_>) -> Result<(), Error> {
+    let lifetime = match args.value("--valid") {
+        None => DEFAULT_TOKEN_LIFETIME,
         Some(word) => rota_cib::value::parse_duration(word)
             .ok_or_else(|| Error::Usage(format!("--valid {word} is not a valid duration; give a number of seconds, or a number with a unit such as \
              30min or 2h")))?,
     };
     let mut client = Client::connect()?;
-    match options.value("--remote") {
-        Some(node) => out!("rota-remoted join {}", client.remote_token(node, valid)?),
-        None => out!("rota cluster join {}", client.token(valid)?),
+    match args.value("--remote") {
+        Some(node) => out!("rota-remoted join {}", client.create_remote_token(node, lifetime)?),
+        None => out!("rota cluster join {}", client.create_join_token(lifetime)?),
     }
     Ok(())
 }
 
 /// Shuts this node down, and waits for its daemon to exit.
-fn stop(patience: Duration) -> Result<(), Error> {
-    match Client::connect()?.stop() {
+fn stop_local_node(timeout: Duration) -> Result<(), Error> {
+    match Client::connect()?.shut_down_node() {
         Ok(()) => out!("Moving resources away …"),
         // Without a quorum a node leaves when it has stopped what runs on it.
-        Err(Error::NoDaemon(why)) => out!("{why}\nStopping the resources on this node …"),
+        Err(Error::NoDaemon(reason)) => out!("{reason}\nStopping the resources on this node …"),
         Err(error) if Client::connect().is_ok() => return Err(error),
         // The daemon has already exited.
         Err(_) => {}
     }
-    let deadline = Instant::now() + patience;
+    let deadline = Instant::now() + timeout;
     while Instant::now() < deadline {
         if Client::connect().is_err() {
             out!("This node has left and its daemon has ended.");
@@ -207,8 +215,8 @@ fn stop(patience: Duration) -> Result<(), Error> {
 }
 
 /// Refuses a host with settings or a Raft log. With an old log, the daemon would start the old cluster's services.
-fn refuse_second_cluster(place: &Directory) -> Result<(), Error> {
-    let (settings, log) = (place.settings_path(), state_dir(place).join("log"));
+fn check_not_provisioned(config_dir: &ConfigDir) -> Result<(), Error> {
+    let (settings, log) = (config_dir.settings_path(), state_dir(config_dir).join("log"));
     let Some(found) = [settings, log].into_iter().find(|path| path.exists()) else { return Ok(()) };
     Err(Error::Refused(format!(
         "this host already belongs to a cluster ({} exists). To create or join another cluster, \
@@ -227,51 +235,53 @@ fn node_name(given: Option<&str>) -> Result<String, Error> {
             .into_owned(),
     };
     NodeName::from(name.as_str())
-        .check()
-        .map_err(|why| Error::Usage(format!("{why}; give another with --node")))?;
+        .validate()
+        .map_err(|reason| Error::Usage(format!("{reason}; give another with --node")))?;
     Ok(name)
 }
 
 /// The validated links of a new node. A wrong address would otherwise go unnoticed until the other links fail.
-fn given_links(options: &Words<'_>) -> Result<Vec<SocketAddr>, Error> {
-    let links = own_links(&options.values("--link"))?;
-    if !options.has("--no-start") && !options.has("--anew") {
-        bindable::check(&links, Ports::MustBeFree)?;
+fn links_from_args(args: &CommandArgs<'_>) -> Result<Vec<SocketAddr>, Error> {
+    let links = parse_local_links(&args.values("--link"))?;
+    if !args.has_option("--no-start") && !args.has_option("--anew") {
+        bind_check::check_bindable(&links, PortRequirement::MustBeFree)?;
     }
     Ok(links)
 }
 
 /// Parses link addresses, and checks that this host has them.
-fn own_links(given: &[&str]) -> Result<Vec<SocketAddr>, Error> {
-    let links = links(given)?;
+fn parse_local_links(args: &[&str]) -> Result<Vec<SocketAddr>, Error> {
+    let links = parse_links(args)?;
     if let Some(link) = links.iter().find(|link| link.ip().is_unspecified() || link.port() == 0) {
         return Err(Error::Usage(format!(
             "--link {link}: not a usable address, because other nodes cannot connect to a \
              wildcard address or to port 0; give one of this host's addresses"
         )));
     }
-    match foreign(&links, &own_addresses()?) {
+    match first_nonlocal_link(&links, &local_addresses()?) {
         Some(link) => Err(Error::Usage(format!(
             "--link {}: this host has no such address; 'ip address' lists its addresses",
             link.ip()
         ))),
-        None => bindable::check(&links, Ports::MayBeInUse).map(|()| links),
+        None => bind_check::check_bindable(&links, PortRequirement::MayBeInUse).map(|()| links),
     }
 }
 
-/// The first link whose address is not in `own`. Binding is no test: load balancers often enable non-local binds.
-fn foreign<'l>(links: &'l [SocketAddr], own: &[IpAddr]) -> Option<&'l SocketAddr> {
+/// The first link whose address is not in `local_ips`. Binding is no test: load balancers often enable non-local binds.
+fn first_nonlocal_link<'l>(
+    links: &'l [SocketAddr],
+    local_ips: &[IpAddr],
+) -> Option<&'l SocketAddr> {
     // All of 127.0.0.0/8 is local, though the interface lists one address.
-    links.iter().find(|link| !link.ip().is_loopback() && !own.contains(&link.ip()))
+    links.iter().find(|link| !link.ip().is_loopback() && !local_ips.contains(&link.ip()))
 }
 
 /// The addresses given, or the first address of this host that others can reach.
-fn links(given: &[&str]) -> Result<Vec<SocketAddr>, Error> {
-    if given.is_empty() {
-        return own_address().map(|ip| vec![SocketAddr::new(ip, DEFAULT_PORT)]);
+fn parse_links(args: &[&str]) -> Result<Vec<SocketAddr>, Error> {
+    if args.is_empty() {
+        return default_local_address().map(|ip| vec![SocketAddr::new(ip, DEFAULT_PORT)]);
     }
-    given
-        .iter()
+    args.iter()
         .map(|text| {
             text.parse::<SocketAddr>()
                 .or_else(|_| text.parse::<IpAddr>().map(|ip| SocketAddr::new(ip, DEFAULT_PORT)))
@@ -282,14 +292,14 @@ fn links(given: &[&str]) -> Result<Vec<SocketAddr>, Error> {
         .collect()
 }
 
-fn own_address() -> Result<IpAddr, Error> {
-    own_addresses()?.into_iter().find(|ip| ip.is_ipv4() && !ip.is_loopback()).ok_or_else(|| {
+fn default_local_address() -> Result<IpAddr, Error> {
+    local_addresses()?.into_iter().find(|ip| ip.is_ipv4() && !ip.is_loopback()).ok_or_else(|| {
         Error::Usage("this host has no address that others could reach; give --link".to_owned())
     })
 }
 
 /// All addresses of this host, by its interfaces.
-fn own_addresses() -> Result<Vec<IpAddr>, Error> {
+fn local_addresses() -> Result<Vec<IpAddr>, Error> {
     let interfaces = nix::ifaddrs::getifaddrs()
         .map_err(|error| Error::File(format!("could not list this host's addresses: {error}")))?;
     let addresses = interfaces.filter_map(|interface| interface.address).filter_map(|address| {
@@ -299,25 +309,25 @@ fn own_addresses() -> Result<Vec<IpAddr>, Error> {
     Ok(addresses.collect())
 }
 
-fn state_dir(place: &Directory) -> PathBuf {
-    beside(place, "/var/lib/rota", "state")
+fn state_dir(config_dir: &ConfigDir) -> PathBuf {
+    system_or_local_path(config_dir, "/var/lib/rota", "state")
 }
 
-fn run_dir(place: &Directory) -> PathBuf {
-    beside(place, "/run/rota", "run")
+fn run_dir(config_dir: &ConfigDir) -> PathBuf {
+    system_or_local_path(config_dir, "/run/rota", "run")
 }
 
 /// The directory of symlinks for the compatibility tools that agents call, if it exists.
 fn tools_dir() -> Option<PathBuf> {
-    let dir = sibling("tools");
+    let dir = sibling_program("tools");
     (dir.is_absolute() && dir.is_dir()).then_some(dir)
 }
 
 /// The path of another Rota program: beside this one, or else through `PATH`.
-pub fn sibling(name: &str) -> PathBuf {
+pub fn sibling_program(name: &str) -> PathBuf {
     std::env::current_exe()
         .ok()
-        .and_then(|me| me.parent().map(|dir| dir.join(name)))
+        .and_then(|exe| exe.parent().map(|dir| dir.join(name)))
         .filter(|path| path.exists())
         .unwrap_or_else(|| PathBuf::from(name))
 }
@@ -331,8 +341,8 @@ mod tests {
     fn only_interface_addresses_count_as_local() {
         let links = ["127.0.0.7:1", "10.0.0.1:1", "[fd00::1]:1", "10.0.0.2:1"];
         let links = links.map(|link| link.parse::<SocketAddr>().expect("an address"));
-        let own = ["10.0.0.1", "fd00::1"].map(|ip| ip.parse::<IpAddr>().expect("an address"));
-        assert_eq!(foreign(&links, &own), Some(&links[3]));
-        assert_eq!(foreign(&links[..3], &own), None);
+        let local_ips = ["10.0.0.1", "fd00::1"].map(|ip| ip.parse::<IpAddr>().expect("an address"));
+        assert_eq!(first_nonlocal_link(&links, &local_ips), Some(&links[3]));
+        assert_eq!(first_nonlocal_link(&links[..3], &local_ips), None);
     }
 }

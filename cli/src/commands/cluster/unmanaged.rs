@@ -4,37 +4,40 @@ use rota_ids::NodeName;
 use rota_status::{NodeCondition, ResourceReport, StatusReport};
 
 /// Each unmanaged resource on a leaving node, with that node.
-pub(super) fn on(
+pub(super) fn unmanaged_on_nodes(
     report: &StatusReport,
-    goes: impl Fn(&str) -> bool,
+    is_leaving: impl Fn(&str) -> bool,
 ) -> Vec<(&ResourceReport, &NodeName)> {
     // A fence device leaves nothing running on the node that monitors it.
-    let unmanaged =
-        report.resources.iter().filter(|one| !one.managed && !one.agent.starts_with("stonith"));
-    let places = unmanaged.flat_map(|one| one.nodes.iter().map(move |node| (one, node)));
-    places.filter(|(_, node)| goes(node.as_str())).collect()
+    let unmanaged = report
+        .resources
+        .iter()
+        .filter(|resource| !resource.managed && !resource.agent.starts_with("stonith"));
+    let locations =
+        unmanaged.flat_map(|resource| resource.nodes.iter().map(move |node| (resource, node)));
+    locations.filter(|(_, node)| is_leaving(node.as_str())).collect()
 }
 
 /// Prints the resources that stay behind on each node, since users assume that a stopped node runs none.
-pub(super) fn say(report: &StatusReport, goes: impl Fn(&str) -> bool) {
-    let left = on(report, goes);
+pub(super) fn warn_about_unmanaged(report: &StatusReport, is_leaving: impl Fn(&str) -> bool) {
+    let unmanaged = unmanaged_on_nodes(report, is_leaving);
     for node in &report.nodes {
-        let there = left.iter().filter(|(_, place)| **place == node.name);
-        let holds_it = |one: &ResourceReport| {
-            one.blocked && one.failed && node.state != NodeCondition::Maintenance
+        let on_node = unmanaged.iter().filter(|(_, location)| **location == node.name);
+        let blocks_shutdown = |resource: &ResourceReport| {
+            resource.blocked && resource.failed && node.state != NodeCondition::Maintenance
         };
-        let (blocked, there): (Vec<_>, Vec<_>) =
-            there.map(|(one, _)| *one).partition(|one| holds_it(one));
+        let (blocked, on_node): (Vec<_>, Vec<_>) =
+            on_node.map(|(resource, _)| *resource).partition(|resource| blocks_shutdown(resource));
         for ResourceReport { id, .. } in blocked {
             out!(
                 "{id} is blocked on {0} and may still run there; outside maintenance mode, {0} \
                  cannot leave until the resource stops. Fix the cause, then: rota resource \
                  cleanup {1}",
                 node.name,
-                rota_ids::leaf(id)
+                rota_ids::strip_instance_suffix(id)
             );
         }
-        let ids: Vec<&str> = there.iter().map(|one| one.id.as_str()).collect();
+        let ids: Vec<&str> = on_node.iter().map(|resource| resource.id.as_str()).collect();
         if !ids.is_empty() {
             out!(
                 "Unmanaged resources keep running on {0}: {1}. Start {0} before you manage them again, or it will be \

@@ -4,7 +4,7 @@ use rota_wire::admin::alter_request::What;
 use rota_wire::admin::{AgreedReply, FinalizeUpgrade, NodeLevel};
 
 use crate::args::Command;
-use crate::args::Words;
+use crate::args::CommandArgs;
 use crate::client::Client;
 use crate::error::Error;
 
@@ -28,13 +28,13 @@ pub const COMMANDS: &[Command] = &[
 ///
 /// # Errors
 /// When the daemon does not answer.
-pub fn status(words: &Words<'_>) -> Result<(), Error> {
-    let show = match words.value("--output-format").unwrap_or("text") {
-        "text" => text,
-        "json" => json,
+pub fn status(args: &CommandArgs<'_>) -> Result<(), Error> {
+    let show = match args.value("--output-format").unwrap_or("text") {
+        "text" => render_text,
+        "json" => render_json,
         other => return Err(Error::Usage(format!("--output-format {other}: give text or json"))),
     };
-    out!("{}", show(&Client::connect()?.agreed()?));
+    out!("{}", show(&Client::connect()?.cluster_settings()?));
     Ok(())
 }
 
@@ -44,13 +44,14 @@ pub fn status(words: &Words<'_>) -> Result<(), Error> {
 /// When a node is offline, diverged or on an older release.
 pub fn finalize() -> Result<(), Error> {
     let mut client = Client::connect()?;
-    let before = client.agreed()?;
+    let before = client.cluster_settings()?;
     if before.versions.is_empty() && !before.nodes.is_empty() {
-        let why = "cannot finalize the upgrade: rotad on this node is older than 'rota'; reload it";
-        return Err(Error::Refused(why.into()));
+        let reason =
+            "cannot finalize the upgrade: rotad on this node is older than 'rota'; reload it";
+        return Err(Error::Refused(reason.into()));
     }
-    client.alter(What::Finalize(FinalizeUpgrade {}))?;
-    match client.agreed()?.level {
+    client.update_cluster_setting(What::Finalize(FinalizeUpgrade {}))?;
+    match client.cluster_settings()?.level {
         level if level == before.level => out!("The cluster is already at feature level {level}."),
         level => out!("Upgrade finalized: the cluster is at feature level {level}."),
     }
@@ -58,23 +59,24 @@ pub fn finalize() -> Result<(), Error> {
 }
 
 /// The highest level that any member has.
-fn newest(agreed: &AgreedReply) -> u32 {
-    agreed.nodes.iter().filter_map(|node| node.level).max().unwrap_or_default()
+fn highest_feature_level(cluster_settings: &AgreedReply) -> u32 {
+    cluster_settings.nodes.iter().filter_map(|node| node.level).max().unwrap_or_default()
 }
 
 /// The nodes that prevent finalizing: offline, or on an older release.
-fn holding_back(agreed: &AgreedReply) -> Vec<&str> {
-    let newest = newest(agreed);
-    let is_behind = |node: &&NodeLevel| node.level != Some(newest) && agreed.level < newest;
-    agreed.nodes.iter().filter(is_behind).map(|node| node.name.as_str()).collect()
+fn nodes_blocking_upgrade(cluster_settings: &AgreedReply) -> Vec<&str> {
+    let newest = highest_feature_level(cluster_settings);
+    let is_behind =
+        |node: &&NodeLevel| node.level != Some(newest) && cluster_settings.level < newest;
+    cluster_settings.nodes.iter().filter(is_behind).map(|node| node.name.as_str()).collect()
 }
 
-fn text(agreed: &AgreedReply) -> String {
-    let (level, newest) = (agreed.level, newest(agreed));
+fn render_text(cluster_settings: &AgreedReply) -> String {
+    let (level, newest) = (cluster_settings.level, highest_feature_level(cluster_settings));
     let mut lines = vec![format!("The cluster is at feature level {level}.")];
-    let width = agreed.nodes.iter().map(|node| node.name.len()).max().unwrap_or_default();
-    lines.extend(agreed.nodes.iter().map(|node| {
-        let supports = match (node.level, agreed.versions.get(&node.name)) {
+    let width = cluster_settings.nodes.iter().map(|node| node.name.len()).max().unwrap_or_default();
+    lines.extend(cluster_settings.nodes.iter().map(|node| {
+        let supports = match (node.level, cluster_settings.versions.get(&node.name)) {
             (Some(level), Some(version)) => format!("level {level}, rota {version}"),
             (Some(level), None) => format!("level {level}"),
             (None, _) if node.member => "reports no level".to_owned(),
@@ -82,13 +84,14 @@ fn text(agreed: &AgreedReply) -> String {
         };
         format!("  {:<width$}  {supports}", node.name)
     }));
-    let remotes: std::collections::BTreeMap<_, _> = agreed.remote_versions.iter().collect();
+    let remotes: std::collections::BTreeMap<_, _> =
+        cluster_settings.remote_versions.iter().collect();
     lines.extend(
         remotes
             .iter()
             .map(|(version, count)| format!("  remote nodes with rota {version}: {count}")),
     );
-    let behind = holding_back(agreed).join(", ");
+    let behind = nodes_blocking_upgrade(cluster_settings).join(", ");
     lines.push(match (level < newest, behind.is_empty()) {
         (false, _) => "No upgrade is pending.".to_owned(),
         (true, true) => format!("All nodes support level {newest}: run 'rota upgrade finalize'."),
@@ -97,28 +100,28 @@ fn text(agreed: &AgreedReply) -> String {
         }
     });
     lines.push(format!("Only releases that support level {level} can run in this cluster."));
-    if !agreed.quorum {
+    if !cluster_settings.quorum {
         lines.push("This node has no quorum, so this information may be out of date.".to_owned());
     }
     lines.join("\n")
 }
 
-fn json(agreed: &AgreedReply) -> String {
+fn render_json(cluster_settings: &AgreedReply) -> String {
     let node = |node: &NodeLevel| {
         serde_json::json!({
             "name": node.name,
             "level": node.level,
             "member": node.member,
-            "version": agreed.versions.get(&node.name),
+            "version": cluster_settings.versions.get(&node.name),
         })
     };
     let all = serde_json::json!({
-        "level": agreed.level,
-        "finalized": agreed.level >= newest(agreed),
-        "quorum": agreed.quorum,
-        "remote_versions": agreed.remote_versions,
-        "held_back_by": holding_back(agreed),
-        "nodes": agreed.nodes.iter().map(node).collect::<Vec<_>>(),
+        "level": cluster_settings.level,
+        "finalized": cluster_settings.level >= highest_feature_level(cluster_settings),
+        "quorum": cluster_settings.quorum,
+        "remote_versions": cluster_settings.remote_versions,
+        "held_back_by": nodes_blocking_upgrade(cluster_settings),
+        "nodes": cluster_settings.nodes.iter().map(node).collect::<Vec<_>>(),
     });
     format!("{all:#}")
 }
@@ -127,7 +130,7 @@ fn json(agreed: &AgreedReply) -> String {
 mod tests {
     use super::*;
 
-    fn at(level: u32, nodes: [Option<u32>; 3]) -> AgreedReply {
+    fn reply_with_levels(level: u32, nodes: [Option<u32>; 3]) -> AgreedReply {
         let node = |(n, level): (u8, Option<u32>)| NodeLevel {
             name: format!("n{n}"),
             level,
@@ -138,7 +141,13 @@ mod tests {
 
     #[test]
     fn older_or_offline_nodes_block_finalizing() {
-        assert_eq!(holding_back(&at(12, [Some(14), Some(13), None])), ["n2", "n3"]);
-        assert_eq!(holding_back(&at(14, [Some(14), Some(14), None])), [""; 0]);
+        assert_eq!(
+            nodes_blocking_upgrade(&reply_with_levels(12, [Some(14), Some(13), None])),
+            ["n2", "n3"]
+        );
+        assert_eq!(
+            nodes_blocking_upgrade(&reply_with_levels(14, [Some(14), Some(14), None])),
+            [""; 0]
+        );
     }
 }

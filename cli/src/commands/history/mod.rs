@@ -1,21 +1,23 @@
 //! `rota history` and `rota events`: this node's event history.
 
 pub mod availability;
-mod steps;
+mod linked_commits;
 pub mod undo;
 
 use std::ops::ControlFlow;
 
-use rota_status::history::{Place, Record, What};
+use rota_status::history::{HistoryEvent, Record, RecordPosition};
 use serde_json::{Value, json};
 
 use crate::args::Command;
-use crate::args::Words;
-use crate::client::{Client, Histories, Remembered};
-use crate::document::difference;
+use crate::args::CommandArgs;
+use crate::client::{Client, HistoryRange, OpHistory};
+use crate::document::diff;
 use crate::error::Error;
-use crate::host::clock::exact;
-use crate::host::clock::since;
+use crate::host::clock::format_millis;
+use crate::host::clock::parse_since_ms;
+
+pub use crate::compat::commands_history_aliases::*;
 
 /// The commands of this module.
 pub const COMMANDS: &[Command] = &[
@@ -23,67 +25,74 @@ pub const COMMANDS: &[Command] = &[
         "history",
         "[list] [WORD…] [--since TIME] [--limit NUMBER] [--changes] [--output-format FORMAT]",
         "List past events and changes, optionally only those that contain the words",
-        list,
+        list_history,
     ),
-    Command::new("history show", "NUMBER", "Show one history entry in full", show),
+    Command::new("history show", "NUMBER", "Show one history entry in full", show_entry),
     Command::new(
         "history diff",
         "NUMBER [NUMBER]",
         "Compare the configuration after one entry with that after another, or the current one",
-        diff,
+        diff_entries,
     ),
     Command::new(
         "events",
         "[WORD…] [--follow] [--limit NUMBER] [--output-format FORMAT]",
         "Show recent events",
-        events,
+        show_events,
     ),
 ];
 
 /// The default number of records shown.
-const SHOWN: usize = 100;
+const DEFAULT_LIMIT: usize = 100;
 
 /// The record filter from the command line.
-struct Filter<'w> {
-    words: &'w [&'w str],
+struct RecordFilter<'w> {
+    search_terms: &'w [&'w str],
     since_ms: Option<i64>,
     only_changes: bool,
 }
 
-impl<'w> Filter<'w> {
-    fn of(words: &'w Words<'w>) -> Result<Self, Error> {
-        let since_ms = words.value("--since").map(since).transpose()?;
-        Ok(Self { words: words.words(), since_ms, only_changes: words.has("--changes") })
+impl<'w> RecordFilter<'w> {
+    fn from_args(args: &'w CommandArgs<'w>) -> Result<Self, Error> {
+        let since_ms = args.value("--since").map(parse_since_ms).transpose()?;
+        Ok(Self {
+            search_terms: args.positionals(),
+            since_ms,
+            only_changes: args.has_option("--changes"),
+        })
     }
 
-    fn takes(&self, record: &Record) -> bool {
+    fn matches(&self, record: &Record) -> bool {
         let text = || record.what.to_string();
         let is_change = matches!(
             record.what,
-            What::Configured(_) | What::Timing { .. } | What::Agreed { .. } | What::Altered { .. }
+            HistoryEvent::Configured(_)
+                | HistoryEvent::Timing { .. }
+                | HistoryEvent::Agreed { .. }
+                | HistoryEvent::Altered { .. }
         );
         self.since_ms.is_none_or(|since| record.at_ms >= since)
             && (!self.only_changes || is_change)
-            && (self.words.is_empty() || {
+            && (self.search_terms.is_empty() || {
                 let text = text();
-                self.words.iter().all(|word| names(&text, word))
+                self.search_terms.iter().all(|word| contains_word(&text, word))
             })
     }
 }
 
-/// Whether `text` contains `word` as a whole word, so that `n1` does not match `n10`.
-fn names(text: &str, word: &str) -> bool {
-    let goes_on = |inner: Option<char>, outer: Option<char>| {
+/// Whether `text` contains `arg` as a whole word, so that `n1` does not match `n10`.
+fn contains_word(text: &str, arg: &str) -> bool {
+    let continues_word = |inner: Option<char>, outer: Option<char>| {
         [inner, outer].iter().all(|letter| letter.is_some_and(char::is_alphanumeric))
     };
-    text.match_indices(word).any(|(at, _)| {
-        !goes_on(word.chars().next(), text[..at].chars().next_back())
-            && !goes_on(word.chars().next_back(), text[at + word.len()..].chars().next())
+    text.match_indices(arg).any(|(at, _)| {
+        !continues_word(arg.chars().next(), text[..at].chars().next_back())
+            && !continues_word(arg.chars().next_back(), text[at + arg.len()..].chars().next())
     })
 }
 
-fn limit(words: &Words<'_>) -> Result<usize, Error> {
-    let Some(text) = words.value("--limit") else { return Ok(SHOWN) };
+fn parse_limit(args: &CommandArgs<'_>) -> Result<usize, Error> {
+    let Some(text) = args.value("--limit") else { return Ok(DEFAULT_LIMIT) };
     text.parse().map_err(|_| {
         Error::Usage(format!(
             "'{text}' is not a valid number; give a whole number, for example --limit 20"
@@ -92,34 +101,34 @@ fn limit(words: &Words<'_>) -> Result<usize, Error> {
 }
 
 /// Prints one record as a line of text or JSON.
-fn print(place: Place, record: &Record, as_json: bool) {
+fn print_record(position: RecordPosition, record: &Record, as_json: bool) {
     if as_json {
-        return out!("{}", as_value(place, record));
+        return out!("{}", record_json(position, record));
     }
-    let who = match &record.what {
-        What::Configured(change) if !change.by.user.is_empty() => {
+    let author = match &record.what {
+        HistoryEvent::Configured(change) if !change.by.user.is_empty() => {
             let client = [change.by.client.as_str(), "on", change.by.origin.as_str()].join(" ");
             format!("{} ({}): ", change.by.user, client.trim())
         }
         _ => String::new(),
     };
-    out!("{:>8}  {}  {who}{}", place.to_string(), exact(record.at_ms), record.what);
+    out!("{:>8}  {}  {author}{}", position.to_string(), format_millis(record.at_ms), record.what);
 }
 
-fn as_value(place: Place, record: &Record) -> Value {
+fn record_json(position: RecordPosition, record: &Record) -> Value {
     let mut value = json!({
-        "number": place.to_string(),
+        "number": position.to_string(),
         "at_ms": record.at_ms,
         "via": record.via,
         "text": record.what.to_string(),
         "what": record.what,
     });
-    difference::hide_secrets(&mut value);
+    diff::redact_secrets(&mut value);
     value
 }
 
-fn is_json(words: &Words<'_>) -> Result<bool, Error> {
-    match words.value("--output-format").unwrap_or("text") {
+fn wants_json(args: &CommandArgs<'_>) -> Result<bool, Error> {
+    match args.value("--output-format").unwrap_or("text") {
         "text" => Ok(false),
         "json" => Ok(true),
         other => Err(Error::Usage(format!("--output-format {other}: give text or json"))),
@@ -130,19 +139,24 @@ fn is_json(words: &Words<'_>) -> Result<bool, Error> {
 ///
 /// # Errors
 /// When the daemon cannot answer.
-pub fn list(words: &Words<'_>) -> Result<(), Error> {
-    let (mut filter, limit, as_json) = (Filter::of(words)?, limit(words)?, is_json(words)?);
-    filter.words = filter.words.strip_prefix(&["list"]).unwrap_or(filter.words);
-    let mut found = steps::fold(read(&mut Client::connect()?, Place::default())?);
-    found.retain(|(_, record)| filter.takes(record));
-    let left_out = found.len().saturating_sub(limit);
-    if left_out > 0 && !as_json {
-        out!("({left_out} earlier entries omitted; --limit shows more)");
+pub fn list_history(args: &CommandArgs<'_>) -> Result<(), Error> {
+    let (mut filter, limit, as_json) =
+        (RecordFilter::from_args(args)?, parse_limit(args)?, wants_json(args)?);
+    filter.search_terms =
+        filter.search_terms.strip_prefix(&["list"]).unwrap_or(filter.search_terms);
+    let mut found = linked_commits::merge_command_steps(read_records(
+        &mut Client::connect()?,
+        RecordPosition::default(),
+    )?);
+    found.retain(|(_, record)| filter.matches(record));
+    let omitted = found.len().saturating_sub(limit);
+    if omitted > 0 && !as_json {
+        out!("({omitted} earlier entries omitted; --limit shows more)");
     }
-    if found.is_empty() && !filter.words.is_empty() && !as_json {
-        eprintln!("no history entry contains '{}'", filter.words.join(" "));
+    if found.is_empty() && !filter.search_terms.is_empty() && !as_json {
+        eprintln!("no history entry contains '{}'", filter.search_terms.join(" "));
     }
-    found[left_out..].iter().for_each(|(place, record)| print(*place, record, as_json));
+    found[omitted..].iter().for_each(|(position, record)| print_record(*position, record, as_json));
     Ok(())
 }
 
@@ -150,29 +164,37 @@ pub fn list(words: &Words<'_>) -> Result<(), Error> {
 ///
 /// # Errors
 /// When the daemon cannot answer.
-pub fn events(words: &Words<'_>) -> Result<(), Error> {
-    let (filter, limit, as_json) = (Filter::of(words)?, limit(words)?, is_json(words)?);
-    let newest = u32::try_from(limit).ok();
-    let wanted = Remembered { newest, follow: words.has("--follow"), ..Remembered::default() };
-    Client::connect()?.history(wanted, |place, record| {
-        if filter.takes(&record) {
-            print(place, &record, as_json);
+pub fn show_events(args: &CommandArgs<'_>) -> Result<(), Error> {
+    let (filter, limit, as_json) =
+        (RecordFilter::from_args(args)?, parse_limit(args)?, wants_json(args)?);
+    let newest_count = u32::try_from(limit).ok();
+    let wanted = HistoryRange {
+        newest_count,
+        follow: args.has_option("--follow"),
+        ..HistoryRange::default()
+    };
+    Client::connect()?.history(wanted, |position, record| {
+        if filter.matches(&record) {
+            print_record(position, &record, as_json);
         }
         ControlFlow::Continue(())
     })
 }
 
 /// All records starting at `from`.
-fn read(client: &mut Client, from: Place) -> Result<Vec<(Place, Record)>, Error> {
+fn read_records(
+    client: &mut Client,
+    from: RecordPosition,
+) -> Result<Vec<(RecordPosition, Record)>, Error> {
     let mut all = Vec::new();
-    client.history(Remembered { from, ..Remembered::default() }, |place, record| {
-        all.push((place, record));
+    client.history(HistoryRange { from, ..HistoryRange::default() }, |position, record| {
+        all.push((position, record));
         ControlFlow::Continue(())
     })?;
     Ok(all)
 }
 
-fn place(text: &str) -> Result<Place, Error> {
+fn parse_entry_number(text: &str) -> Result<RecordPosition, Error> {
     text.parse().map_err(|_| {
         Error::Usage(format!("'{text}' is not a valid entry number; 'rota history' lists them"))
     })
@@ -182,22 +204,24 @@ fn place(text: &str) -> Result<Place, Error> {
 ///
 /// # Errors
 /// When there is no such record.
-pub fn show(words: &Words<'_>) -> Result<(), Error> {
-    let [number] = words.words() else {
+pub fn show_entry(args: &CommandArgs<'_>) -> Result<(), Error> {
+    let [number] = args.positionals() else {
         return Err(Error::Usage("rota history show NUMBER".to_owned()));
     };
-    let wanted = place(number)?;
-    let records = read(&mut Client::connect()?, Place::default())?;
+    let wanted = parse_entry_number(number)?;
+    let records = read_records(&mut Client::connect()?, RecordPosition::default())?;
     // `rota events` also shows the numbers of single steps.
-    let step = records.iter().find(|(place, _)| *place == wanted).cloned();
-    let Some((place, record)) =
-        steps::fold(records).into_iter().find(|(place, _)| *place == wanted).or(step)
+    let step = records.iter().find(|(position, _)| *position == wanted).cloned();
+    let Some((position, record)) = linked_commits::merge_command_steps(records)
+        .into_iter()
+        .find(|(position, _)| *position == wanted)
+        .or(step)
     else {
         return Err(Error::Refused(format!("this node's history has no entry {number}")));
     };
-    print(place, &record, false);
+    print_record(position, &record, false);
     match &record.what {
-        What::Configured(change) => {
+        HistoryEvent::Configured(change) => {
             out!(
                 "  version {}.{} became {}.{}",
                 change.from.0,
@@ -205,19 +229,19 @@ pub fn show(words: &Words<'_>) -> Result<(), Error> {
                 change.to.0,
                 change.to.1
             );
-            out_part!("{}", difference::of_edits(&change.edits, &change.back));
+            out_part!("{}", diff::render_edits(&change.edits, &change.back));
             out!("'rota history undo {number}' reverts it");
         }
-        What::Planned { plan, dc, actions, .. } => {
+        HistoryEvent::Planned { plan, dc, actions, .. } => {
             out!("  computed by {dc}; 'rota simulate --plan {plan}' on that node recomputes it");
-            for (action, why) in actions {
-                match why {
-                    Some(why) => out!("  {action}: {why}"),
+            for (action, reason) in actions {
+                match reason {
+                    Some(reason) => out!("  {action}: {reason}"),
                     None => out!("  {action}"),
                 }
             }
         }
-        What::Operation { plan: Some(plan), operation } => {
+        HistoryEvent::Operation { plan: Some(plan), operation } => {
             out!("  in transition {plan}; exit code {}, {} ms", operation.rc, operation.exec_ms);
         }
         _ => {}
@@ -229,20 +253,22 @@ pub fn show(words: &Words<'_>) -> Result<(), Error> {
 ///
 /// # Errors
 /// When the history does not reach back that far.
-pub fn diff(words: &Words<'_>) -> Result<(), Error> {
-    let (first, second) = match words.words() {
+pub fn diff_entries(args: &CommandArgs<'_>) -> Result<(), Error> {
+    let (first, second) = match args.positionals() {
         [first] => (*first, None),
         [first, second] => (*first, Some(*second)),
         _ => return Err(Error::Usage("rota history diff FROM_ENTRY [TO_ENTRY]".to_owned())),
     };
     let mut client = Client::connect()?;
-    let (now, _) = client.cib_and_name(Histories::LeftOut)?;
-    let from = undo::after(&mut client, place(first)?, &now)?;
+    let (current, _) = client.cib_and_local_node(OpHistory::Omit)?;
+    let from = undo::config_after_entry(&mut client, parse_entry_number(first)?, &current)?;
     let to = match second {
-        Some(second) => undo::after(&mut client, place(second)?, &now)?,
-        None => now.config,
+        Some(second) => {
+            undo::config_after_entry(&mut client, parse_entry_number(second)?, &current)?
+        }
+        None => current.config,
     };
-    let text = difference::of_configs(&from, &to);
+    let text = diff::render_config_diff(&from, &to);
     if text.is_empty() {
         out!("The two configurations are identical.")
     } else {
@@ -255,7 +281,7 @@ pub fn diff(words: &Words<'_>) -> Result<(), Error> {
 mod tests {
     use rota_cib::change::{Author, Edit, diff};
     use rota_cib::{Config, xml};
-    use rota_status::history::Configured;
+    use rota_status::history::ConfigChange;
 
     use super::*;
 
@@ -272,16 +298,17 @@ mod tests {
         edits.push(Edit::ReplaceAll(Box::new(config)));
         let (from, to, several) = ((0, 1), (0, 2), false);
         let (by, back, other_passwords) = (Author::default(), edits.clone(), None);
-        let change = Configured { by, from, to, back, edits, several, other_passwords };
-        let record = Record { at_ms: 0, via: None, what: What::Configured(Box::new(change)) };
-        let told = as_value(Place::default(), &record)["what"].to_string();
-        assert!(told.contains("10.0.0.1") && told.contains("********"), "{told}");
-        assert!(!told.contains("abc"), "{told}");
+        let change = ConfigChange { by, from, to, back, edits, several, other_passwords };
+        let record =
+            Record { at_ms: 0, via: None, what: HistoryEvent::Configured(Box::new(change)) };
+        let rendered = record_json(RecordPosition::default(), &record)["what"].to_string();
+        assert!(rendered.contains("10.0.0.1") && rendered.contains("********"), "{rendered}");
+        assert!(!rendered.contains("abc"), "{rendered}");
     }
 
     #[test]
     fn filter_matches_whole_words() {
-        let found = |word| names("web_start_0 on n10 failed, and db:1 on n2", word);
+        let found = |word| contains_word("web_start_0 on n10 failed, and db:1 on n2", word);
         assert_eq!(["web", "n10", "db", "db:", "n2"].map(found), [true; 5]);
         assert_eq!(["n1", "eb", "d"].map(found), [false; 3]);
     }

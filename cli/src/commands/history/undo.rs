@@ -7,18 +7,20 @@ use rota_cib::change::{Author, Change, Configure, apply};
 use rota_cib::node::{Node, NodeKind};
 use rota_cib::{Cib, Config, Text};
 use rota_ids::WallTime;
-use rota_status::history::{Configured, Place, What};
+use rota_status::history::{ConfigChange, HistoryEvent, RecordPosition};
 
-use super::steps::command_of;
-use super::{place, read};
+use super::linked_commits::command_key;
+use super::{parse_entry_number, read_records};
 use crate::args::Command;
-use crate::args::Words;
-use crate::client::{Client, Histories};
-use crate::commands::cib::keeps_fencing;
-use crate::document::difference;
-use crate::edit::consequences;
+use crate::args::CommandArgs;
+use crate::client::{Client, OpHistory};
+use crate::commands::cib::check_fencing_preserved;
+use crate::document::diff;
+use crate::edit::preview_transition;
 use crate::error::Error;
-use crate::transaction::merge::{Unmerged, merge};
+use crate::transaction::merge::{MergeError, merge};
+
+pub use crate::compat::commands_history_undo_aliases::*;
 
 /// The commands of this module.
 pub const COMMANDS: &[Command] = &[Command::new(
@@ -29,47 +31,51 @@ pub const COMMANDS: &[Command] = &[Command::new(
 )];
 
 /// A change with the configurations around it.
-struct Step {
-    change: Configured,
+struct ChangeSnapshot {
+    change: ConfigChange,
     before: Config,
     after: Config,
 }
 
 /// The configuration as it was after a record.
-pub fn after(client: &mut Client, wanted: Place, now: &Cib) -> Result<Config, Error> {
-    let mut later = changes(client, wanted, wanted)?;
-    later.retain(|(place, _)| *place > wanted);
-    rewind(now, &later, |_| false).map(|(config, _)| config)
+pub fn config_after_entry(
+    client: &mut Client,
+    entry: RecordPosition,
+    current: &Cib,
+) -> Result<Config, Error> {
+    let mut later = read_config_changes(client, entry, entry)?;
+    later.retain(|(position, _)| *position > entry);
+    rewind_config(current, &later, |_| false).map(|(config, _)| config)
 }
 
-/// The configuration changes since `from`, provided that the history has reached `wanted`.
-fn changes(
+/// The configuration changes since `from`, provided that the history has reached `entry`.
+fn read_config_changes(
     client: &mut Client,
-    from: Place,
-    wanted: Place,
-) -> Result<Vec<(Place, Configured)>, Error> {
-    let records = read(client, from)?;
-    if records.last().is_none_or(|(last, _)| *last < wanted) {
+    from: RecordPosition,
+    entry: RecordPosition,
+) -> Result<Vec<(RecordPosition, ConfigChange)>, Error> {
+    let records = read_records(client, from)?;
+    if records.last().is_none_or(|(last, _)| *last < entry) {
         return Err(Error::Refused(format!(
-            "this node's history has no entry {wanted} yet; 'rota history' lists the entries"
+            "this node's history has no entry {entry} yet; 'rota history' lists the entries"
         )));
     }
-    let changes = records.into_iter().filter_map(|(place, record)| match record.what {
-        What::Configured(change) => Some((place, *change)),
+    let changes = records.into_iter().filter_map(|(position, record)| match record.what {
+        HistoryEvent::Configured(change) => Some((position, *change)),
         _ => None,
     });
     Ok(changes.collect())
 }
 
 /// The configuration before all of `changes`, and the selected ones, newest first.
-fn rewind(
-    now: &Cib,
-    changes: &[(Place, Configured)],
-    is_selected: impl Fn(&Configured) -> bool,
-) -> Result<(Config, Vec<Step>), Error> {
-    let version = now.header.version;
+fn rewind_config(
+    current: &Cib,
+    changes: &[(RecordPosition, ConfigChange)],
+    is_selected: impl Fn(&ConfigChange) -> bool,
+) -> Result<(Config, Vec<ChangeSnapshot>), Error> {
+    let version = current.header.version;
     let (mut config, mut at, mut steps) =
-        (now.config.clone(), (version.admin_epoch, version.epoch), Vec::new());
+        (current.config.clone(), (version.admin_epoch, version.epoch), Vec::new());
     for (_, change) in changes.iter().rev() {
         if change.to != at {
             let ((a, b), (c, d)) = (change.to, at);
@@ -80,8 +86,8 @@ fn rewind(
             )));
         }
         let after = is_selected(change).then(|| config.clone());
-        (config, at) = (edited(config, &change.back)?, change.from);
-        steps.extend(after.map(|after| Step {
+        (config, at) = (apply_edits(config, &change.back)?, change.from);
+        steps.extend(after.map(|after| ChangeSnapshot {
             change: change.clone(),
             before: config.clone(),
             after,
@@ -91,45 +97,55 @@ fn rewind(
 }
 
 /// The current configuration without any step of the command that `number` belongs to.
-fn reverted(client: &mut Client, number: Place, now: &Cib) -> Result<Config, Error> {
-    let all = changes(client, Place::default(), number)?;
-    let Some((_, named)) = all.iter().find(|(place, _)| *place == number) else {
+fn revert_command(
+    client: &mut Client,
+    number: RecordPosition,
+    current: &Cib,
+) -> Result<Config, Error> {
+    let all = read_config_changes(client, RecordPosition::default(), number)?;
+    let Some((_, named)) = all.iter().find(|(position, _)| *position == number) else {
         return Err(Error::Refused(format!(
             "history entry {number} is not a change of the CIB configuration; 'rota history --changes' lists the \
              entries that are. To revert cluster timing, links or a rename, use the 'rota cluster' commands"
         )));
     };
-    let command = command_of(named);
+    let command = command_key(named);
     let Some(first) =
-        all.iter().rposition(|(place, change)| *place <= number && change.to == command.0)
+        all.iter().rposition(|(position, change)| *position <= number && change.to == command.0)
     else {
         return Err(Error::Refused(format!(
             "cannot undo history entry {number}: part of that change is missing from this node's history; run the \
              undo on another node"
         )));
     };
-    let (_, steps) = rewind(now, &all[first..], |change| command_of(change) == command)?;
-    let mut cib = now.clone();
-    for Step { change, before, after } in steps {
+    let (_, steps) =
+        rewind_config(current, &all[first..], |change| command_key(change) == command)?;
+    let mut cib = current.clone();
+    for ChangeSnapshot { change, before, after } in steps {
         let later = all[first..].iter().filter(|(_, other)| other.to > change.to);
-        needs_no_hidden_password(&change, &Vec::from_iter(later.map(|(_, other)| other.clone())))?;
+        check_no_redacted_password(
+            &change,
+            &Vec::from_iter(later.map(|(_, other)| other.clone())),
+        )?;
         cib.config = merge(&after, &before, &cib).map_err(|error| {
             Error::Refused(match error {
-                Unmerged::Both(ids) => format!(
+                MergeError::Both(ids) => format!(
                     "change {number} cannot be undone alone: later changes also affect {ids}. \
                      Revert those first, newest first; 'rota history --changes' lists them"
                 ),
-                Unmerged::Refused(why) => format!("change {number} cannot be undone: {why}"),
+                MergeError::Refused(reason) => {
+                    format!("change {number} cannot be undone: {reason}")
+                }
             })
         })?;
     }
     Ok(cib.config)
 }
 
-fn edited(config: Config, edits: &[rota_cib::change::Edit]) -> Result<Config, Error> {
+fn apply_edits(config: Config, edits: &[rota_cib::change::Edit]) -> Result<Config, Error> {
     let mut cib = Cib { config, ..Cib::default() };
-    let asked = Configure { edits: edits.to_vec(), force: true, ..Configure::default() };
-    apply(&mut cib, &Change::Configure(asked), WallTime::default()).map_err(|refused| {
+    let request = Configure { edits: edits.to_vec(), force: true, ..Configure::default() };
+    apply(&mut cib, &Change::Configure(request), WallTime::default()).map_err(|refused| {
         Error::Refused(format!(
             "could not apply a configuration change that is recorded in the history: {refused}"
         ))
@@ -141,50 +157,50 @@ fn edited(config: Config, edits: &[rota_cib::change::Edit]) -> Result<Config, Er
 ///
 /// # Errors
 /// When the entry is not a configuration change, or conflicts with a later one.
-pub fn undo(words: &Words<'_>) -> Result<(), Error> {
-    let [number] = words.words() else {
+pub fn undo(args: &CommandArgs<'_>) -> Result<(), Error> {
+    let [number] = args.positionals() else {
         return Err(Error::Usage("rota history undo NUMBER".to_owned()));
     };
-    let wanted = place(number)?;
+    let entry = parse_entry_number(number)?;
     let mut client = Client::connect()?;
-    let (now, _) = client.cib_and_name(Histories::Wanted)?;
-    client.set_write_timeout(words.wait()?);
-    let config = reverted(&mut client, wanted, &now)?;
-    if config == now.config {
+    let (current, _) = client.cib_and_local_node(OpHistory::Include)?;
+    client.set_write_timeout(args.wait_timeout()?);
+    let config = revert_command(&mut client, entry, &current)?;
+    if config == current.config {
         out!(
             "Nothing to undo: later changes have reverted change {number}, or have deleted or renamed what it created."
         );
         return Ok(());
     }
-    keeps_members(&now.config, &config)?;
+    check_members_unchanged(&current.config, &config)?;
     out!("This would be changed:");
-    out_part!("{}", difference::of_configs(&now.config, &config));
-    out_part!("{}", consequences(&now, &config, crate::host::clock::now()));
-    if words.has("--dry-run") {
+    out_part!("{}", diff::render_config_diff(&current.config, &config));
+    out_part!("{}", preview_transition(&current, &config, crate::host::clock::now()));
+    if args.has_option("--dry-run") {
         return Ok(());
     }
-    keeps_fencing(&now, &config, words.has("--force"))?;
-    if !(words.has("--yes") || is_wanted()?) {
+    check_fencing_preserved(&current, &config, args.has_option("--force"))?;
+    if !(args.has_option("--yes") || prompt_confirmation()?) {
         return Err(Error::Refused("cancelled; nothing was changed".to_owned()));
     }
-    let asked = Configure {
-        base: Some(now.header.version),
-        edits: rota_cib::change::diff(&now.config, &config),
-        force: words.has("--force"),
+    let request = Configure {
+        base: Some(current.header.version),
+        edits: rota_cib::change::diff(&current.config, &config),
+        force: args.has_option("--force"),
         author: Author {
             client: format!("rota history undo {number}").into(),
             ..Author::default()
         },
     };
-    client.change(&Change::Configure(asked))?;
+    client.commit_change(&Change::Configure(request))?;
     out!("Change {number} was undone.");
 
-    crate::transaction::wait_if_asked(&mut client, words)
+    crate::transaction::wait_if_requested(&mut client, args)
 }
 
 /// Refuses to revert a redacted password: the current one would stay, and would not work with the old address.
-fn needs_no_hidden_password(change: &Configured, later: &[Configured]) -> Result<(), Error> {
-    let devices = change.beyond_the_veil(later.iter());
+fn check_no_redacted_password(change: &ConfigChange, later: &[ConfigChange]) -> Result<(), Error> {
+    let devices = change.unrevertible_devices(later.iter());
     if devices.is_empty() {
         return Ok(());
     }
@@ -197,13 +213,13 @@ fn needs_no_hidden_password(change: &Configured, later: &[Configured]) -> Result
 }
 
 /// Refuses to revert a change of the member list, which the cluster would restore at once.
-fn keeps_members(now: &Config, after: &Config) -> Result<(), Error> {
+fn check_members_unchanged(current: &Config, after: &Config) -> Result<(), Error> {
     // Remote nodes are ordinary configuration.
     let is_member = |node: &&Node| node.kind != Some(NodeKind::Remote);
     let names = |config: &Config| -> BTreeSet<Text> {
         config.nodes.iter().filter(is_member).map(|node| node.uname.clone()).collect()
     };
-    if names(now) == names(after) {
+    if names(current) == names(after) {
         return Ok(());
     }
     Err(Error::Refused(
@@ -214,7 +230,7 @@ fn keeps_members(now: &Config, after: &Config) -> Result<(), Error> {
 }
 
 /// Asks for confirmation. Fails without a terminal.
-fn is_wanted() -> Result<bool, Error> {
+fn prompt_confirmation() -> Result<bool, Error> {
     if !std::io::stdin().is_terminal() {
         return Err(Error::Refused(
             "nothing was changed, because there is no terminal on which to ask for confirmation; \
@@ -233,19 +249,21 @@ fn is_wanted() -> Result<bool, Error> {
 mod tests {
     use super::*;
 
-    fn nodes(text: &str) -> Config {
+    fn config_with_nodes(text: &str) -> Config {
         let text = format!("<cib><configuration><nodes>{text}</nodes></configuration></cib>");
         rota_cib::xml::read(text.as_bytes()).expect("a Cib").config
     }
 
     #[test]
     fn membership_changes_cannot_be_undone() {
-        let now = nodes("<node id='1' uname='n1'/><node id='4' uname='n4'/>");
-        let refused = keeps_members(&now, &nodes("<node id='1' uname='n1'/>")).unwrap_err();
+        let current = config_with_nodes("<node id='1' uname='n1'/><node id='4' uname='n4'/>");
+        let refused =
+            check_members_unchanged(&current, &config_with_nodes("<node id='1' uname='n1'/>"))
+                .unwrap_err();
         assert!(refused.to_string().contains("rota cluster node remove"), "{refused}");
         let other = "<node id='1' uname='n1'><instance_attributes id='i'><nvpair id='s' name='standby' \
                      value='on'/></instance_attributes></node><node id='4' uname='n4'/>\
                      <node id='r' uname='r' type='remote'/>";
-        assert!(keeps_members(&now, &nodes(other)).is_ok());
+        assert!(check_members_unchanged(&current, &config_with_nodes(other)).is_ok());
     }
 }

@@ -1,9 +1,9 @@
 //! Released functions that work on plain text, or on a report without its conditions. New code must not use them.
 
-use rota_status::trouble::Trouble;
+use rota_status::problems::StatusProblem;
 use rota_status::{Conditions, StatusReport};
 
-use crate::args::Words;
+use crate::args::CommandArgs;
 use crate::error::Error;
 use crate::output::Colour;
 
@@ -18,7 +18,7 @@ pub fn text(report: &StatusReport) -> String {
 }
 
 /// All problems, with times in the local time zone.
-pub fn troubles(report: &StatusReport) -> Vec<Trouble> {
+pub fn troubles(report: &StatusReport) -> Vec<StatusProblem> {
     super::list_troubles(report, &Conditions::from_text(report))
 }
 
@@ -40,6 +40,6 @@ pub fn colour(line: &str) -> Option<Colour> {
 ///
 /// # Errors
 /// When the daemon cannot answer, or the name is unknown.
-pub fn page(args: &Words<'_>) -> Result<String, Error> {
+pub fn page(args: &CommandArgs<'_>) -> Result<String, Error> {
     Ok(super::render_styled_page(args)?.into_plain())
 }

@@ -1,46 +1,49 @@
 //! `rota status`: the cluster as this node sees it.
 
 mod compat;
-mod narrow;
-mod remotes;
-pub mod views;
+mod describe;
+mod filter;
+mod remote_nodes;
+pub mod subcommands;
 mod watch;
-mod words;
 
 use std::fmt::Write;
 
-use rota_status::trouble::{self, Trouble};
+use rota_status::problems::{self, StatusProblem};
 use rota_status::{Conditions, ResourceReport, StatusReport};
 
+pub use crate::compat::commands_status_aliases::*;
 pub use compat::{colour, headline, page, text, troubles};
-pub use remotes::of_any_node;
-pub(crate) use words::render_headline;
-pub use words::{counts, of_node, of_resource};
+pub(crate) use describe::render_headline;
+pub use describe::{describe_node, describe_resource, render_totals};
+pub use remote_nodes::describe_any_node;
 
-use crate::args::Words;
+use crate::args::CommandArgs;
 use crate::client::Client;
 use crate::error::Error;
 use crate::output::{Colour, StyledText};
 
 /// All problems, with times in the local time zone.
-pub(crate) fn list_troubles(report: &StatusReport, conditions: &Conditions) -> Vec<Trouble> {
+pub(crate) fn list_troubles(report: &StatusReport, conditions: &Conditions) -> Vec<StatusProblem> {
     let obstacles = rota_status::impact::fencing_blockers(report, conditions).into_iter();
-    let obstacles = obstacles.map(|what| Trouble { what: what.into(), command: None });
-    obstacles.chain(trouble::list(report, conditions, crate::host::clock::zone())).collect()
+    let obstacles = obstacles.map(|what| StatusProblem { what: what.into(), command: None });
+    obstacles
+        .chain(problems::list_problems(report, conditions, crate::host::clock::zone()))
+        .collect()
 }
 
 /// Runs `rota status [NODE | RESOURCE | failures]`.
 ///
 /// # Errors
 /// When the daemon cannot answer, or the name is unknown.
-pub fn run(words: &Words<'_>) -> Result<(), Error> {
-    crate::output::lines(&render_styled_page(words)?);
+pub fn run(args: &CommandArgs<'_>) -> Result<(), Error> {
+    crate::output::print_coloured(&render_styled_page(args)?);
     Ok(())
 }
 
-fn render_styled_page(words: &Words<'_>) -> Result<StyledText, Error> {
+fn render_styled_page(words: &CommandArgs<'_>) -> Result<StyledText, Error> {
     let mut client = Client::connect()?;
-    let what = match words.words() {
+    let what = match words.positionals() {
         [] | ["status"] => None,
         ["status", what] | [what] => Some(*what),
         _ => return Err(Error::Usage("rota status [NODE | RESOURCE | failures]".to_owned())),
@@ -48,15 +51,15 @@ fn render_styled_page(words: &Words<'_>) -> Result<StyledText, Error> {
     match words.value("--output-format").unwrap_or("text") {
         "json" if what.is_none() => Ok((client.status_json()? + "\n").into()),
         "text" => {
-            let (mut report, conditions) = seen(&mut client)?;
+            let (mut report, conditions) = fetch_status(&mut client)?;
             let whole = report.clone();
-            what.map_or(Ok(()), |what| narrow::narrow(&mut report, what))?;
-            if words.has("--hide-inactive") {
+            what.map_or(Ok(()), |what| filter::filter_report(&mut report, what))?;
+            if words.has_option("--hide-inactive") {
                 report.resources.retain(|resource| !resource.nodes.is_empty());
             }
-            let mut text = part_of(&whole, &report, &conditions);
-            if words.has("--full") {
-                text.push_str(&links(&report));
+            let mut text = render_filtered(&whole, &report, &conditions);
+            if words.has_option("--full") {
+                text.push_str(&render_links(&report));
             }
             Ok(text)
         }
@@ -71,39 +74,45 @@ fn render_styled_page(words: &Words<'_>) -> Result<StyledText, Error> {
 ///
 /// # Errors
 /// When the daemon cannot answer.
-pub fn seen(client: &mut Client) -> Result<(StatusReport, Conditions), Error> {
+pub fn fetch_status(client: &mut Client) -> Result<(StatusReport, Conditions), Error> {
     let (mut report, conditions) = client.status_and_conditions()?;
-    let wants_none = |one: &ResourceReport| one.role != "Stopped" && one.managed && !one.blocked;
-    if !report.quorum && !report.resources.iter().all(wants_none) {
-        work_out_reasons(&mut report, &client.cib()?);
+    let needs_no_reason = |resource: &ResourceReport| {
+        resource.role != "Stopped" && resource.managed && !resource.blocked
+    };
+    if !report.quorum && !report.resources.iter().all(needs_no_reason) {
+        compute_stop_reasons(&mut report, &client.cib()?);
     }
     Ok((report, conditions))
 }
 
 /// Computes the reasons locally, because a daemon without quorum reports none.
-fn work_out_reasons(report: &mut StatusReport, cib: &rota_cib::Cib) {
-    let reasons = crate::transaction::verdict::reasons(cib, report);
+fn compute_stop_reasons(report: &mut StatusReport, cib: &rota_cib::Cib) {
+    let reasons = crate::transaction::verify::stop_reasons(cib, report);
     for resource in report.resources.iter_mut().filter(|resource| resource.why.is_none()) {
         let found = reasons.iter().find(|(id, _)| *id == resource.id);
-        resource.why = found.map(|(_, why)| why.into());
+        resource.why = found.map(|(_, reason)| reason.into());
     }
 }
 
 /// The report as text.
 pub(crate) fn render_report(report: &StatusReport, conditions: &Conditions) -> String {
-    part_of(report, report, conditions).into_plain()
+    render_filtered(report, report, conditions).into_plain()
 }
 
-/// Renders `part`, with the totals of `whole`.
-fn part_of(whole: &StatusReport, part: &StatusReport, conditions: &Conditions) -> StyledText {
+/// Renders `filtered`, with the totals of `full_report`.
+fn render_filtered(
+    full_report: &StatusReport,
+    filtered: &StatusReport,
+    conditions: &Conditions,
+) -> StyledText {
     let mut out = StyledText::default();
     // Writing into a String cannot fail.
-    let _ = write_text(&mut out, whole, part, conditions);
+    let _ = write_text(&mut out, full_report, filtered, conditions);
     out
 }
 
 /// The link statistics as text.
-fn links(report: &StatusReport) -> String {
+fn render_links(report: &StatusReport) -> String {
     let mut out = String::from("\nLinks:\n");
     for link in &report.links {
         let used = if link.used { ", used" } else { "" };
@@ -139,57 +148,58 @@ fn links(report: &StatusReport) -> String {
 
 fn write_text(
     out: &mut StyledText,
-    whole: &StatusReport,
+    full_report: &StatusReport,
     report: &StatusReport,
     conditions: &Conditions,
 ) -> std::fmt::Result {
     writeln!(
-        out.in_colour((!whole.quorum).then_some(Colour::Red)),
+        out.in_colour((!full_report.quorum).then_some(Colour::Red)),
         "{}\n{}",
-        render_headline(whole, conditions),
-        counts(whole)
+        render_headline(full_report, conditions),
+        render_totals(full_report)
     )?;
-    write_troubles(out, &list_troubles(report, conditions))?;
+    write_problems(out, &list_troubles(report, conditions))?;
     writeln!(out, "\nNodes:")?;
     for node in &report.nodes {
         writeln!(
-            out.in_colour(words::node_colour(node)),
+            out.in_colour(describe::node_colour(node)),
             "  {:<16} {}",
             node.name.as_str(),
-            of_node(node)
+            describe_node(node)
         )?;
     }
-    remotes::write(out, report)?;
-    if whole.resources.is_empty() || !report.resources.is_empty() {
+    remote_nodes::write_remote_nodes(out, report)?;
+    if full_report.resources.is_empty() || !report.resources.is_empty() {
         write_resources(
             out,
             report,
-            !whole.remotes.is_empty() && whole.resources.len() == report.resources.len(),
+            !full_report.remotes.is_empty()
+                && full_report.resources.len() == report.resources.len(),
         )?;
     }
     write_fencing(out, report)?;
     if !report.pending.is_empty() {
         writeln!(out, "\nPending actions:")?;
-        for going in &report.pending {
-            writeln!(out, "  {going}")?;
+        for action in &report.pending {
+            writeln!(out, "  {action}")?;
         }
     }
     Ok(())
 }
 
-fn write_troubles(out: &mut StyledText, troubles: &[Trouble]) -> std::fmt::Result {
+fn write_problems(out: &mut StyledText, problems: &[StatusProblem]) -> std::fmt::Result {
     const SHOWN: usize = 20;
-    if troubles.is_empty() {
+    if problems.is_empty() {
         return Ok(());
     }
     writeln!(out, "\nNeeds attention:")?;
-    for trouble in troubles.iter().take(SHOWN) {
-        writeln!(out.in_colour(Colour::Red), "  ! {}", trouble.what)?;
-        if let Some(command) = &trouble.command {
+    for problem in problems.iter().take(SHOWN) {
+        writeln!(out.in_colour(Colour::Red), "  ! {}", problem.what)?;
+        if let Some(command) = &problem.command {
             writeln!(out.in_colour(Colour::Cyan), "      -> {command}")?;
         }
     }
-    match troubles.len().saturating_sub(SHOWN) {
+    match problems.len().saturating_sub(SHOWN) {
         0 => Ok(()),
         more => writeln!(out, "  and {more} more: rota status failures"),
     }
@@ -207,8 +217,10 @@ fn write_resources(
     }
     let mut parents: &[rota_ids::Text] = &[];
     let absent = report.absent_nodes();
-    let all = report.resources.iter().map(|it| (it.clone(), words::resource_colour(it, &absent)));
-    let resources = if summarize { remotes::summarized(report) } else { all.collect() };
+    let all =
+        report.resources.iter().map(|it| (it.clone(), describe::resource_colour(it, &absent)));
+    let resources =
+        if summarize { remote_nodes::summarize_instances(report) } else { all.collect() };
     for (resource, colour) in &resources {
         if resource.parents != parents {
             for (depth, parent) in resource.parents.iter().enumerate() {
@@ -226,10 +238,10 @@ fn write_resources(
             "",
             resource.id,
             resource.agent,
-            of_resource(resource, &absent)
+            describe_resource(resource, &absent)
         )?;
-        if let Some(why) = &resource.why {
-            writeln!(out, "  {:indent$}  {why}", "")?;
+        if let Some(reason) = &resource.why {
+            writeln!(out, "  {:indent$}  {reason}", "")?;
         }
     }
     Ok(())
@@ -241,12 +253,12 @@ fn write_fencing(out: &mut StyledText, report: &StatusReport) -> std::fmt::Resul
         return Ok(());
     }
     writeln!(out, "\nFencing:")?;
-    for now in &report.fencing_now {
-        writeln!(out, "  {}: {}", now.target, now.phase)?;
+    for pending in &report.fencing_now {
+        writeln!(out, "  {}: {}", pending.target, pending.phase)?;
     }
-    for past in report.fencing_history.iter().rev().take(SHOWN) {
-        let at = crate::host::clock::ctime(past.at.0);
-        writeln!(out, "  {at}  {}: {}", past.target, past.outcome)?;
+    for event in report.fencing_history.iter().rev().take(SHOWN) {
+        let at = crate::host::clock::ctime(event.at.0);
+        writeln!(out, "  {at}  {}: {}", event.target, event.outcome)?;
     }
     Ok(())
 }

@@ -4,20 +4,20 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::IsTerminal as _;
 use std::process::ExitCode;
 
-use rota_fencing::reach::{Look, Reach};
+use rota_fencing::coverage::{CoverageReport, DeviceCheck};
 use rota_status::{NodeCondition, StatusReport};
 use serde::Serialize;
 
-use crate::args::Words;
+use crate::args::CommandArgs;
 use crate::client::Client;
 use crate::error::Error;
 use crate::output::{Colour, StyledText};
 
 /// The exit code where a node could not be fenced.
-const UNCOVERED: u8 = 2;
+const EXIT_UNFENCEABLE: u8 = 2;
 
 /// What to check.
-enum About<'a> {
+enum CheckScope<'a> {
     All,
     Device(&'a str),
     Node(&'a str),
@@ -25,25 +25,27 @@ enum About<'a> {
 
 /// A node that could not run the check.
 #[derive(Serialize)]
-struct Unasked {
+struct QueryFailure {
     node: String,
-    why: String,
+    #[serde(rename = "why")]
+    reason: String,
 }
 
 /// The result, also used as JSON output.
 #[derive(Serialize)]
-struct Found {
+struct CheckReport {
     #[serde(flatten)]
-    reach: Reach,
-    unasked: Vec<Unasked>,
+    reach: CoverageReport,
+    #[serde(rename = "unasked")]
+    query_failures: Vec<QueryFailure>,
 }
 
 /// Tests the devices from each node in turn, and prints the results.
 ///
 /// # Errors
 /// When the daemon does not answer, or the name is unknown.
-pub fn check(words: &Words<'_>) -> Result<ExitCode, Error> {
-    let is_json = match words.value("--output-format") {
+pub fn check_fence_devices(args: &CommandArgs<'_>) -> Result<ExitCode, Error> {
+    let is_json = match args.value("--output-format") {
         None | Some("text") => false,
         Some("json") => true,
         Some(other) => {
@@ -52,139 +54,145 @@ pub fn check(words: &Words<'_>) -> Result<ExitCode, Error> {
     };
     let mut client = Client::connect()?;
     let report = client.status()?;
-    let about = about(words, &report)?;
-    let devices = match about {
-        About::Device(device) => vec![device.to_owned()],
-        About::All => Vec::new(),
-        About::Node(node) => {
-            let known = client.try_devices("", &[])?.covers.into_iter();
-            let mut of_node = known.filter(|cover| cover.target.as_str() == node);
-            let devices = of_node.next().map(|cover| cover.devices).unwrap_or_default();
+    let scope = parse_scope(args, &report)?;
+    let devices = match scope {
+        CheckScope::Device(device) => vec![device.to_owned()],
+        CheckScope::All => Vec::new(),
+        CheckScope::Node(node) => {
+            let known = client.test_fence_devices("", &[])?.covers.into_iter();
+            let mut node_covers = known.filter(|cover| cover.target.as_str() == node);
+            let devices = node_covers.next().map(|cover| cover.devices).unwrap_or_default();
             devices.iter().map(ToString::to_string).collect()
         }
     };
-    let (reach, unasked) = ask_all(&mut client, &report, &devices)?;
-    let found = Found { reach: narrowed(reach, &about), unasked };
+    let (coverage, query_failures) = test_from_all_nodes(&mut client, &report, &devices)?;
+    let outcome = CheckReport { reach: filter_to_scope(coverage, &scope), query_failures };
     if is_json {
-        let json = serde_json::to_string_pretty(&found);
+        let json = serde_json::to_string_pretty(&outcome);
         out!("{}", json.map_err(|error| Error::Refused(error.to_string()))?);
     } else {
-        crate::output::lines(&text(&found));
+        crate::output::print_coloured(&render_report(&outcome));
     }
-    let is_good = found.unasked.is_empty() && found.reach.is_whole();
-    Ok(if is_good { ExitCode::SUCCESS } else { ExitCode::from(UNCOVERED) })
+    let is_good = outcome.query_failures.is_empty() && outcome.reach.covers_all_targets();
+    Ok(if is_good { ExitCode::SUCCESS } else { ExitCode::from(EXIT_UNFENCEABLE) })
 }
 
-fn about<'a>(words: &Words<'a>, report: &'a StatusReport) -> Result<About<'a>, Error> {
+fn parse_scope<'a>(
+    args: &CommandArgs<'a>,
+    report: &'a StatusReport,
+) -> Result<CheckScope<'a>, Error> {
     let mut devices = report.resources.iter().filter(|one| one.agent.starts_with("stonith:"));
-    let Some(what) = words.words().first().copied() else {
+    let Some(name) = args.positionals().first().copied() else {
         return match devices.next() {
-            Some(_) => Ok(About::All),
+            Some(_) => Ok(CheckScope::All),
             None => Err(Error::Refused(
                 "there is no fence device; create one for each node: rota stonith create"
                     .to_owned(),
             )),
         };
     };
-    if devices.any(|device| device.id == what) {
-        return Ok(About::Device(what));
+    if devices.any(|device| device.id == name) {
+        return Ok(CheckScope::Device(name));
     }
-    if let Some(node) = super::node_named(report, what) {
-        return Ok(About::Node(node));
+    if let Some(node) = super::resolve_node_name(report, name) {
+        return Ok(CheckScope::Node(node));
     }
     Err(Error::Refused(format!(
-        "'{what}' is neither a fence device nor a node; 'rota stonith' and 'rota status nodes' list them"
+        "'{name}' is neither a fence device nor a node; 'rota stonith' and 'rota status nodes' list them"
     )))
 }
 
 /// Queries nodes sequentially, because BMCs allow few sessions.
-fn ask_all(
+fn test_from_all_nodes(
     client: &mut Client,
     report: &StatusReport,
     devices: &[String],
-) -> Result<(Reach, Vec<Unasked>), Error> {
+) -> Result<(CoverageReport, Vec<QueryFailure>), Error> {
     use NodeCondition::{Maintenance, Offline, Online, Pending, Standby, Unclean};
-    let shows = std::io::stderr().is_terminal();
-    let mut unasked = Vec::new();
+    let show_progress = std::io::stderr().is_terminal();
+    let mut query_failures = Vec::new();
     for node in &report.nodes {
         match node.state {
             Online | Standby | Maintenance => {}
             Pending | Unclean | Offline => continue,
         }
-        if shows {
+        if show_progress {
             eprint!("\r\u{1b}[Kchecking from {} …", node.name);
         }
-        if let Err(error) = client.try_devices(node.name.as_str(), devices) {
-            unasked.push(Unasked { node: node.name.to_string(), why: error.to_string() });
+        if let Err(error) = client.test_fence_devices(node.name.as_str(), devices) {
+            query_failures
+                .push(QueryFailure { node: node.name.to_string(), reason: error.to_string() });
         }
     }
-    if shows {
+    if show_progress {
         eprint!("\r\u{1b}[K");
     }
-    Ok((client.try_devices("", &[])?, unasked))
+    Ok((client.test_fence_devices("", &[])?, query_failures))
 }
 
-fn narrowed(reach: Reach, about: &About<'_>) -> Reach {
-    match about {
-        About::All => reach,
-        About::Device(device) => reach.about(None, Some(device)),
-        About::Node(node) => reach.about(Some(node), None),
+fn filter_to_scope(coverage: CoverageReport, scope: &CheckScope<'_>) -> CoverageReport {
+    match scope {
+        CheckScope::All => coverage,
+        CheckScope::Device(device) => coverage.filter_by(None, Some(device)),
+        CheckScope::Node(node) => coverage.filter_by(Some(node), None),
     }
 }
 
-fn text(found: &Found) -> StyledText {
-    let Found { reach, unasked } = found;
-    let mut out = StyledText::from(table(&reach.looks));
-    for device in ordered(reach.looks.iter().map(|look| look.device.0.as_str())) {
-        let of_device = || reach.looks.iter().filter(|look| look.device.0 == *device);
+fn render_report(outcome: &CheckReport) -> StyledText {
+    let CheckReport { reach: coverage, query_failures } = outcome;
+    let mut out = StyledText::from(render_table(&coverage.looks));
+    for device in sorted_unique(coverage.looks.iter().map(|check| check.device.0.as_str())) {
+        let device_checks = || coverage.looks.iter().filter(|check| check.device.0 == *device);
         let sessions: BTreeSet<&str> =
-            of_device().filter_map(|look| look.session.as_deref()).collect();
-        let trips = of_device().filter_map(|look| look.round_trip_us);
-        let slowest = trips.max().map(|us| format!(", response time {}", time(us)));
+            device_checks().filter_map(|check| check.session.as_deref()).collect();
+        let trips = device_checks().filter_map(|check| check.round_trip_us);
+        let slowest = trips.max().map(|us| format!(", response time {}", format_micros(us)));
         for session in sessions {
             *out.in_colour(None) +=
                 &format!("{device}: {session}{}\n", slowest.as_deref().unwrap_or_default());
         }
         let concerns: BTreeSet<&str> =
-            of_device().flat_map(|l| &l.concerns).map(|c| c.as_str()).collect();
+            device_checks().flat_map(|l| &l.concerns).map(|c| c.as_str()).collect();
         concerns.iter().for_each(|concern| {
             *out.in_colour(Colour::Red) += &format!("  ! {device}: {concern}\n")
         });
     }
     out.push_str("\n");
-    for Unasked { node, why } in unasked {
-        *out.in_colour(Colour::Red) += &format!("  ! could not query {node}: {why}\n");
+    for QueryFailure { node, reason } in query_failures {
+        *out.in_colour(Colour::Red) += &format!("  ! could not query {node}: {reason}\n");
     }
-    let others = reach.others();
+    let others = coverage.peer_count();
     // Also show failures that are not yet critical because enough other nodes can fence.
-    let quiet = reach.covers.iter().filter(|cover| cover.trouble(others).is_none());
-    for cover in quiet.filter(|cover| !cover.failures.is_empty()) {
-        *out.in_colour(Colour::Red) += &format!("  ! {}\n", cover.reasons());
+    let noncritical =
+        coverage.covers.iter().filter(|cover| cover.describe_problem(others).is_none());
+    for cover in noncritical.filter(|cover| !cover.failures.is_empty()) {
+        *out.in_colour(Colour::Red) += &format!("  ! {}\n", cover.describe_failures());
     }
-    reach
+    coverage
         .troubles
         .iter()
-        .for_each(|trouble| *out.in_colour(Colour::Red) += &format!("  ! {trouble}\n"));
-    out.push_str(&format!("{}.\n", reach.verdict));
+        .for_each(|problem| *out.in_colour(Colour::Red) += &format!("  ! {problem}\n"));
+    out.push_str(&format!("{}.\n", coverage.verdict));
     out
 }
 
 /// One row per device and target, and one column per testing node.
-fn table(looks: &[Look]) -> String {
-    let target =
-        |look: &Look| look.target.as_ref().map_or("no node", |name| name.as_str()).to_owned();
-    let nodes = ordered(looks.iter().map(|look| look.node.as_str()));
-    let mut rows: BTreeMap<_, Vec<&Look>> = BTreeMap::new();
-    for look in looks {
-        rows.entry((look.device.0.to_string(), target(look))).or_default().push(look);
+fn render_table(checks: &[DeviceCheck]) -> String {
+    let target = |check: &DeviceCheck| {
+        check.target.as_ref().map_or("no node", |name| name.as_str()).to_owned()
+    };
+    let nodes = sorted_unique(checks.iter().map(|check| check.node.as_str()));
+    let mut rows: BTreeMap<_, Vec<&DeviceCheck>> = BTreeMap::new();
+    for check in checks {
+        rows.entry((check.device.0.to_string(), target(check))).or_default().push(check);
     }
     let mut lines = vec![["device", "for"].map(str::to_owned).to_vec()];
     lines[0].extend(nodes.iter().map(|node| format!("from {node}")));
     for ((device, host), results) in rows {
         let mut line = vec![device, host];
         for node in &nodes {
-            let result = results.iter().copied().find(|look| look.node.as_str() == *node);
-            line.push(result.map_or_else(|| "not tried".to_owned(), cell));
+            let result = results.iter().copied().find(|check| check.node.as_str() == *node);
+            line.push(result.map_or_else(|| "not tried".to_owned(), render_cell));
         }
         lines.push(line);
     }
@@ -197,9 +205,9 @@ fn table(looks: &[Look]) -> String {
     lines.iter().map(padded).collect()
 }
 
-fn cell(look: &Look) -> String {
-    match (look.is_good(), look.target.as_ref() == Some(&look.node)) {
-        (true, _) => format!("{}, {}", look.reply, time(look.took_ms * 1000)),
+fn render_cell(check: &DeviceCheck) -> String {
+    match (check.succeeded(), check.target.as_ref() == Some(&check.node)) {
+        (true, _) => format!("{}, {}", check.reply, format_micros(check.took_ms * 1000)),
         // A node need not fence itself.
         (false, true) => "n/a (self)".to_owned(),
         (false, false) => "NO".to_owned(),
@@ -207,7 +215,7 @@ fn cell(look: &Look) -> String {
 }
 
 /// Formats microseconds in a suitable unit.
-fn time(us: u64) -> String {
+fn format_micros(us: u64) -> String {
     match us {
         0..1_000 => format!("{us} µs"),
         1_000..1_000_000 => format!("{} ms", us / 1_000),
@@ -216,7 +224,7 @@ fn time(us: u64) -> String {
 }
 
 /// Sorts and deduplicates.
-fn ordered<T: Ord>(all: impl Iterator<Item = T>) -> Vec<T> {
+fn sorted_unique<T: Ord>(all: impl Iterator<Item = T>) -> Vec<T> {
     all.collect::<BTreeSet<T>>().into_iter().collect()
 }
 
@@ -227,8 +235,8 @@ mod tests {
 
     use super::*;
 
-    fn look(node: &str, reply: Reply) -> Look {
-        Look {
+    fn device_check(node: &str, reply: Reply) -> DeviceCheck {
+        DeviceCheck {
             misleads: false,
             node: node.into(),
             device: "fence-n2".into(),
@@ -245,14 +253,23 @@ mod tests {
     #[test]
     fn table_shows_the_result_from_each_node() {
         let no = || Reply::Unreachable { why: "no answer".into() };
-        let looks = vec![look("n1", Reply::On), look("n2", no()), look("n10", no())];
-        let wanted = "device    for  from n1    from n10  from n2\n\
+        let checks = vec![
+            device_check("n1", Reply::On),
+            device_check("n2", no()),
+            device_check("n10", no()),
+        ];
+        let expected = "device    for  from n1    from n10  from n2\n\
                       fence-n2  n2   on, 12 ms  NO        n/a (self)\n";
-        assert_eq!(table(&looks), wanted);
-        let reach = Reach { looks, verdict: "n2 can be fenced".into(), ..Reach::default() };
-        let said = text(&Found { reach, unasked: Vec::new() }).into_plain();
+        assert_eq!(render_table(&checks), expected);
+        let coverage = CoverageReport {
+            looks: checks,
+            verdict: "n2 can be fenced".into(),
+            ..CoverageReport::default()
+        };
+        let output = render_report(&CheckReport { reach: coverage, query_failures: Vec::new() })
+            .into_plain();
         let below = "fence-n2: cipher suite 17, operator, response time 400 µs\n  \
                      ! fence-n2: it has a hole\n\nn2 can be fenced.\n";
-        assert_eq!(said, wanted.to_owned() + below);
+        assert_eq!(output, expected.to_owned() + below);
     }
 }

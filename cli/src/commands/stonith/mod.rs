@@ -7,11 +7,12 @@ pub mod watchdog;
 
 use std::time::Duration;
 
-pub use check::check;
-pub use confirm::confirm;
+pub use crate::compat::commands_stonith_aliases::*;
+pub use check::check_fence_devices;
+pub use confirm::confirm_fencing;
 
 use crate::args::Command;
-use crate::args::Words;
+use crate::args::CommandArgs;
 use crate::client::Client;
 use crate::error::Error;
 
@@ -23,37 +24,37 @@ pub const COMMANDS: &[Command] = &[
         "Fence a node, by default with a reboot",
         fence,
     ),
-    Command::with_code(
+    Command::with_exit_code(
         "stonith check",
         "[DEVICE|NODE] [--output-format FORMAT]",
         "Test every fence device from every node, without fencing",
-        check,
+        check_fence_devices,
     ),
     Command::new(
         "stonith confirm",
         "NODE [--i-verified-it-is-off] [--force]",
         "Confirm manually that a node is powered off\n\nIf the node is still running, this can \
          corrupt data.",
-        confirm,
+        confirm_fencing,
     ),
     Command::new(
         "stonith history",
         "[show] [NODE]\nupdate",
         "Show past and pending fencing",
-        history,
+        show_fencing_history,
     ),
 ];
 
 /// The default timeout of `stonith fence`.
-const PATIENCE: Duration = Duration::from_secs(120);
+const DEFAULT_FENCE_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// The node that a name on the command line refers to.
-pub fn node_named<'a>(report: &'a rota_status::StatusReport, written: &str) -> Option<&'a str> {
-    rota_ids::NodeName::resolve(written, report.each_node().map(|node| node.name.as_str()))
+pub fn resolve_node_name<'a>(report: &'a rota_status::StatusReport, name: &str) -> Option<&'a str> {
+    rota_ids::NodeName::resolve(name, report.all_nodes().map(|node| node.name.as_str()))
 }
 
-fn one_node<'a>(words: &Words<'a>) -> Result<&'a str, Error> {
-    match words.words() {
+fn single_node_arg<'a>(args: &CommandArgs<'a>) -> Result<&'a str, Error> {
+    match args.positionals() {
         [node] => Ok(node),
         _ => Err(Error::Usage(
             "name one node in this command; 'rota status nodes' lists them".to_owned(),
@@ -65,30 +66,33 @@ fn one_node<'a>(words: &Words<'a>) -> Result<&'a str, Error> {
 ///
 /// # Errors
 /// When it is refused, or not done in time.
-pub fn fence(words: &Words<'_>) -> Result<(), Error> {
-    let node = one_node(words)?;
-    let action = match (words.has("--off"), words.has("--on"), words.has("--cancel")) {
-        (true, true, _) => return Err(Error::Usage("give --off or --on, not both".to_owned())),
-        (false, false, true) => "cancel",
-        (_, _, true) => {
-            return Err(Error::Usage("--cancel cannot be combined with other options".to_owned()));
-        }
-        (true, false, false) => "off",
-        (false, true, false) => "on",
-        (false, false, false) => "reboot",
-    };
-    let patience = match words.value("--timeout") {
-        None => PATIENCE,
+pub fn fence(args: &CommandArgs<'_>) -> Result<(), Error> {
+    let node = single_node_arg(args)?;
+    let action =
+        match (args.has_option("--off"), args.has_option("--on"), args.has_option("--cancel")) {
+            (true, true, _) => return Err(Error::Usage("give --off or --on, not both".to_owned())),
+            (false, false, true) => "cancel",
+            (_, _, true) => {
+                return Err(Error::Usage(
+                    "--cancel cannot be combined with other options".to_owned(),
+                ));
+            }
+            (true, false, false) => "off",
+            (false, true, false) => "on",
+            (false, false, false) => "reboot",
+        };
+    let timeout = match args.value("--timeout") {
+        None => DEFAULT_FENCE_TIMEOUT,
         Some(text) => rota_cib::value::parse_duration(text).ok_or_else(|| {
             Error::Usage(format!("'{text}' is not a valid time; give a number of seconds, or a number with a unit such as 5min"))
         })?,
     };
-    let done = Client::connect()?.fence(node, action, patience)?;
+    let message = Client::connect()?.fence(node, action, timeout)?;
     match action {
         "cancel" => out!(
             "{node}: fencing cancelled. A request already sent to a device may still complete."
         ),
-        _ => out!("{node}: {done}"),
+        _ => out!("{node}: {message}"),
     }
     Ok(())
 }
@@ -97,17 +101,17 @@ pub fn fence(words: &Words<'_>) -> Result<(), Error> {
 ///
 /// # Errors
 /// When the daemon cannot answer, or the node is unknown.
-pub fn history(words: &Words<'_>) -> Result<(), Error> {
+pub fn show_fencing_history(args: &CommandArgs<'_>) -> Result<(), Error> {
     let report = Client::connect()?.status()?;
-    if words.words() == ["update"] {
+    if args.positionals() == ["update"] {
         out!("All nodes have the same history.");
         return Ok(());
     }
-    let node = match words.words() {
+    let node = match args.positionals() {
         ["show", rest @ ..] | rest => rest.first(),
     };
-    let node = node.map(|node| node_named(&report, node).unwrap_or(node));
-    let known = || report.each_node().map(|node| node.name.as_str());
+    let node = node.map(|node| resolve_node_name(&report, node).unwrap_or(node));
+    let known = || report.all_nodes().map(|node| node.name.as_str());
     if let Some(node) = node.filter(|node| !known().any(|known| known == *node)) {
         let all: Vec<&str> = known().collect();
         return Err(Error::Refused(format!(
@@ -115,13 +119,14 @@ pub fn history(words: &Words<'_>) -> Result<(), Error> {
             all.join(", ")
         )));
     }
-    let wanted = |target: &str| node.is_none_or(|node| node == target);
-    for past in report.fencing_history.iter().filter(|past| wanted(past.target.as_str())) {
-        let at = crate::host::clock::ctime(past.at.0);
-        out!("{at}  {}: {}", past.target, past.outcome);
+    let is_selected = |target: &str| node.is_none_or(|node| node == target);
+    for event in report.fencing_history.iter().filter(|event| is_selected(event.target.as_str())) {
+        let at = crate::host::clock::ctime(event.at.0);
+        out!("{at}  {}: {}", event.target, event.outcome);
     }
-    for now in report.fencing_now.iter().filter(|now| wanted(now.target.as_str())) {
-        out!("now {}: {}", now.target, now.phase);
+    for pending in report.fencing_now.iter().filter(|pending| is_selected(pending.target.as_str()))
+    {
+        out!("now {}: {}", pending.target, pending.phase);
     }
     Ok(())
 }

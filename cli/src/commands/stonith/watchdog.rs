@@ -4,35 +4,46 @@ use std::io::{IsTerminal as _, Write as _};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use rota_settings::{Settings, marks};
+use rota_settings::{Settings, markers};
 use rota_status::StatusReport;
 
-use crate::args::{Command, Words};
+use crate::args::{Command, CommandArgs};
 use crate::client::Client;
-use crate::commands::cluster::store::rotad;
+use crate::commands::cluster::raft_store::run_rotad;
 use crate::error::Error;
-use crate::host::{directory, watchdogs};
+use crate::host::{config_directory, watchdogs};
 
-const LIST: &str = "List this host's watchdog devices";
-const TEST: &str = "Test a watchdog device by letting it reset this host\n\nThe default device is the one that \
+const LIST_HELP: &str = "List this host's watchdog devices";
+const TEST_HELP: &str = "Test a watchdog device by letting it reset this host\n\nThe default device is the one that \
                     rotad uses. The test is refused while resources run here or rotad has armed its watchdog. \
                     --force only skips the confirmation.";
 
 /// The commands of this module.
 pub const COMMANDS: &[Command] = &[
-    Command::new("stonith watchdog list", "", LIST, list),
-    Command::with_code("stonith watchdog test", "[DEVICE] [--force]", TEST, test),
-    Command::new("stonith sbd watchdog list", "", LIST, list).hidden(),
-    Command::with_code("stonith sbd watchdog test", "[DEVICE] [--force]", TEST, test).hidden(),
+    Command::new("stonith watchdog list", "", LIST_HELP, list_watchdogs),
+    Command::with_exit_code(
+        "stonith watchdog test",
+        "[DEVICE] [--force]",
+        TEST_HELP,
+        test_watchdog,
+    ),
+    Command::new("stonith sbd watchdog list", "", LIST_HELP, list_watchdogs).hidden(),
+    Command::with_exit_code(
+        "stonith sbd watchdog test",
+        "[DEVICE] [--force]",
+        TEST_HELP,
+        test_watchdog,
+    )
+    .hidden(),
 ];
 
-fn list(_: &Words<'_>) -> Result<(), Error> {
-    let devices = watchdogs::list(Path::new("/sys"));
+fn list_watchdogs(_: &CommandArgs<'_>) -> Result<(), Error> {
+    let devices = watchdogs::list_devices(Path::new("/sys"));
     if devices.is_empty() {
         out!("No watchdog device. Load a driver, such as ipmi_watchdog, iTCO_wdt or softdog.");
     }
     let configured =
-        directory(None).settings().ok().and_then(|settings| settings.watchdog_device());
+        config_directory(None).settings().ok().and_then(|settings| settings.watchdog_device());
     let configured = configured.and_then(|path| path.canonicalize().ok());
     for mut device in devices {
         if configured.as_ref().is_some_and(|path| device.paths.contains(path)) {
@@ -48,10 +59,10 @@ fn list(_: &Words<'_>) -> Result<(), Error> {
     Ok(())
 }
 
-fn test(words: &Words<'_>) -> Result<ExitCode, Error> {
-    let place = directory(None);
-    let settings = place.is_provisioned().then(|| place.settings()).transpose()?;
-    let named = words.words().first().map(PathBuf::from);
+fn test_watchdog(args: &CommandArgs<'_>) -> Result<ExitCode, Error> {
+    let config_dir = config_directory(None);
+    let settings = config_dir.is_provisioned().then(|| config_dir.settings()).transpose()?;
+    let named = args.positionals().first().map(PathBuf::from);
     let device = named.or_else(|| settings.as_ref()?.watchdog_device()).ok_or_else(|| {
         Error::Usage(
             "name the watchdog device to test; 'rota stonith watchdog list' shows them".to_owned(),
@@ -59,42 +70,42 @@ fn test(words: &Words<'_>) -> Result<ExitCode, Error> {
     })?;
     let check = || settings.as_ref().map_or(Ok(()), refuse_if_in_use);
     check()?;
-    if !words.has("--force") {
-        confirm(&device)?;
+    if !args.has_option("--force") {
+        confirm_reset(&device)?;
         // Resources may have started while the prompt was open.
         check()?;
     }
-    rotad(words, ["test-watchdog", "--", &device.to_string_lossy()])
+    run_rotad(args, ["test-watchdog", "--", &device.to_string_lossy()])
 }
 
 fn refuse_if_in_use(settings: &Settings) -> Result<(), Error> {
-    let why = match Client::connect_to(&settings.run_dir.join("rota.sock")) {
-        Ok(mut client) => objection(&client.status()?),
-        Err(Error::NoDaemon(_)) if marks::is_idle(&settings.run_dir) => None,
+    let reason = match Client::connect_to(&settings.run_dir.join("rota.sock")) {
+        Ok(mut client) => reset_refusal_reason(&client.status()?),
+        Err(Error::NoDaemon(_)) if markers::is_host_idle(&settings.run_dir) => None,
         Err(error) => Some(format!("could not verify that no resources run on this host: {error}")),
     };
-    why.map_or(Ok(()), |why| Err(Error::Refused(why)))
+    reason.map_or(Ok(()), |reason| Err(Error::Refused(reason)))
 }
 
 /// Why the node that made the report must not be reset for a test.
-fn objection(report: &StatusReport) -> Option<String> {
+fn reset_refusal_reason(report: &StatusReport) -> Option<String> {
     let node = &report.via;
     let running = report.resources.iter().filter(|resource| {
         resource.nodes.contains(node) && !resource.agent.starts_with("stonith:")
     });
     let running: Vec<&str> = running.map(|resource| resource.id.as_str()).collect();
     let is_armed = report.nodes.iter().any(|one| one.name == *node && one.watchdog_s.is_some());
-    let why = if !running.is_empty() {
+    let reason = if !running.is_empty() {
         format!("{node} runs {}", running.join(", "))
     } else if is_armed {
         format!("rotad on {node} is using the watchdog")
     } else {
         return None;
     };
-    Some(format!("{why}. The test resets this host: run 'rota cluster stop' first"))
+    Some(format!("{reason}. The test resets this host: run 'rota cluster stop' first"))
 }
 
-fn confirm(device: &Path) -> Result<(), Error> {
+fn confirm_reset(device: &Path) -> Result<(), Error> {
     let warning = format!("{} will reset this host without a shutdown", device.display());
     if !std::io::stdin().is_terminal() {
         return Err(Error::Refused(format!("{warning}; repeat the command with --force")));

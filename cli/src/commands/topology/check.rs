@@ -6,9 +6,9 @@ use std::net::{IpAddr, ToSocketAddrs as _};
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-use rota_topology::check::{System, UnitFile, problems};
+use rota_topology::check::{HostInspector, UnitFileState, find_problems};
 
-use super::Spec;
+use super::SpecFile;
 use crate::error::Error;
 
 /// The `PATH` of systemd's units, which is the one that matters to the services.
@@ -19,9 +19,10 @@ const SERVICE_PATH: [&str; 6] =
 ///
 /// # Errors
 /// When there are any.
-pub fn run(spec: &Spec<'_>, host: &str) -> Result<(), Error> {
-    let found = problems(spec.topology, &spec.text, host, &ThisHost).map_err(|m| spec.error(&m))?;
-    let found = found.ok_or_else(|| spec.unknown_host(host))?;
+pub fn check_host(spec: &SpecFile<'_>, host: &str) -> Result<(), Error> {
+    let found = find_problems(spec.topology, &spec.text, host, &LocalSystem)
+        .map_err(|m| spec.located_error(&m))?;
+    let found = found.ok_or_else(|| spec.unknown_host_error(host))?;
     found.iter().for_each(|problem| out!("{problem}"));
     match found.len() {
         0 => out!("{host}: no problems found"),
@@ -31,9 +32,9 @@ pub fn run(spec: &Spec<'_>, host: &str) -> Result<(), Error> {
     Ok(())
 }
 
-struct ThisHost;
+struct LocalSystem;
 
-impl System for ThisHost {
+impl HostInspector for LocalSystem {
     fn read(&self, path: &str) -> Result<Option<String>, String> {
         match fs::read(path) {
             Ok(bytes) => Ok(Some(String::from_utf8_lossy(&bytes).into_owned())),
@@ -58,18 +59,18 @@ impl System for ThisHost {
         SERVICE_PATH.iter().any(|directory| Path::new(directory).join(name).exists())
     }
 
-    fn unit(&self, name: &str) -> Result<UnitFile, String> {
+    fn unit(&self, name: &str) -> Result<UnitFileState, String> {
         let properties =
-            output("systemctl", &["show", "--property=LoadState,UnitFileState", name])?;
+            capture_stdout("systemctl", &["show", "--property=LoadState,UnitFileState", name])?;
         let has = |property| properties.lines().any(|line| line == property);
         Ok(if has("LoadState=not-found") {
-            UnitFile::Missing
+            UnitFileState::Missing
         } else if has("LoadState=masked") {
-            UnitFile::Masked
+            UnitFileState::Masked
         } else if has("UnitFileState=enabled") {
-            UnitFile::Enabled
+            UnitFileState::Enabled
         } else {
-            UnitFile::Disabled
+            UnitFileState::Disabled
         })
     }
 
@@ -80,18 +81,21 @@ impl System for ThisHost {
     fn queues(&self) -> Result<String, String> {
         let options = ["--silent", "--timeout", "60"];
         let mut queues = String::new();
-        for vhost in output("rabbitmqctl", &[&options[..], &["list_vhosts"]].concat())?.lines() {
+        for vhost in
+            capture_stdout("rabbitmqctl", &[&options[..], &["list_vhosts"]].concat())?.lines()
+        {
             let list = [&options[..], &["list_queues", "-p", vhost, "name", "type"]].concat();
             // RabbitMQ 4 has no mirrored queues, and rejects the column.
-            let with_mirrors = output("rabbitmqctl", &[&list[..], &["slave_pids"]].concat());
-            queues += &with_mirrors.or_else(|_| output("rabbitmqctl", &list))?;
+            let with_mirrors =
+                capture_stdout("rabbitmqctl", &[&list[..], &["slave_pids"]].concat());
+            queues += &with_mirrors.or_else(|_| capture_stdout("rabbitmqctl", &list))?;
         }
         Ok(queues)
     }
 }
 
 /// The standard output of a program that succeeds.
-fn output(program: &str, arguments: &[&str]) -> Result<String, String> {
+fn capture_stdout(program: &str, arguments: &[&str]) -> Result<String, String> {
     let output = Command::new(program).args(arguments).stdin(Stdio::null()).output();
     let output = output.map_err(|error| format!("{program}: {error}"))?;
     if output.status.success() {

@@ -9,10 +9,10 @@ use std::process::Command;
 
 use nix::unistd::Group;
 use rota_atomic_file::AtomicFile;
-use rota_topology::{File, Plan, is_generated, migrations};
+use rota_topology::{DeploymentPlan, GeneratedFile, is_generated, migrations};
 
-use super::{EXAMPLE_PASSWORD, Spec, example_password, script};
-use crate::args::Words;
+use super::{EXAMPLE_PASSWORD, SpecFile, example_password_error, render_script};
+use crate::args::CommandArgs;
 use crate::error::Error;
 use crate::host::files::write_private;
 
@@ -20,10 +20,10 @@ use crate::host::files::write_private;
 const BACKUP_SUFFIX: &str = "before-rota";
 
 /// A generated file whose destination is missing or has other content.
-struct Update<'a> {
-    file: &'a File,
+struct FileUpdate<'a> {
+    file: &'a GeneratedFile,
     path: PathBuf,
-    old: Option<String>,
+    old_content: Option<String>,
 }
 
 fn file_error(path: &Path) -> impl Fn(io::Error) -> Error {
@@ -31,21 +31,21 @@ fn file_error(path: &Path) -> impl Fn(io::Error) -> Error {
 }
 
 /// The files that must be written below `root`. Prints the migrations that they need.
-fn updates<'a>(
-    files: impl IntoIterator<Item = &'a File>,
-    root: impl Fn(&File) -> PathBuf,
-) -> Result<Vec<Update<'a>>, Error> {
+fn pending_updates<'a>(
+    files: impl IntoIterator<Item = &'a GeneratedFile>,
+    root: impl Fn(&GeneratedFile) -> PathBuf,
+) -> Result<Vec<FileUpdate<'a>>, Error> {
     let (mut updates, mut needed) = (Vec::new(), BTreeSet::new());
     for file in files {
         let path = root(file).join(file.path.trim_start_matches('/'));
-        let old = match fs::read(&path) {
+        let old_content = match fs::read(&path) {
             Ok(bytes) => Some(String::from_utf8_lossy(&bytes).into_owned()),
             Err(error) if error.kind() == ErrorKind::NotFound => None,
             Err(error) => return Err(file_error(&path)(error)),
         };
-        if old.as_ref() != Some(&file.text) {
-            needed.extend(old.iter().flat_map(|old| migrations(old, file)));
-            updates.push(Update { file, path, old });
+        if old_content.as_ref() != Some(&file.text) {
+            needed.extend(old_content.iter().flat_map(|old| migrations(old, file)));
+            updates.push(FileUpdate { file, path, old_content });
         }
     }
     needed.iter().for_each(|migration| eprintln!("migration: {migration}"));
@@ -53,19 +53,20 @@ fn updates<'a>(
 }
 
 /// `--output`: writes `DIR/CLUSTER.sh` and `DIR/HOST/etc/…`. Unchanged files are not touched.
-pub fn write_tree(directory: &Path, plan: &Plan, is_dry: bool) -> Result<(), Error> {
+pub fn write_tree(directory: &Path, plan: &DeploymentPlan, dry_run: bool) -> Result<(), Error> {
     let scripts = plan
         .clusters
         .iter()
-        .map(|one| (directory.join(format!("{}.sh", one.name)), script(one), false));
+        .map(|one| (directory.join(format!("{}.sh", one.name)), render_script(one), false));
     let scripts =
         scripts.filter(|(path, text, _)| !fs::read(path).is_ok_and(|old| old == text.as_bytes()));
-    let files = updates(&plan.files, |file| directory.join(&file.host))?.into_iter();
-    let files = files
-        .map(|Update { file, path, .. }| (path, file.text.clone(), file.private_to().is_some()));
+    let files = pending_updates(&plan.files, |file| directory.join(&file.host))?.into_iter();
+    let files = files.map(|FileUpdate { file, path, .. }| {
+        (path, file.text.clone(), file.reader_group().is_some())
+    });
     let changed: Vec<(PathBuf, String, bool)> = scripts.chain(files).collect();
     for (path, text, is_private) in &changed {
-        if is_dry {
+        if dry_run {
             out!("would write {}", path.display());
             continue;
         }
@@ -77,8 +78,8 @@ pub fn write_tree(directory: &Path, plan: &Plan, is_dry: bool) -> Result<(), Err
     let directory = directory.display();
     match changed.len() {
         0 => out!("{directory} is up to date"),
-        _ if is_dry => {}
-        count if plan.files.iter().any(|file| file.private_to().is_some()) => out!(
+        _ if dry_run => {}
+        count if plan.files.iter().any(|file| file.reader_group().is_some()) => out!(
             "{count} files written. Those with passwords have mode 0600, and their \
                  service's group must be able to read them: 'rota topology install' on each \
                  host sets the group"
@@ -92,33 +93,33 @@ pub fn write_tree(directory: &Path, plan: &Plan, is_dry: bool) -> Result<(), Err
 }
 
 /// `rota topology install`. It restarts no service.
-pub fn install(spec: &Spec<'_>, host: &str, options: &Words<'_>) -> Result<(), Error> {
-    let plan = spec.plan()?;
-    let files: Vec<&File> = plan.files.iter().filter(|file| file.host == host).collect();
+pub fn install(spec: &SpecFile<'_>, host: &str, args: &CommandArgs<'_>) -> Result<(), Error> {
+    let plan = spec.generate_plan()?;
+    let files: Vec<&GeneratedFile> = plan.files.iter().filter(|file| file.host == host).collect();
     if files.is_empty() {
-        return Err(spec.unknown_host(host));
+        return Err(spec.unknown_host_error(host));
     }
-    let has_example = |file: &&File| file.text.contains(&format!(":{EXAMPLE_PASSWORD}@"));
-    if !options.has("--force") && files.iter().any(has_example) {
-        return Err(example_password());
+    let has_example = |file: &&GeneratedFile| file.text.contains(&format!(":{EXAMPLE_PASSWORD}@"));
+    if !args.has_option("--force") && files.iter().any(has_example) {
+        return Err(example_password_error());
     }
-    let updates = updates(files.iter().copied(), |_| PathBuf::from("/"))?;
-    if options.has("--dry-run") {
+    let updates = pending_updates(files.iter().copied(), |_| PathBuf::from("/"))?;
+    if args.has_option("--dry-run") {
         updates.iter().for_each(|update| out!("would write {}", update.path.display()));
         return Ok(());
     }
     // Looked up first, so that a missing package leaves the host unchanged.
     let groups: Vec<Option<u32>> =
-        updates.iter().map(|update| group(update.file)).collect::<Result<_, _>>()?;
+        updates.iter().map(|update| reader_gid(update.file)).collect::<Result<_, _>>()?;
     for (update, group) in updates.iter().zip(groups) {
-        replace(update, group).map_err(file_error(&update.path))?;
+        replace_file(update, group).map_err(file_error(&update.path))?;
     }
     // Also without updates, because an earlier run may have failed here.
     for file in files.iter().filter(|file| file.path.starts_with("/etc/sysctl.d/")) {
-        run("sysctl", &["--quiet", "--load", file.path])?;
+        run_program("sysctl", &["--quiet", "--load", file.path])?;
     }
     if files.iter().any(|file| file.path.starts_with("/etc/systemd/")) {
-        run("systemctl", &["daemon-reload"])?;
+        run_program("systemctl", &["daemon-reload"])?;
     }
     match updates.len() {
         0 => out!("the files of {host} are up to date"),
@@ -128,8 +129,8 @@ pub fn install(spec: &Spec<'_>, host: &str, options: &Words<'_>) -> Result<(), E
 }
 
 /// The ID of the group that may read a private file.
-fn group(file: &File) -> Result<Option<u32>, Error> {
-    let Some(name) = file.private_to() else { return Ok(None) };
+fn reader_gid(file: &GeneratedFile) -> Result<Option<u32>, Error> {
+    let Some(name) = file.reader_group() else { return Ok(None) };
     let group = Group::from_name(name).ok().flatten().ok_or_else(|| {
         Error::Refused(format!(
             "file {} needs the group '{name}', which does not exist on this host; first install \
@@ -141,10 +142,13 @@ fn group(file: &File) -> Result<Option<u32>, Error> {
 }
 
 /// Replaces a file atomically. A file that Rota did not generate is kept beside it.
-fn replace(Update { file, path, old }: &Update<'_>, group: Option<u32>) -> io::Result<()> {
+fn replace_file(
+    FileUpdate { file, path, old_content }: &FileUpdate<'_>,
+    group: Option<u32>,
+) -> io::Result<()> {
     let with_suffix = |suffix: &str| PathBuf::from(format!("{}.{suffix}", path.display()));
     path.parent().map_or(Ok(()), create_directory)?;
-    if old.as_ref().is_some_and(|old| !is_generated(old)) {
+    if old_content.as_ref().is_some_and(|old| !is_generated(old)) {
         let mut backup = with_suffix(BACKUP_SUFFIX);
         for number in 2.. {
             if backup.symlink_metadata().is_err() {
@@ -174,7 +178,7 @@ fn create_directory(path: &Path) -> io::Result<()> {
     fs::set_permissions(path, Permissions::from_mode(0o755))
 }
 
-fn run(program: &str, arguments: &[&str]) -> Result<(), Error> {
+fn run_program(program: &str, arguments: &[&str]) -> Result<(), Error> {
     let failure = match Command::new(program).args(arguments).status() {
         Ok(status) if status.success() => return Ok(()),
         Ok(status) => status.to_string(),
@@ -195,11 +199,11 @@ mod tests {
         let root = tempfile::tempdir().unwrap();
         let plan = generate(Topology::Collapsed, example(Topology::Collapsed)).unwrap();
         let install = || {
-            let own = plan.files.iter().filter(|file| file.host == "ctl1");
-            let updates = updates(own, |_| root.path().to_owned()).unwrap();
+            let host_files = plan.files.iter().filter(|file| file.host == "ctl1");
+            let updates = pending_updates(host_files, |_| root.path().to_owned()).unwrap();
             for update in &updates {
-                let group = update.file.private_to().map(|_| nix::unistd::getgid().as_raw());
-                replace(update, group).unwrap();
+                let group = update.file.reader_group().map(|_| nix::unistd::getgid().as_raw());
+                replace_file(update, group).unwrap();
             }
             updates.len()
         };

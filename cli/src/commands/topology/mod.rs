@@ -1,18 +1,18 @@
 //! `rota topology`: the configuration of an OpenStack control plane from one spec. `rota-topology`
 //! computes it; this module prints, writes, applies and checks it.
 
-mod agents;
+mod agent_cache;
 mod apply;
 mod check;
 mod files;
 
 use std::path::Path;
 
-use rota_topology::{Cluster, File, Mistake, Plan, Topology};
+use rota_topology::{Cluster, DeploymentPlan, GeneratedFile, SpecError, Topology};
 
 use crate::args::Command;
-use crate::args::Target;
-use crate::args::Words;
+use crate::args::CommandArgs;
+use crate::args::CommandTarget;
 use crate::error::Error;
 
 /// The commands of this module.
@@ -29,87 +29,92 @@ pub const COMMANDS: &[Command] = &[Command::new(
          With --apply, --disabled creates new OpenStack services stopped.",
     run,
 )
-.on(Target::Any)];
+.with_target(CommandTarget::Any)];
 
 /// The password in the examples.
 const EXAMPLE_PASSWORD: &str = "CHANGE-ME";
 
-fn run(words: &Words<'_>) -> Result<(), Error> {
-    match words.words() {
-        [] => out!("{}", COMMANDS[0].syntax.forms()),
-        ["example", name] => out!("{}", rota_topology::example(named(name)?).trim_end()),
-        ["generate", name] => generate(&Spec::read(name, words)?, words)?,
+fn run(args: &CommandArgs<'_>) -> Result<(), Error> {
+    match args.positionals() {
+        [] => out!("{}", COMMANDS[0].syntax.usage_lines()),
+        ["example", name] => out!("{}", rota_topology::example(parse_topology(name)?).trim_end()),
+        ["generate", name] => generate(&SpecFile::read(name, args)?, args)?,
         ["install", name] => {
-            refuse(words, &["--output", "--apply", "--disabled"])?;
-            files::install(&Spec::read(name, words)?, &host_name(words)?, words)?;
+            reject_options(args, &["--output", "--apply", "--disabled"])?;
+            files::install(&SpecFile::read(name, args)?, &host_name(args)?, args)?;
         }
         ["check", name] => {
-            refuse(words, &["--output", "--apply", "--disabled", "--dry-run", "--force"])?;
-            check::run(&Spec::read(name, words)?, &host_name(words)?)?;
+            reject_options(args, &["--output", "--apply", "--disabled", "--dry-run", "--force"])?;
+            check::check_host(&SpecFile::read(name, args)?, &host_name(args)?)?;
         }
-        ["example" | "generate" | "install" | "check"] => return Err(usage("name the topology")),
-        other => return Err(usage(&format!("there is no 'rota topology {}'", other.join(" ")))),
+        ["example" | "generate" | "install" | "check"] => {
+            return Err(usage_error("name the topology"));
+        }
+        other => {
+            return Err(usage_error(&format!("there is no 'rota topology {}'", other.join(" "))));
+        }
     }
     Ok(())
 }
 
-fn usage(wrong: &str) -> Error {
+fn usage_error(message: &str) -> Error {
     Error::Usage(format!(
-        "{wrong}\n\n{}\nTOPOLOGY must be collapsed, segregated or mixed",
-        COMMANDS[0].syntax.forms()
+        "{message}\n\n{}\nTOPOLOGY must be collapsed, segregated or mixed",
+        COMMANDS[0].syntax.usage_lines()
     ))
 }
 
 /// Refuses options that belong to another form of the command.
-fn refuse(words: &Words<'_>, options: &[&str]) -> Result<(), Error> {
-    match options.iter().find(|option| words.has(option)) {
-        Some(option) => Err(usage(&format!("{option} does not apply to this command"))),
+fn reject_options(args: &CommandArgs<'_>, options: &[&str]) -> Result<(), Error> {
+    match options.iter().find(|option| args.has_option(option)) {
+        Some(option) => Err(usage_error(&format!("{option} does not apply to this command"))),
         None => Ok(()),
     }
 }
 
-fn named(name: &str) -> Result<Topology, Error> {
+fn parse_topology(name: &str) -> Result<Topology, Error> {
     let found = Topology::ALL.into_iter().find(|topology| topology.name() == name);
-    found.ok_or_else(|| usage(&format!("'{name}' is not a valid topology")))
+    found.ok_or_else(|| usage_error(&format!("'{name}' is not a valid topology")))
 }
 
 /// The host that `install` and `check` work on.
-fn host_name(words: &Words<'_>) -> Result<String, Error> {
-    if words.file_option().is_some() {
-        return Err(usage(
+fn host_name(args: &CommandArgs<'_>) -> Result<String, Error> {
+    if args.file_option().is_some() {
+        return Err(usage_error(
             "-f does not apply to this command, which works on the host's own files",
         ));
     }
-    let own = || nix::unistd::gethostname().ok()?.into_string().ok();
-    let name = words.value("--node").map(str::to_owned).or_else(own);
-    name.ok_or_else(|| usage("could not read the host name; use --node NAME"))
+    let local_name = || nix::unistd::gethostname().ok()?.into_string().ok();
+    let name = args.value("--node").map(str::to_owned).or_else(local_name);
+    name.ok_or_else(|| usage_error("could not read the host name; use --node NAME"))
 }
 
 /// The file that `--spec` names.
-struct Spec<'a> {
+struct SpecFile<'a> {
     topology: Topology,
     path: &'a str,
     text: String,
 }
 
-impl<'a> Spec<'a> {
-    fn read(topology: &str, words: &Words<'a>) -> Result<Self, Error> {
-        let topology = named(topology)?;
-        let path = words.value("--spec").ok_or_else(|| usage("--spec FILE is missing"))?;
+impl<'a> SpecFile<'a> {
+    fn read(topology: &str, args: &CommandArgs<'a>) -> Result<Self, Error> {
+        let topology = parse_topology(topology)?;
+        let path = args.value("--spec").ok_or_else(|| usage_error("--spec FILE is missing"))?;
         let text =
-            crate::host::input::text(path).map_err(|e| Error::File(format!("{path}: {e}")))?;
+            crate::host::input::read_text(path).map_err(|e| Error::File(format!("{path}: {e}")))?;
         Ok(Self { topology, path, text })
     }
 
-    fn plan(&self) -> Result<Plan, Error> {
-        rota_topology::generate(self.topology, &self.text).map_err(|mistake| self.error(&mistake))
+    fn generate_plan(&self) -> Result<DeploymentPlan, Error> {
+        rota_topology::generate(self.topology, &self.text)
+            .map_err(|error| self.located_error(&error))
     }
 
-    fn error(&self, mistake: &Mistake) -> Error {
-        Error::Refused(format!("{}:{}: {mistake}", self.path, mistake.line))
+    fn located_error(&self, error: &SpecError) -> Error {
+        Error::Refused(format!("{}:{}: {error}", self.path, error.line))
     }
 
-    fn unknown_host(&self, name: &str) -> Error {
+    fn unknown_host_error(&self, name: &str) -> Error {
         Error::Refused(format!(
             "topology spec {} configures no host named '{name}'; correct the spec, or use --node \
              NAME",
@@ -118,35 +123,38 @@ impl<'a> Spec<'a> {
     }
 }
 
-fn example_password() -> Error {
+fn example_password_error() -> Error {
     Error::Doubted(format!(
         "the topology spec still has the example password {EXAMPLE_PASSWORD}; replace it with \
          the real password, or use --force"
     ))
 }
 
-fn generate(spec: &Spec<'_>, options: &Words<'_>) -> Result<(), Error> {
-    refuse(options, if options.has("--apply") { &["--node"] } else { &["--node", "--disabled"] })?;
-    let plan = spec.plan()?;
+fn generate(spec: &SpecFile<'_>, args: &CommandArgs<'_>) -> Result<(), Error> {
+    reject_options(
+        args,
+        if args.has_option("--apply") { &["--node"] } else { &["--node", "--disabled"] },
+    )?;
+    let plan = spec.generate_plan()?;
     let warnings = rota_topology::warnings(spec.topology, &spec.text);
-    for warning in warnings.map_err(|mistake| spec.error(&mistake))? {
+    for warning in warnings.map_err(|error| spec.located_error(&error))? {
         eprintln!("warning: {warning}");
     }
-    if let Some(directory) = options.value("--output") {
-        files::write_tree(Path::new(directory), &plan, options.has("--dry-run"))?;
+    if let Some(directory) = args.value("--output") {
+        files::write_tree(Path::new(directory), &plan, args.has_option("--dry-run"))?;
     }
-    match (options.has("--apply"), options.value("--output")) {
-        (true, _) => apply::apply(&plan, options, options.file().as_deref())?,
+    match (args.has_option("--apply"), args.value("--output")) {
+        (true, _) => apply::apply(&plan, args, args.cib_file().as_deref())?,
         (false, Some(_)) => {}
-        (false, None) => show(&plan),
+        (false, None) => print_plan(&plan),
     }
     Ok(())
 }
 
-fn show(plan: &Plan) {
-    plan.clusters.iter().for_each(|cluster| out!("{}", script(cluster)));
+fn print_plan(plan: &DeploymentPlan) {
+    plan.clusters.iter().for_each(|cluster| out!("{}", render_script(cluster)));
     out!("# Files, written by --output DIR:");
-    for File { host, path, .. } in &plan.files {
+    for GeneratedFile { host, path, .. } in &plan.files {
         out!("#   {host}:{path}");
     }
     out!("# For OpenStack's own configuration:");
@@ -154,7 +162,7 @@ fn show(plan: &Plan) {
 }
 
 /// The shell script that configures a cluster.
-fn script(cluster: &Cluster) -> String {
+fn render_script(cluster: &Cluster) -> String {
     let commands = cluster.commands.iter().map(|command| format!("{command}\n"));
     let members = cluster.members.join(" ");
     format!("# The cluster '{}': {members}\n{}", cluster.name, commands.collect::<String>())

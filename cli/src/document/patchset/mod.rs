@@ -2,10 +2,10 @@
 //! `crm_diff`, applied by it and by `cibadmin --patch`.
 
 mod apply;
-mod make;
+mod create;
 
-pub use apply::{Refused, apply};
-pub use make::{Versions, between};
+pub use apply::{PatchError, apply};
+pub use create::{VersionInfo, create_patch};
 
 /// The version attributes, most significant first.
-const VERSION: [&str; 3] = ["admin_epoch", "epoch", "num_updates"];
+const VERSION_ATTRIBUTES: [&str; 3] = ["admin_epoch", "epoch", "num_updates"];

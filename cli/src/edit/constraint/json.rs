@@ -5,10 +5,10 @@ use rota_cib::constraint::{
 };
 use serde_json::{Value, json};
 
-use super::super::json::rule;
+use super::super::json::rule_json;
 
 /// Constraints by kind.
-pub fn constraints<'c>(all: impl Iterator<Item = &'c Constraint>) -> Value {
+pub fn constraints_json<'c>(constraints: impl Iterator<Item = &'c Constraint>) -> Value {
     const KINDS: [&str; 8] = [
         "location",
         "location_set",
@@ -20,8 +20,8 @@ pub fn constraints<'c>(all: impl Iterator<Item = &'c Constraint>) -> Value {
         "ticket_set",
     ];
     let mut found = KINDS.map(|kind| (kind, Vec::new()));
-    for constraint in all {
-        let (kind, value) = one(constraint);
+    for constraint in constraints {
+        let (kind, value) = constraint_json(constraint);
         found.iter_mut().filter(|(name, _)| *name == kind).for_each(|(_, list)| {
             list.push(value.clone());
         });
@@ -30,10 +30,10 @@ pub fn constraints<'c>(all: impl Iterator<Item = &'c Constraint>) -> Value {
 }
 
 /// The kind of a constraint, and what is known of it.
-fn one(constraint: &Constraint) -> (&'static str, Value) {
+fn constraint_json(constraint: &Constraint) -> (&'static str, Value) {
     let (kinds, sets, attributes, mut value) = match constraint {
         Constraint::Location(c) => {
-            (["location", "location_set"], &c.sets, location_attributes(c), location(c))
+            (["location", "location_set"], &c.sets, location_attributes(c), location_json(c))
         }
         Constraint::Colocation(c) => {
             let attributes = json!({
@@ -42,7 +42,7 @@ fn one(constraint: &Constraint) -> (&'static str, Value) {
                 "influence": c.influence,
                 "lifetime": [],
             });
-            (["colocation", "colocation_set"], &c.sets, attributes, colocation(c))
+            (["colocation", "colocation_set"], &c.sets, attributes, colocation_json(c))
         }
         Constraint::Order(c) => {
             let attributes = json!({
@@ -51,7 +51,7 @@ fn one(constraint: &Constraint) -> (&'static str, Value) {
                 "require_all": c.require_all,
                 "kind": c.kind.map(OrderKind::as_str),
             });
-            (["order", "order_set"], &c.sets, attributes, order(c))
+            (["order", "order_set"], &c.sets, attributes, order_json(c))
         }
         Constraint::Ticket(c) => {
             let attributes = json!({
@@ -68,7 +68,7 @@ fn one(constraint: &Constraint) -> (&'static str, Value) {
         value["attributes"] = attributes;
         return (kind, value);
     }
-    let sets: Vec<Value> = sets.iter().map(set).collect();
+    let sets: Vec<Value> = sets.iter().map(resource_set_json).collect();
     (kind_of_sets, json!({ "resource_sets": sets, "attributes": attributes }))
 }
 
@@ -77,13 +77,13 @@ fn location_attributes(c: &Location) -> Value {
         "constraint_id": c.id,
         "score": c.score.map(|score| score.to_string()),
         "node": c.node,
-        "rules": c.rules.iter().map(rule).collect::<Vec<_>>(),
-        "lifetime": c.lifetime.iter().map(rule).collect::<Vec<_>>(),
+        "rules": c.rules.iter().map(rule_json).collect::<Vec<_>>(),
+        "lifetime": c.lifetime.iter().map(rule_json).collect::<Vec<_>>(),
         "resource_discovery": c.discovery,
     })
 }
 
-fn location(c: &Location) -> Value {
+fn location_json(c: &Location) -> Value {
     json!({
         "resource_id": c.rsc,
         "resource_pattern": c.rsc_pattern,
@@ -91,7 +91,7 @@ fn location(c: &Location) -> Value {
     })
 }
 
-fn colocation(c: &Colocation) -> Value {
+fn colocation_json(c: &Colocation) -> Value {
     json!({
         "resource_id": c.rsc,
         "with_resource_id": c.with_rsc,
@@ -101,7 +101,7 @@ fn colocation(c: &Colocation) -> Value {
     })
 }
 
-fn order(c: &Order) -> Value {
+fn order_json(c: &Order) -> Value {
     json!({
         "first_resource_id": c.first,
         "then_resource_id": c.then,
@@ -110,7 +110,7 @@ fn order(c: &Order) -> Value {
     })
 }
 
-fn set(set: &ResourceSet) -> Value {
+fn resource_set_json(set: &ResourceSet) -> Value {
     json!({
         "set_id": set.id,
         "sequential": set.sequential,

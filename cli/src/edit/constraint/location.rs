@@ -3,107 +3,117 @@
 use rota_cib::constraint::{Constraint, Location};
 use rota_cib::{Score, Text};
 
-use super::super::rule::{self, Allowed};
-use super::super::words;
-use super::super::work::Work;
-use super::{add, check_resource, role, score};
+use super::super::name_value;
+use super::super::rule::{self, AllowedConditions};
+use super::super::session::EditSession;
+use super::{add_constraint, check_resource, parse_role_arg, parse_score_arg};
 use crate::error::UserError;
 
 /// `rota constraint location RESOURCE prefers|avoids|rule …`
-pub(super) fn wish(work: &mut Work<'_>, given: &[&str]) -> Result<(), UserError> {
-    match given {
+pub(super) fn add_location(session: &mut EditSession<'_>, args: &[&str]) -> Result<(), UserError> {
+    match args {
         [resource, "prefers", nodes @ ..] if !nodes.is_empty() => {
-            prefers(work, resource, nodes, Wish::Prefers)
+            add_node_preferences(session, resource, nodes, Preference::Prefers)
         }
         [resource, "avoids", nodes @ ..] if !nodes.is_empty() => {
-            prefers(work, resource, nodes, Wish::Avoids)
+            add_node_preferences(session, resource, nodes, Preference::Avoids)
         }
-        [resource, "rule", rest @ ..] if !rest.is_empty() => with_rule(work, resource, rest),
+        [resource, "rule", rest @ ..] if !rest.is_empty() => {
+            add_rule_location(session, resource, rest)
+        }
         [by @ ("resources" | "nodes"), ..] => Err(UserError::refused(
             format!("unexpected argument '{by}': write the subcommand 'config' before it"),
-            format!("write: rota constraint location config {}", given.join(" ")),
+            format!("write: rota constraint location config {}", args.join(" ")),
         )),
         _ => Err(UserError::Form),
     }
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Wish {
+enum Preference {
     Prefers,
     Avoids,
 }
 
 /// Parses the constraint's subject: a resource id or a pattern (`regexp%^web`).
-fn about(work: &mut Work<'_>, resource: &str) -> Result<(Location, String), UserError> {
-    if let Some(pattern) = words::pattern(resource)? {
+fn parse_subject(
+    session: &mut EditSession<'_>,
+    resource: &str,
+) -> Result<(Location, String), UserError> {
+    if let Some(pattern) = name_value::parse_regexp(resource)? {
         let location = Location { rsc_pattern: Some(pattern.into()), ..Location::default() };
         return Ok((location, pattern.to_owned()));
     }
-    let id = words::plain_name(resource, "resource");
-    check_resource(work, id)?;
+    let id = name_value::strip_kind_prefix(resource, "resource");
+    check_resource(session, id)?;
     Ok((Location { rsc: Some(id.into()), ..Location::default() }, id.to_owned()))
 }
 
 /// pcs only warns about an unknown node, and its scripts configure nodes before they join.
-fn check_node(work: &mut Work<'_>, name: &str) -> Result<(), UserError> {
-    match super::super::node::check_node(work, name) {
-        Err(unknown) if work.words.is_pcs() => {
-            work.remark(format!("warning: {unknown}"));
+fn check_node(session: &mut EditSession<'_>, name: &str) -> Result<(), UserError> {
+    match super::super::node::check_node(session, name) {
+        Err(unknown) if session.args.is_pcs() => {
+            session.add_message(format!("warning: {unknown}"));
             Ok(())
         }
         checked => checked,
     }
 }
 
-fn prefers(
-    work: &mut Work<'_>,
+fn add_node_preferences(
+    session: &mut EditSession<'_>,
     resource: &str,
     nodes: &[&str],
-    wish: Wish,
+    preference: Preference,
 ) -> Result<(), UserError> {
-    let (location, name) = about(work, resource)?;
+    let (location, name) = parse_subject(session, resource)?;
     for word in nodes {
         let (node, text) = word.split_once('=').unwrap_or((word, "INFINITY"));
-        check_node(work, node)?;
-        let score = match wish {
-            Wish::Prefers => score(text)?,
-            Wish::Avoids => -score(text)?,
+        check_node(session, node)?;
+        let score = match preference {
+            Preference::Prefers => parse_score_arg(text)?,
+            Preference::Avoids => -parse_score_arg(text)?,
         };
         let base = format!("location-{name}-{node}-{score}");
-        let discovery = forget(work, &location, node);
-        if let Some(kept) = &discovery {
-            work.remark(format!("keeping resource-discovery={kept} for {node}"));
+        let discovery = remove_superseded(session, &location, node);
+        if let Some(retained) = &discovery {
+            session.add_message(format!("keeping resource-discovery={retained} for {node}"));
         }
-        let id = work.ids().fresh(&base);
+        let id = session.id_allocator().generate(&base);
         let (node, score) = (Some(node.into()), Some(score));
         let new = Location { id, node, score, discovery, ..location.clone() };
-        work.config.constraints.push(Constraint::Location(new));
+        session.config.constraints.push(Constraint::Location(new));
     }
     Ok(())
 }
 
 /// Removes earlier plain constraints for the same resource and node, which the new score replaces. Returns their
 /// `resource-discovery`, which is kept.
-fn forget(work: &mut Work<'_>, about: &Location, node: &str) -> Option<Text> {
+fn remove_superseded(
+    session: &mut EditSession<'_>,
+    subject: &Location,
+    node: &str,
+) -> Option<Text> {
     let mut discovery = None;
-    work.config.constraints.retain_mut(|constraint| match constraint {
+    session.config.constraints.retain_mut(|constraint| match constraint {
         Constraint::Location(c) => {
             let is_plain = c.rules.is_empty() && c.sets.is_empty() && c.lifetime.is_empty();
-            let is_same = c.rsc == about.rsc
-                && c.rsc_pattern == about.rsc_pattern
+            let is_same = c.rsc == subject.rsc
+                && c.rsc_pattern == subject.rsc_pattern
                 && c.node.as_deref() == Some(node);
-            let is_over = is_same && is_plain && c.role.is_none() && !c.id.starts_with("cli-");
-            if is_over {
+            let is_superseded =
+                is_same && is_plain && c.role.is_none() && !c.id.starts_with("cli-");
+            if is_superseded {
                 discovery = c.discovery.take().or(discovery.take());
             }
-            !is_over
+            !is_superseded
         }
         Constraint::Colocation(_) | Constraint::Order(_) | Constraint::Ticket(_) => true,
     });
     discovery
 }
 
-fn discovery(text: &str) -> Result<Text, UserError> {
+fn parse_discovery(text: &str) -> Result<Text, UserError> {
     match text {
         "always" | "never" | "exclusive" => Ok(text.into()),
         _ => Err(UserError::refused(
@@ -114,11 +124,11 @@ fn discovery(text: &str) -> Result<Text, UserError> {
 }
 
 /// `rota constraint location add ID RESOURCE NODE [score=SCORE] [role=ROLE] [resource-discovery=…]`
-pub(super) fn add_with_id(work: &mut Work<'_>, given: &[&str]) -> Result<(), UserError> {
-    let [id, resource, node, options @ ..] = given else { return Err(UserError::Form) };
-    let (location, _) = about(work, resource)?;
-    check_node(work, node)?;
-    let ids = work.ids();
+pub(super) fn add_with_id(session: &mut EditSession<'_>, args: &[&str]) -> Result<(), UserError> {
+    let [id, resource, node, options @ ..] = args else { return Err(UserError::Form) };
+    let (location, _) = parse_subject(session, resource)?;
+    check_node(session, node)?;
+    let ids = session.id_allocator();
     super::super::resource::check_new_id(id, &ids)?;
     // A bare score is the older syntax.
     let options: Vec<String> = options
@@ -126,13 +136,15 @@ pub(super) fn add_with_id(work: &mut Work<'_>, given: &[&str]) -> Result<(), Use
         .map(|word| if word.contains('=') { (*word).to_owned() } else { format!("score={word}") })
         .collect();
     let options: Vec<&str> = options.iter().map(String::as_str).collect();
-    let mut options = words::pairs(&options)?;
-    let score = words::take(&mut options, "score").map(score).transpose()?;
-    let discovery = words::take(&mut options, "resource-discovery").map(discovery).transpose()?;
-    let role = words::take(&mut options, "role").map(role).transpose()?;
-    words::nothing_left(&options, &["score", "role", "resource-discovery"])?;
+    let mut options = name_value::parse_pairs(&options)?;
+    let score = name_value::take_option(&mut options, "score").map(parse_score_arg).transpose()?;
+    let discovery = name_value::take_option(&mut options, "resource-discovery")
+        .map(parse_discovery)
+        .transpose()?;
+    let role = name_value::take_option(&mut options, "role").map(parse_role_arg).transpose()?;
+    name_value::reject_unknown_options(&options, &["score", "role", "resource-discovery"])?;
     // A role-specific constraint replaces none.
-    let before = if role.is_none() { forget(work, &location, node) } else { None };
+    let before = if role.is_none() { remove_superseded(session, &location, node) } else { None };
     let new = Location {
         role,
         id: (*id).into(),
@@ -141,33 +153,44 @@ pub(super) fn add_with_id(work: &mut Work<'_>, given: &[&str]) -> Result<(), Use
         discovery: discovery.or(before),
         ..location
     };
-    add(work, Constraint::Location(new))
+    add_constraint(session, Constraint::Location(new))
 }
 
-fn with_rule(work: &mut Work<'_>, resource: &str, given: &[&str]) -> Result<(), UserError> {
+fn add_rule_location(
+    session: &mut EditSession<'_>,
+    resource: &str,
+    args: &[&str],
+) -> Result<(), UserError> {
     const OPTIONS: [&str; 6] =
         ["id", "resource-discovery", "role", "constraint-id", "score", "score-attribute"];
     let is_option =
-        |word: &&&str| word.split_once('=').is_some_and(|(name, _)| OPTIONS.contains(&name));
-    let count = given.iter().take_while(is_option).count();
-    let (options, expression) = given.split_at(count);
-    let mut options = words::pairs(options)?;
-    let (mut location, name) = about(work, resource)?;
-    let mut ids = work.ids();
-    let mut own_id = |given: Option<&str>, base: String| match given {
+        |arg: &&&str| arg.split_once('=').is_some_and(|(name, _)| OPTIONS.contains(&name));
+    let count = args.iter().take_while(is_option).count();
+    let (options, expression) = args.split_at(count);
+    let mut options = name_value::parse_pairs(options)?;
+    let (mut location, name) = parse_subject(session, resource)?;
+    let mut ids = session.id_allocator();
+    let mut allocate_id = |args: Option<&str>, base: String| match args {
         Some(id) => {
             super::super::resource::check_new_id(id, &ids)?;
-            Ok(ids.fresh(id))
+            Ok(ids.generate(id))
         }
-        None => Ok::<_, UserError>(ids.fresh(&base)),
+        None => Ok::<_, UserError>(ids.generate(&base)),
     };
-    location.id = own_id(words::take(&mut options, "constraint-id"), format!("location-{name}"))?;
-    let rule_id = own_id(words::take(&mut options, "id"), format!("{}-rule", location.id))?;
-    location.discovery =
-        words::take(&mut options, "resource-discovery").map(discovery).transpose()?;
-    let rule_role = words::take(&mut options, "role").map(role).transpose()?;
-    let given_score = words::take(&mut options, "score").map(score).transpose()?;
-    let score_attribute = words::take(&mut options, "score-attribute");
+    location.id = allocate_id(
+        name_value::take_option(&mut options, "constraint-id"),
+        format!("location-{name}"),
+    )?;
+    let rule_id =
+        allocate_id(name_value::take_option(&mut options, "id"), format!("{}-rule", location.id))?;
+    location.discovery = name_value::take_option(&mut options, "resource-discovery")
+        .map(parse_discovery)
+        .transpose()?;
+    let rule_role =
+        name_value::take_option(&mut options, "role").map(parse_role_arg).transpose()?;
+    let given_score =
+        name_value::take_option(&mut options, "score").map(parse_score_arg).transpose()?;
+    let score_attribute = name_value::take_option(&mut options, "score-attribute");
     if given_score.is_some() && score_attribute.is_some() {
         return Err(UserError::refused(
             "score and score-attribute are mutually exclusive",
@@ -175,7 +198,12 @@ fn with_rule(work: &mut Work<'_>, resource: &str, given: &[&str]) -> Result<(), 
         ));
     }
     // The conditions' ids are derived from the rule's.
-    let mut parsed = rule::parse(expression, &rule_id, Allowed::LOCATION, &mut work.ids())?;
+    let mut parsed = rule::parse(
+        expression,
+        &rule_id,
+        AllowedConditions::LOCATION,
+        &mut session.id_allocator(),
+    )?;
     parsed.id = Some(rule_id);
     parsed.role = rule_role;
     parsed.score_attribute = score_attribute.map(Text::from);
@@ -184,5 +212,5 @@ fn with_rule(work: &mut Work<'_>, resource: &str, given: &[&str]) -> Result<(), 
         None => Some(given_score.unwrap_or(Score::INFINITY)),
     };
     location.rules.push(parsed);
-    add(work, Constraint::Location(location))
+    add_constraint(session, Constraint::Location(location))
 }

@@ -4,45 +4,50 @@ mod colocation;
 pub(super) mod json;
 mod location;
 mod order;
-mod pcs;
-mod set;
+mod pcs_format;
+mod resource_set;
 mod show;
 mod ticket;
 
-pub(super) use show::all as show_all;
+pub(super) use show::show_constraints as show_all;
 
 use rota_cib::Text;
 use rota_cib::constraint::Constraint;
 use rota_cib::resource::Resource;
 use rota_cib::rule::{AttributeTest, Condition, Rule};
 
+use super::command::CibCommand;
 use super::find;
-use super::verb::Verb;
-use super::work::Work;
+use super::session::EditSession;
 use crate::error::UserError;
 
 /// The `rota constraint` commands.
-pub(super) const VERBS: &[Verb] = &[
-    Verb::question(
+pub(super) const CIB_COMMANDS: &[CibCommand] = &[
+    CibCommand::query(
         "constraint [config|show|list]",
         "[--all] [--full] [--output-format FORMAT]",
         "Show all constraints",
-        show::all,
+        show::show_constraints,
     ),
-    Verb::question(
+    CibCommand::query(
         "constraint location [config|show|list]",
         "[resources [RESOURCE…] | nodes [NODE…]] [--all] [--full] [--output-format FORMAT]",
         "Show location constraints",
-        show::locations,
+        show::show_locations,
     ),
-    Verb::edit(
+    CibCommand::edit(
         "constraint location add",
         "ID RESOURCE NODE [score=SCORE] [role=ROLE] [resource-discovery=always|never|exclusive]",
         "Create a location constraint with a given id",
         location::add_with_id,
     ),
-    Verb::edit("constraint location delete|remove", "ID…", "Delete location constraints", delete),
-    Verb::edit(
+    CibCommand::edit(
+        "constraint location delete|remove",
+        "ID…",
+        "Delete location constraints",
+        delete_by_id,
+    ),
+    CibCommand::edit(
         "constraint location",
         "RESOURCE prefers NODE[=SCORE]…\n\
          RESOURCE avoids NODE[=SCORE]…\n\
@@ -51,101 +56,106 @@ pub(super) const VERBS: &[Verb] = &[
         "Constrain where a resource runs\n\nRESOURCE is an id or regexp%PATTERN. An example of \
          EXPRESSION: rack eq a and date gt 2030-01-01. Without parentheses, 'and' and 'or' \
          apply from left to right.",
-        location::wish,
+        location::add_location,
     ),
-    Verb::question(
+    CibCommand::query(
         "constraint order [config|show|list]",
         "[--full] [--output-format FORMAT]",
         "Show order constraints",
-        show::orders,
+        show::show_orders,
     ),
-    Verb::edit(
+    CibCommand::edit(
         "constraint order set",
         "RESOURCE… [NAME=VALUE…] [set …]… [setoptions NAME=VALUE…]",
         "Order sets of resources",
-        order::sets,
+        order::add_set_order,
     ),
-    Verb::edit(
+    CibCommand::edit(
         "constraint order delete|remove",
         "RESOURCE…",
         "Remove resources from all order constraints",
-        order::remove,
+        order::remove_from_orders,
     ),
-    Verb::edit(
+    CibCommand::edit(
         "constraint order",
         "[add] [ACTION] RESOURCE then [ACTION] RESOURCE [kind=KIND] [symmetrical=BOOL] \
          [require-all=BOOL] [id=ID]",
         "Order the actions of resources\n\nACTION is start, stop, promote or demote. KIND is \
          Mandatory, Optional or Serialize.",
-        order::pair,
+        order::add_order,
     ),
-    Verb::question(
+    CibCommand::query(
         "constraint colocation [config|show|list]",
         "[--full] [--output-format FORMAT]",
         "Show colocation constraints",
-        show::colocations,
+        show::show_colocations,
     ),
-    Verb::edit(
+    CibCommand::edit(
         "constraint colocation add",
         "[ROLE] RESOURCE with [ROLE] RESOURCE [SCORE] [score=SCORE] [influence=BOOL] \
          [node-attribute=NAME] [id=ID] [rsc-role=ROLE] [with-rsc-role=ROLE]",
         "Keep two resources on the same node, or on different nodes with a negative score",
-        colocation::pair,
+        colocation::add_colocation,
     ),
-    Verb::edit(
+    CibCommand::edit(
         "constraint colocation set",
         "RESOURCE… [NAME=VALUE…] [set …]… [setoptions NAME=VALUE…]",
         "Colocate sets of resources",
-        colocation::sets,
+        colocation::add_set_colocation,
     ),
-    Verb::edit(
+    CibCommand::edit(
         "constraint colocation delete|remove",
         "RESOURCE RESOURCE",
         "Delete the colocation of two resources",
-        colocation::remove,
+        colocation::remove_colocation,
     ),
-    Verb::question(
+    CibCommand::query(
         "constraint ticket [config|show|list]",
         "[--full] [--output-format FORMAT]",
         "Show ticket constraints",
-        show::tickets,
+        show::show_tickets,
     ),
-    Verb::edit(
+    CibCommand::edit(
         "constraint ticket add",
         "TICKET [ROLE] RESOURCE [loss-policy=POLICY] [id=ID]",
         "Make a resource depend on a ticket\n\nPOLICY is stop, demote, fence or freeze.",
-        ticket::one,
+        ticket::add_ticket,
     ),
-    Verb::edit(
+    CibCommand::edit(
         "constraint ticket set",
         "RESOURCE… [NAME=VALUE…] [set …]… setoptions ticket=TICKET [loss-policy=POLICY]",
         "Make sets of resources depend on a ticket",
-        ticket::sets,
+        ticket::add_set_ticket,
     ),
-    Verb::edit(
+    CibCommand::edit(
         "constraint ticket delete|remove",
         "TICKET RESOURCE",
         "Delete a resource's dependency on a ticket",
-        ticket::remove,
+        ticket::remove_ticket,
     ),
-    Verb::question(
+    CibCommand::query(
         "constraint ref",
         "RESOURCE…",
         "List the constraints that refer to resources",
-        show::referring,
+        show::show_references,
     ),
-    Verb::edit("constraint delete|remove", "ID…", "Delete constraints or rules by id", delete),
-    Verb::edit("constraint rule delete|remove", "ID…", "Delete rules by id", delete),
+    CibCommand::edit(
+        "constraint delete|remove",
+        "ID…",
+        "Delete constraints or rules by id",
+        delete_by_id,
+    ),
+    CibCommand::edit("constraint rule delete|remove", "ID…", "Delete rules by id", delete_by_id),
 ];
 
 /// Deletes constraints, or rules of them, by id.
-fn delete(work: &mut Work<'_>, ids: &[&str]) -> Result<(), UserError> {
+fn delete_by_id(session: &mut EditSession<'_>, ids: &[&str]) -> Result<(), UserError> {
     if ids.is_empty() {
         return Err(UserError::Form);
     }
     for id in ids {
-        let before = work.config.constraints.clone();
-        work.config.constraints.retain_mut(|constraint| {
+        let before = session.config.constraints.clone();
+        session.config.constraints.retain_mut(|constraint| {
             if constraint.id() == id {
                 return false;
             }
@@ -155,7 +165,7 @@ fn delete(work: &mut Work<'_>, ids: &[&str]) -> Result<(), UserError> {
             // A constraint is deleted with its last rule.
             !had_rules || !location.rules.is_empty()
         });
-        if work.config.constraints == before {
+        if session.config.constraints == before {
             let known = before.iter().map(|constraint| constraint.id().as_str());
             return Err(UserError::not_found("constraint", id, known));
         }
@@ -163,17 +173,17 @@ fn delete(work: &mut Work<'_>, ids: &[&str]) -> Result<(), UserError> {
     Ok(())
 }
 
-/// Deletes the constraints for which `is_meant` holds; there must be one.
+/// Deletes the constraints for which `is_selected` holds; there must be one.
 fn delete_where(
-    work: &mut Work<'_>,
-    what: &str,
-    is_meant: impl Fn(&Constraint) -> bool,
+    session: &mut EditSession<'_>,
+    description: &str,
+    is_selected: impl Fn(&Constraint) -> bool,
 ) -> Result<(), UserError> {
-    let before = work.config.constraints.len();
-    work.config.constraints.retain(|constraint| !is_meant(constraint));
-    if work.config.constraints.len() == before {
+    let before = session.config.constraints.len();
+    session.config.constraints.retain(|constraint| !is_selected(constraint));
+    if session.config.constraints.len() == before {
         return Err(UserError::refused(
-            format!("there is no {what}"),
+            format!("there is no {description}"),
             "to list them: rota constraint config --full",
         ));
     }
@@ -181,45 +191,45 @@ fn delete_where(
 }
 
 /// Checks that `id` is a tag or a resource. One inside a clone or bundle needs `--force`.
-fn check_resource(work: &mut Work<'_>, id: &str) -> Result<(), UserError> {
-    if work.config.tags.iter().any(|tag| tag.id == id) {
+fn check_resource(session: &mut EditSession<'_>, id: &str) -> Result<(), UserError> {
+    if session.config.tags.iter().any(|tag| tag.id == id) {
         return Ok(());
     }
-    find::check(&work.config, id)?;
-    match work.config.resource_holding(id) {
+    find::check_exists(&session.config, id)?;
+    match session.config.top_level_resource(id) {
         Some(top @ (Resource::Clone(_) | Resource::Bundle(_))) if top.id() != id => {
-            let what =
+            let description =
                 format!("'{id}' is part of '{0}'; use '{0}' in the constraint instead", top.id());
-            work.unless_forced(what)
+            session.fail_unless_forced(description)
         }
         _ => Ok(()),
     }
 }
 
 /// Adds a constraint. A duplicate needs `--force`.
-fn add(work: &mut Work<'_>, constraint: Constraint) -> Result<(), UserError> {
-    let wanted = without_ids(&constraint);
-    let same = |other: &&Constraint| without_ids(other) == wanted;
-    if let Some(other) = work.config.constraints.iter().find(same) {
-        let what = format!("the constraint '{}' is identical", other.id());
-        work.unless_forced(what)?;
+fn add_constraint(session: &mut EditSession<'_>, constraint: Constraint) -> Result<(), UserError> {
+    let normalized = without_ids(&constraint);
+    let same = |other: &&Constraint| without_ids(other) == normalized;
+    if let Some(other) = session.config.constraints.iter().find(same) {
+        let description = format!("the constraint '{}' is identical", other.id());
+        session.fail_unless_forced(description)?;
     } else if let Some(other) =
-        work.config.constraints.iter().find(|other| is_about_same(other, &constraint))
+        session.config.constraints.iter().find(|other| relates_same_resources(other, &constraint))
     {
         // Both would apply, and the stricter one would win.
         let id = other.id();
-        let what = format!(
+        let description = format!(
             "the constraint '{id}' already covers the same resources: rota constraint delete {id}"
         );
-        work.unless_forced(what)?;
+        session.fail_unless_forced(description)?;
     }
-    work.config.constraints.push(constraint);
+    session.config.constraints.push(constraint);
     Ok(())
 }
 
 /// Whether two plain constraints relate the same resources in the same roles or actions.
-fn is_about_same(one: &Constraint, other: &Constraint) -> bool {
-    match (one, other) {
+fn relates_same_resources(first: &Constraint, second: &Constraint) -> bool {
+    match (first, second) {
         (Constraint::Colocation(a), Constraint::Colocation(b)) => {
             a.rsc.is_some()
                 && (&a.rsc, a.rsc_role, &a.with_rsc, a.with_rsc_role)
@@ -274,7 +284,7 @@ fn clear_ids(rule: &mut Rule) {
 }
 
 /// Parses a score.
-fn score(text: &str) -> Result<rota_cib::Score, UserError> {
+fn parse_score_arg(text: &str) -> Result<rota_cib::Score, UserError> {
     rota_cib::value::parse_score(text).ok_or_else(|| {
         UserError::refused(
             format!("'{text}' is not a valid score"),
@@ -284,7 +294,7 @@ fn score(text: &str) -> Result<rota_cib::Score, UserError> {
 }
 
 /// Parses a role.
-fn role(text: &str) -> Result<rota_cib::constraint::Role, UserError> {
+fn parse_role_arg(text: &str) -> Result<rota_cib::constraint::Role, UserError> {
     rota_cib::constraint::Role::parse(text).ok_or_else(|| {
         UserError::refused(
             format!("'{text}' is not a valid role"),
@@ -294,7 +304,7 @@ fn role(text: &str) -> Result<rota_cib::constraint::Role, UserError> {
 }
 
 /// Parses a boolean.
-fn truth(name: &str, text: &str) -> Result<bool, UserError> {
+fn parse_bool_arg(name: &str, text: &str) -> Result<bool, UserError> {
     rota_cib::value::parse_bool(text).ok_or_else(|| {
         UserError::refused(
             format!("'{text}' is not a valid value for '{name}'"),

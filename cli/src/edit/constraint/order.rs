@@ -3,24 +3,25 @@
 use rota_cib::Text;
 use rota_cib::constraint::{Constraint, Order, OrderKind, ResourceSet};
 
-use super::super::words;
-use super::super::work::Work;
-use super::{add, check_resource, set, truth};
+use super::super::name_value;
+use super::super::session::EditSession;
+use super::{add_constraint, check_resource, parse_bool_arg, resource_set};
 use crate::error::UserError;
 
 /// `rota constraint order set RESOURCE… [OPTIONS] [set …] [setoptions …]`
-pub(super) fn sets(work: &mut Work<'_>, given: &[&str]) -> Result<(), UserError> {
+pub(super) fn add_set_order(session: &mut EditSession<'_>, args: &[&str]) -> Result<(), UserError> {
     let known = ["id", "kind", "symmetrical"];
-    let (mut sets, mut options) = set::parse(work, given, set::Kind::Order, &known)?;
-    let id = set::id(work, &mut options, "order_set", &mut sets)?;
+    let (mut sets, mut options) =
+        resource_set::parse_sets(session, args, resource_set::ConstraintKind::Order, &known)?;
+    let id = resource_set::assign_ids(session, &mut options, "order_set", &mut sets)?;
     let mut new = Order { id, sets, ..Order::default() };
     take_options(&mut new, &mut options)?;
-    add(work, Constraint::Order(new))
+    add_constraint(session, Constraint::Order(new))
 }
 
 /// `[ACTION] RESOURCE`
-fn with_action<'a>(given: &[&'a str]) -> Result<(&'a str, &'a str), UserError> {
-    match given {
+fn parse_action_and_resource<'a>(args: &[&'a str]) -> Result<(&'a str, &'a str), UserError> {
+    match args {
         [resource] => Ok(("start", resource)),
         [action @ ("start" | "stop" | "promote" | "demote"), resource] => Ok((action, resource)),
         [action, _] => Err(UserError::refused(
@@ -31,8 +32,11 @@ fn with_action<'a>(given: &[&'a str]) -> Result<(&'a str, &'a str), UserError> {
     }
 }
 
-fn take_options<'a>(order: &mut Order, options: &mut words::Pairs<'a>) -> Result<(), UserError> {
-    if let Some(text) = words::take(options, "kind") {
+fn take_options<'a>(
+    order: &mut Order,
+    options: &mut name_value::NameValuePairs<'a>,
+) -> Result<(), UserError> {
+    if let Some(text) = name_value::take_option(options, "kind") {
         let kind = [OrderKind::Optional, OrderKind::Mandatory, OrderKind::Serialize]
             .into_iter()
             .find(|kind| kind.as_str().eq_ignore_ascii_case(text));
@@ -44,33 +48,35 @@ fn take_options<'a>(order: &mut Order, options: &mut words::Pairs<'a>) -> Result
         })?);
     }
     // A score is the older syntax for the kind.
-    let old = words::take(options, "score").map(super::score).transpose()?;
+    let old = name_value::take_option(options, "score").map(super::parse_score_arg).transpose()?;
     order.kind = order.kind.or(old.map(|score| match score > rota_cib::Score::ZERO {
         true => OrderKind::Mandatory,
         false => OrderKind::Optional,
     }));
-    let mut bool_option =
-        |name: &str| words::take(options, name).map(|text| truth(name, text)).transpose();
+    let mut bool_option = |name: &str| {
+        name_value::take_option(options, name).map(|text| parse_bool_arg(name, text)).transpose()
+    };
     order.symmetrical = bool_option("symmetrical")?;
     order.require_all = bool_option("require-all")?;
-    words::nothing_left(options, &["kind", "symmetrical", "require-all", "id"])
+    name_value::reject_unknown_options(options, &["kind", "symmetrical", "require-all", "id"])
 }
 
 /// `rota constraint order [ACTION] RESOURCE then [ACTION] RESOURCE …`
-pub(super) fn pair(work: &mut Work<'_>, given: &[&str]) -> Result<(), UserError> {
-    let given = given.strip_prefix(&["add"]).unwrap_or(given);
-    let is_option = |word: &&str| word.contains('=');
-    let end = given.iter().position(is_option).unwrap_or(given.len());
-    let (given, options) = given.split_at(end);
-    let mut halves = given.split(|word| *word == "then");
+pub(super) fn add_order(session: &mut EditSession<'_>, args: &[&str]) -> Result<(), UserError> {
+    let args = args.strip_prefix(&["add"]).unwrap_or(args);
+    let is_option = |arg: &&str| arg.contains('=');
+    let end = args.iter().position(is_option).unwrap_or(args.len());
+    let (args, options) = args.split_at(end);
+    let mut halves = args.split(|arg| *arg == "then");
     let (Some(first), Some(then), None) = (halves.next(), halves.next(), halves.next()) else {
         return Err(UserError::Form);
     };
-    let ((first_action, first), (then_action, then)) = (with_action(first)?, with_action(then)?);
-    check_resource(work, first)?;
-    check_resource(work, then)?;
-    let mut options = words::pairs(options)?;
-    let own_id = words::take(&mut options, "id");
+    let ((first_action, first), (then_action, then)) =
+        (parse_action_and_resource(first)?, parse_action_and_resource(then)?);
+    check_resource(session, first)?;
+    check_resource(session, then)?;
+    let mut options = name_value::parse_pairs(options)?;
+    let explicit_id = name_value::take_option(&mut options, "id");
     let mut new = Order {
         first: Some(first.into()),
         first_action: Some(first_action.into()),
@@ -80,44 +86,49 @@ pub(super) fn pair(work: &mut Work<'_>, given: &[&str]) -> Result<(), UserError>
     };
     take_options(&mut new, &mut options)?;
     let kind = new.kind.map_or("mandatory", OrderKind::as_str);
-    new.id = match own_id {
+    new.id = match explicit_id {
         Some(id) => {
-            super::super::resource::check_new_id(id, &work.ids())?;
+            super::super::resource::check_new_id(id, &session.id_allocator())?;
             id.into()
         }
-        None => work.ids().fresh(&format!("order-{first}-{then}-{kind}")),
+        None => session.id_allocator().generate(&format!("order-{first}-{then}-{kind}")),
     };
-    add(work, Constraint::Order(new))
+    add_constraint(session, Constraint::Order(new))
 }
 
 /// Removes resources from all order constraints.
-pub(super) fn remove(work: &mut Work<'_>, resources: &[&str]) -> Result<(), UserError> {
+pub(super) fn remove_from_orders(
+    session: &mut EditSession<'_>,
+    resources: &[&str],
+) -> Result<(), UserError> {
     if resources.is_empty() {
         return Err(UserError::Form);
     }
-    let before = work.config.constraints.clone();
+    let before = session.config.constraints.clone();
     for resource in resources {
-        let goes_on = |constraint: &mut Constraint| {
+        let retain = |constraint: &mut Constraint| {
             let Constraint::Order(order) = constraint else { return true };
-            let is_meant = |id: &Option<Text>| id.as_deref() == Some(*resource);
-            !is_meant(&order.first) && !is_meant(&order.then) && without(&mut order.sets, resource)
+            let is_selected = |id: &Option<Text>| id.as_deref() == Some(*resource);
+            !is_selected(&order.first)
+                && !is_selected(&order.then)
+                && remove_from_sets(&mut order.sets, resource)
         };
         // Check against the original list, since one constraint may name two of the resources.
         let mut all = before.clone();
-        all.retain_mut(goes_on);
+        all.retain_mut(retain);
         if all == before {
             return Err(UserError::refused(
                 format!("no order constraint refers to '{resource}'"),
                 "to list them: rota constraint order config --full",
             ));
         }
-        work.config.constraints.retain_mut(goes_on);
+        session.config.constraints.retain_mut(retain);
     }
     Ok(())
 }
 
 /// Removes a resource from sets. Returns false if that removed the last set.
-fn without(sets: &mut Vec<ResourceSet>, resource: &str) -> bool {
+fn remove_from_sets(sets: &mut Vec<ResourceSet>, resource: &str) -> bool {
     let before = sets.len();
     for set in sets.iter_mut() {
         set.resources.retain(|id| id != resource);

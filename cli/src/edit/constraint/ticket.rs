@@ -2,36 +2,42 @@
 
 use rota_cib::constraint::{Constraint, LossPolicy, Role, Ticket};
 
-use super::super::words;
-use super::super::work::Work;
-use super::{add, check_resource, delete_where, role, set};
+use super::super::name_value;
+use super::super::session::EditSession;
+use super::{add_constraint, check_resource, delete_where, parse_role_arg, resource_set};
 use crate::error::UserError;
 
 /// `rota constraint ticket set RESOURCE… [OPTIONS] [set …] setoptions ticket=TICKET`
-pub(super) fn sets(work: &mut Work<'_>, given: &[&str]) -> Result<(), UserError> {
+pub(super) fn add_set_ticket(
+    session: &mut EditSession<'_>,
+    args: &[&str],
+) -> Result<(), UserError> {
     let known = ["id", "ticket", "loss-policy"];
-    let (mut sets, mut options) = set::parse(work, given, set::Kind::Ticket, &known)?;
-    let id = set::id(work, &mut options, "ticket_set", &mut sets)?;
-    let Some(ticket) = words::take(&mut options, "ticket") else {
+    let (mut sets, mut options) =
+        resource_set::parse_sets(session, args, resource_set::ConstraintKind::Ticket, &known)?;
+    let id = resource_set::assign_ids(session, &mut options, "ticket_set", &mut sets)?;
+    let Some(ticket) = name_value::take_option(&mut options, "ticket") else {
         return Err(UserError::refused("no ticket is named", "add setoptions ticket=TICKET"));
     };
-    let loss_policy = policy(&mut options)?;
+    let loss_policy = take_loss_policy(&mut options)?;
     let ticket = ticket.into();
     let new = Ticket { id, ticket, sets, loss_policy, ..Ticket::default() };
-    add(work, Constraint::Ticket(new))
+    add_constraint(session, Constraint::Ticket(new))
 }
 
 /// `rota constraint ticket remove TICKET RESOURCE`
-pub(super) fn remove(work: &mut Work<'_>, given: &[&str]) -> Result<(), UserError> {
-    let [ticket, resource] = given else { return Err(UserError::Form) };
-    delete_where(work, "such ticket constraint", |constraint| match constraint {
+pub(super) fn remove_ticket(session: &mut EditSession<'_>, args: &[&str]) -> Result<(), UserError> {
+    let [ticket, resource] = args else { return Err(UserError::Form) };
+    delete_where(session, "such ticket constraint", |constraint| match constraint {
         Constraint::Ticket(c) => c.ticket == *ticket && c.rsc.as_deref() == Some(*resource),
         Constraint::Location(_) | Constraint::Colocation(_) | Constraint::Order(_) => false,
     })
 }
 
-fn policy<'a>(options: &mut words::Pairs<'a>) -> Result<Option<LossPolicy>, UserError> {
-    let Some(text) = words::take(options, "loss-policy") else { return Ok(None) };
+fn take_loss_policy<'a>(
+    options: &mut name_value::NameValuePairs<'a>,
+) -> Result<Option<LossPolicy>, UserError> {
+    let Some(text) = name_value::take_option(options, "loss-policy") else { return Ok(None) };
     match LossPolicy::parse(text) {
         Some(policy) => Ok(Some(policy)),
         None => Err(UserError::refused(
@@ -42,33 +48,33 @@ fn policy<'a>(options: &mut words::Pairs<'a>) -> Result<Option<LossPolicy>, User
 }
 
 /// `rota constraint ticket add TICKET [ROLE] RESOURCE [loss-policy=POLICY] [id=ID]`
-pub(super) fn one(work: &mut Work<'_>, given: &[&str]) -> Result<(), UserError> {
-    let Some((&ticket, given)) = given.split_first() else { return Err(UserError::Form) };
-    let end = given.iter().position(|word| word.contains('=')).unwrap_or(given.len());
-    let (names, options) = given.split_at(end);
+pub(super) fn add_ticket(session: &mut EditSession<'_>, args: &[&str]) -> Result<(), UserError> {
+    let Some((&ticket, args)) = args.split_first() else { return Err(UserError::Form) };
+    let end = args.iter().position(|word| word.contains('=')).unwrap_or(args.len());
+    let (names, options) = args.split_at(end);
     let (rsc_role, resource) = match names {
         [resource] => (None, *resource),
-        [word, resource] => (Some(role(word)?), *resource),
+        [word, resource] => (Some(parse_role_arg(word)?), *resource),
         _ => return Err(UserError::Form),
     };
-    check_resource(work, resource)?;
-    let mut options = words::pairs(options)?;
-    let id = match words::take(&mut options, "id") {
+    check_resource(session, resource)?;
+    let mut options = name_value::parse_pairs(options)?;
+    let id = match name_value::take_option(&mut options, "id") {
         Some(id) => {
-            super::super::resource::check_new_id(id, &work.ids())?;
+            super::super::resource::check_new_id(id, &session.id_allocator())?;
             id.into()
         }
         None => {
             let role = rsc_role.map(|role: Role| format!("-{}", role.as_str())).unwrap_or_default();
-            work.ids().fresh(&format!("ticket-{ticket}-{resource}{role}"))
+            session.id_allocator().generate(&format!("ticket-{ticket}-{resource}{role}"))
         }
     };
-    let loss_policy = policy(&mut options)?;
-    words::nothing_left(&options, &["id", "loss-policy"])?;
+    let loss_policy = take_loss_policy(&mut options)?;
+    name_value::reject_unknown_options(&options, &["id", "loss-policy"])?;
     let rsc = Some(resource.into());
     let ticket = ticket.into();
-    add(
-        work,
+    add_constraint(
+        session,
         Constraint::Ticket(Ticket { id, ticket, rsc, rsc_role, loss_policy, ..Ticket::default() }),
     )
 }

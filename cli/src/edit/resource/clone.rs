@@ -2,26 +2,26 @@
 
 use rota_cib::resource::{AgentClass, CloneChild, Resource};
 
-use super::super::work::Work;
-use super::super::{find, refs};
-use super::create::wrap;
-use super::disabled;
+use super::super::session::EditSession;
+use super::super::{find, references};
+use super::create::wrap_in_clone;
+use super::keep_disabled;
 use crate::error::UserError;
 
 /// `rota resource clone ID [CLONE-ID] [meta] [NAME=VALUE…]`, or `promotable` instead of `clone`.
-pub(super) fn clone(
-    work: &mut Work<'_>,
-    words: &[&str],
+pub(super) fn clone_resource(
+    session: &mut EditSession<'_>,
+    args: &[&str],
     promotable: bool,
 ) -> Result<(), UserError> {
-    let Some((id, options)) = words.split_first() else {
+    let Some((id, options)) = args.split_first() else {
         return Err(UserError::Form);
     };
-    find::check(&work.config, id)?;
-    let Some(at) = work.config.resources.iter().position(|r| r.id() == id) else {
-        return Err(inside(work, id));
+    find::check_exists(&session.config, id)?;
+    let Some(at) = session.config.resources.iter().position(|r| r.id() == id) else {
+        return Err(has_parent_error(session, id));
     };
-    let child = match &work.config.resources[at] {
+    let child = match &session.config.resources[at] {
         Resource::Primitive(primitive) if primitive.class == Some(AgentClass::Stonith) => {
             return Err(UserError::refused(
                 format!("'{id}' is a fence device"),
@@ -37,22 +37,22 @@ pub(super) fn clone(
             ));
         }
     };
-    let mut ids = work.ids();
+    let mut ids = session.id_allocator();
     let options: Vec<&str> = match options {
         ["meta", rest @ ..] => rest.to_vec(),
         other => other.to_vec(),
     };
-    let clone = wrap(work, child, promotable, &options, &mut ids)?;
+    let clone = wrap_in_clone(session, child, promotable, &options, &mut ids)?;
     let clone_id = clone.id.clone();
-    work.config.resources[at] = Resource::Clone(clone);
+    session.config.resources[at] = Resource::Clone(clone);
     // The child's constraints now apply to the clone.
-    refs::rename(&mut work.config, id, &clone_id);
+    references::redirect_references(&mut session.config, id, &clone_id);
     Ok(())
 }
 
 /// The error for cloning a resource that has a parent.
-fn inside(work: &Work<'_>, id: &str) -> UserError {
-    match work.config.resource_holding(id) {
+fn has_parent_error(session: &EditSession<'_>, id: &str) -> UserError {
+    match session.config.top_level_resource(id) {
         Some(Resource::Group(group)) => {
             let group = &group.id;
             let advice = format!(
@@ -66,11 +66,12 @@ fn inside(work: &Work<'_>, id: &str) -> UserError {
 }
 
 /// `rota resource unclone ID`: the clone's, or that of what it clones.
-pub(super) fn unclone(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserError> {
-    let [id] = words else { return Err(UserError::Form) };
-    find::check(&work.config, id)?;
-    let at = work.config.resources.iter().position(|r| r.ids().contains(id));
-    let Some((at, Resource::Clone(clone))) = at.map(|at| (at, &work.config.resources[at])) else {
+pub(super) fn unclone(session: &mut EditSession<'_>, args: &[&str]) -> Result<(), UserError> {
+    let [id] = args else { return Err(UserError::Form) };
+    find::check_exists(&session.config, id)?;
+    let at = session.config.resources.iter().position(|r| r.ids().contains(id));
+    let Some((at, Resource::Clone(clone))) = at.map(|at| (at, &session.config.resources[at]))
+    else {
         return Err(UserError::refused(format!("'{id}' is not a clone"), "there is nothing to do"));
     };
     let (clone_id, child) = (clone.id.clone(), clone.child.clone());
@@ -87,28 +88,30 @@ pub(super) fn unclone(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserErr
         ));
     }
     match &child {
-        CloneChild::Primitive(primitive) => disabled::keep(work, &primitive.id),
-        CloneChild::Group(group) => disabled::keep_group(work, &group.id),
+        CloneChild::Primitive(primitive) => {
+            keep_disabled::keep_primitive_disabled(session, &primitive.id)
+        }
+        CloneChild::Group(group) => keep_disabled::keep_group_disabled(session, &group.id),
     }
     // Read the child again, now with its target role.
-    let child = match &work.config.resources[at] {
+    let child = match &session.config.resources[at] {
         Resource::Clone(clone) => clone.child.clone(),
         Resource::Primitive(_) | Resource::Group(_) | Resource::Bundle(_) => child,
     };
-    if work.context.local_node.is_some() {
-        work.remark(
+    if session.context.local_node.is_some() {
+        session.add_message(
             "when the clone is removed, all running instances stop and one starts again, not \
              necessarily on the promoted node",
         );
     }
-    for remark in refs::demote(&mut work.config, &clone_id) {
-        work.remark(remark);
+    for message in references::remove_role_constraints(&mut session.config, &clone_id) {
+        session.add_message(message);
     }
     let (child_id, resource) = match child {
         CloneChild::Primitive(p) => (p.id.clone(), Resource::from(p)),
         CloneChild::Group(g) => (g.id.clone(), Resource::Group(g)),
     };
-    work.config.resources[at] = resource;
-    refs::rename(&mut work.config, &clone_id, &child_id);
+    session.config.resources[at] = resource;
+    references::redirect_references(&mut session.config, &clone_id, &child_id);
     Ok(())
 }

@@ -3,10 +3,10 @@
 use rota_cib::resource::{Clone_, CloneChild, Group, Primitive, Resource};
 use rota_cib::{Config, Text};
 
-use super::super::work::Work;
-use super::super::{find, refs};
+use super::super::session::EditSession;
+use super::super::{find, references};
 use super::create::check_new_id;
-use super::disabled;
+use super::keep_disabled;
 use crate::error::UserError;
 
 /// All groups, cloned ones too.
@@ -15,29 +15,29 @@ fn groups(config: &Config) -> impl Iterator<Item = &Group> {
 }
 
 /// Whether there is a group of this id.
-pub(super) fn exists(config: &Config, id: &str) -> bool {
+pub(super) fn group_exists(config: &Config, id: &str) -> bool {
     groups(config).any(|group| group.id == id)
 }
 
 pub(super) fn group_mut<'c>(config: &'c mut Config, id: &str) -> Option<&'c mut Group> {
     match find::find_mut(config, id) {
-        Some(find::Found::Group(group)) => Some(group),
+        Some(find::ResourceMut::Group(group)) => Some(group),
         _ => None,
     }
 }
 
-fn no_group(config: &Config, id: &str) -> UserError {
+fn unknown_group_error(config: &Config, id: &str) -> UserError {
     UserError::not_found("group", id, groups(config).map(|group| group.id.as_str()))
 }
 
 /// Puts members into a group: at its end, or `before`/`after` another one.
-pub(super) fn insert(
+pub(super) fn insert_members(
     config: &mut Config,
     id: &str,
     members: Vec<Primitive>,
-    place: &[&str],
+    position: &[&str],
 ) -> Result<(), UserError> {
-    let missing = no_group(config, id);
+    let missing = unknown_group_error(config, id);
     let Some(group) = group_mut(config, id) else { return Err(missing) };
     let at = |other: &str| {
         group.members.iter().position(|member| member.id == other).ok_or_else(|| {
@@ -45,7 +45,7 @@ pub(super) fn insert(
             UserError::not_found("member of the group", other, members)
         })
     };
-    let at = match place {
+    let at = match position {
         [] => group.members.len(),
         ["before", other] => at(other)?,
         ["after", other] => at(other)? + 1,
@@ -56,15 +56,15 @@ pub(super) fn insert(
 }
 
 /// The primitive `id`, provided that it is top-level or in an uncloned group.
-fn movable<'c>(config: &'c Config, id: &str) -> Result<&'c Primitive, UserError> {
-    find::check(config, id)?;
-    let refused = |what: &str| {
+fn movable_primitive<'c>(config: &'c Config, id: &str) -> Result<&'c Primitive, UserError> {
+    find::check_exists(config, id)?;
+    let refused = |problem: &str| {
         UserError::refused(
-            format!("'{id}' {what}"),
+            format!("'{id}' {problem}"),
             "name primitives that are not in a clone or bundle",
         )
     };
-    match config.resource_holding(id) {
+    match config.top_level_resource(id) {
         Some(Resource::Primitive(primitive)) => Ok(primitive),
         Some(Resource::Group(group)) => group
             .members
@@ -73,13 +73,13 @@ fn movable<'c>(config: &'c Config, id: &str) -> Result<&'c Primitive, UserError>
             .ok_or_else(|| refused("is a group itself")),
         Some(Resource::Clone(_)) => Err(refused("is a clone, or in one")),
         Some(Resource::Bundle(_)) => Err(refused("is a bundle, or in one")),
-        None => Err(find::no_resource(config, id)),
+        None => Err(find::unknown_resource_error(config, id)),
     }
 }
 
 /// `rota resource group add GROUP RESOURCE…`
-pub(super) fn add(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserError> {
-    let Some((group, members)) = words.split_first().filter(|(_, members)| !members.is_empty())
+pub(super) fn add_members(session: &mut EditSession<'_>, args: &[&str]) -> Result<(), UserError> {
+    let Some((group, members)) = args.split_first().filter(|(_, members)| !members.is_empty())
     else {
         return Err(UserError::Form);
     };
@@ -88,9 +88,9 @@ pub(super) fn add(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserError> 
         if members[..at].contains(id) {
             return Err(UserError::refused(format!("'{id}' is named twice"), "name it once"));
         }
-        movable(&work.config, id)?;
-        let is_placed = work.words.value("--before").or(work.words.value("--after")).is_some();
-        let present = work.config.resource_holding(id).and_then(Resource::group);
+        movable_primitive(&session.config, id)?;
+        let is_placed = session.args.value("--before").or(session.args.value("--after")).is_some();
+        let present = session.config.top_level_resource(id).and_then(Resource::group);
         if present.is_some_and(|present| present.id == *group) && !is_placed {
             return Err(UserError::refused(
                 format!("'{id}' is in '{group}' already"),
@@ -98,10 +98,10 @@ pub(super) fn add(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserError> 
             ));
         }
         let is_same = |present: &Group| present.id == *group;
-        if !work.config.resource_holding(id).and_then(Resource::group).is_some_and(is_same) {
-            disabled::keep(work, id);
+        if !session.config.top_level_resource(id).and_then(Resource::group).is_some_and(is_same) {
+            keep_disabled::keep_primitive_disabled(session, id);
         }
-        moving.push(movable(&work.config, id)?.clone());
+        moving.push(movable_primitive(&session.config, id)?.clone());
     }
     if moving.iter().any(|p| p.class == Some(rota_cib::resource::AgentClass::Stonith)) {
         return Err(UserError::refused(
@@ -109,16 +109,16 @@ pub(super) fn add(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserError> 
             "leave the fence devices out of the group",
         ));
     }
-    if !exists(&work.config, group) {
-        let mut ids = work.ids();
+    if !group_exists(&session.config, group) {
+        let mut ids = session.id_allocator();
         check_new_id(group, &ids)?;
-        let new = Group { id: ids.fresh(group), ..Group::default() };
-        work.config.resources.push(Resource::Group(new));
+        let new = Group { id: ids.generate(group), ..Group::default() };
+        session.config.resources.push(Resource::Group(new));
     }
     for id in members {
-        take_out(&mut work.config, id);
+        detach_primitive(&mut session.config, id);
     }
-    let place = match (work.words.value("--before"), work.words.value("--after")) {
+    let position = match (session.args.value("--before"), session.args.value("--after")) {
         (None, None) => vec![],
         (Some(other), None) => vec!["before", other],
         (None, Some(other)) => vec!["after", other],
@@ -129,13 +129,13 @@ pub(super) fn add(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserError> 
             ));
         }
     };
-    insert(&mut work.config, group, moving, &place)?;
-    remove_empty_groups(work);
+    insert_members(&mut session.config, group, moving, &position)?;
+    remove_empty_groups(session);
     Ok(())
 }
 
 /// Takes a primitive out of its place, which may leave a group empty.
-fn take_out(config: &mut Config, id: &str) {
+fn detach_primitive(config: &mut Config, id: &str) {
     config.resources.retain(|r| !(matches!(r, Resource::Primitive(_)) && r.id() == id));
     for resource in &mut config.resources {
         if let Resource::Group(group) = resource {
@@ -145,25 +145,28 @@ fn take_out(config: &mut Config, id: &str) {
 }
 
 /// Deletes empty groups and references to them.
-fn remove_empty_groups(work: &mut Work<'_>) {
+fn remove_empty_groups(session: &mut EditSession<'_>) {
     let is_empty = |group: &&Group| group.members.is_empty();
-    let empty: Vec<Text> = groups(&work.config).filter(is_empty).map(|g| g.id.clone()).collect();
+    let empty: Vec<Text> = groups(&session.config).filter(is_empty).map(|g| g.id.clone()).collect();
     if empty.is_empty() {
         return;
     }
-    let gone = refs::with_dependants(&work.config, &empty);
-    for remark in refs::remove(&mut work.config, &gone) {
-        work.remark(remark);
+    let removed = references::expand_deletion(&session.config, &empty);
+    for message in references::remove_with_references(&mut session.config, &removed) {
+        session.add_message(message);
     }
 }
 
 /// `rota resource group remove GROUP [RESOURCE…]`
-pub(super) fn remove(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserError> {
-    let Some((&id, members)) = words.split_first() else { return Err(UserError::Form) };
-    let missing = no_group(&work.config, id);
-    let at = work.config.resources.iter().position(|r| r.group().is_some_and(|g| g.id == id));
+pub(super) fn remove_members(
+    session: &mut EditSession<'_>,
+    args: &[&str],
+) -> Result<(), UserError> {
+    let Some((&id, members)) = args.split_first() else { return Err(UserError::Form) };
+    let missing = unknown_group_error(&session.config, id);
+    let at = session.config.resources.iter().position(|r| r.group().is_some_and(|g| g.id == id));
     let Some(at) = at else { return Err(missing) };
-    let Some(group) = group_mut(&mut work.config, id) else { return Err(missing) };
+    let Some(group) = group_mut(&mut session.config, id) else { return Err(missing) };
     for member in members {
         if !group.members.iter().any(|known| known.id == *member) {
             let known = group.members.iter().map(|known| known.id.as_str());
@@ -173,24 +176,25 @@ pub(super) fn remove(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserErro
     let known = group.members.iter().map(|member| member.id.clone());
     let all: Vec<Text> =
         known.filter(|id| members.is_empty() || members.contains(&id.as_str())).collect();
-    all.iter().for_each(|id| disabled::keep(work, id));
-    let Some(group) = group_mut(&mut work.config, id) else {
-        return Err(no_group(&work.config, id));
+    all.iter().for_each(|id| keep_disabled::keep_primitive_disabled(session, id));
+    let Some(group) = group_mut(&mut session.config, id) else {
+        return Err(unknown_group_error(&session.config, id));
     };
-    let leaves = |member: &Primitive| members.is_empty() || members.contains(&member.id.as_str());
-    let (out, stay): (Vec<_>, Vec<_>) = group.members.drain(..).partition(leaves);
-    let is_over = stay.is_empty();
-    group.members = stay;
-    if !is_over {
-        let out = out.into_iter().map(Resource::from);
-        work.config.resources.splice(at + 1..at + 1, out);
+    let is_leaving =
+        |member: &Primitive| members.is_empty() || members.contains(&member.id.as_str());
+    let (leaving, staying): (Vec<_>, Vec<_>) = group.members.drain(..).partition(is_leaving);
+    let is_dissolved = staying.is_empty();
+    group.members = staying;
+    if !is_dissolved {
+        let leaving = leaving.into_iter().map(Resource::from);
+        session.config.resources.splice(at + 1..at + 1, leaving);
         return Ok(());
     }
-    match &mut work.config.resources[at] {
+    match &mut session.config.resources[at] {
         // The clone now wraps the group's only member.
         Resource::Clone(Clone_ { child, .. }) => {
-            let mut out = out;
-            match (out.pop(), out.is_empty()) {
+            let mut leaving = leaving;
+            match (leaving.pop(), leaving.is_empty()) {
                 (Some(only), true) => *child = CloneChild::Primitive(only),
                 _ => {
                     return Err(UserError::refused(
@@ -204,27 +208,27 @@ pub(super) fn remove(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserErro
             }
         }
         Resource::Primitive(_) | Resource::Group(_) | Resource::Bundle(_) => {
-            let out = out.into_iter().map(Resource::from);
-            work.config.resources.splice(at + 1..at + 1, out);
+            let leaving = leaving.into_iter().map(Resource::from);
+            session.config.resources.splice(at + 1..at + 1, leaving);
         }
     }
-    let gone = [Text::from(id)].into_iter().collect();
-    for remark in refs::remove(&mut work.config, &gone) {
-        work.remark(remark);
+    let removed = [Text::from(id)].into_iter().collect();
+    for message in references::remove_with_references(&mut session.config, &removed) {
+        session.add_message(message);
     }
     Ok(())
 }
 
 /// `rota resource group list`
-pub(super) fn list(work: &mut Work<'_>, _: &[&str]) -> Result<(), UserError> {
-    let lines: Vec<String> = groups(&work.config)
+pub(super) fn list_groups(session: &mut EditSession<'_>, _: &[&str]) -> Result<(), UserError> {
+    let lines: Vec<String> = groups(&session.config)
         .map(|group| {
             let members: Vec<&str> = group.members.iter().map(|p| p.id.as_str()).collect();
             format!("{}: {}", group.id, members.join(" "))
         })
         .collect();
     for line in lines {
-        work.line(line);
+        session.write_line(line);
     }
     Ok(())
 }

@@ -4,23 +4,23 @@ mod update;
 
 use rota_cib::Text;
 use rota_cib::constraint::Role;
-use rota_cib::fresh::Ids;
+use rota_cib::id_generator::IdGenerator;
 use rota_cib::nvset::{NvPair, NvSet};
 use rota_cib::options::{OPERATION, find as find_option, suggest};
 use rota_cib::resource::Operation;
 use rota_cib::value::parse_duration;
 
 use super::super::agents::{AgentInfo, AgentSpec};
-use super::super::find::{self, Found};
-use super::super::idle;
-use super::super::words::{each_once, pair};
-use super::super::work::Work;
+use super::super::find::{self, ResourceMut};
+use super::super::ignored_options;
+use super::super::name_value::{dedup_pairs, parse_pair};
+use super::super::session::EditSession;
 use crate::error::UserError;
-pub(super) use update::update;
+pub(super) use update::update_operation;
 
 /// An operation as asked for: its name and options.
 #[derive(Clone, Debug, PartialEq)]
-pub(in super::super) struct Given<'a> {
+pub(in super::super) struct OperationArgs<'a> {
     /// Its name.
     pub(in super::super) name: &'a str,
     /// Its options in given order.
@@ -28,55 +28,58 @@ pub(in super::super) struct Given<'a> {
 }
 
 /// Adds a word of an `op` section: an option of the operation before it, or a new one's name.
-pub(super) fn collect<'a>(into: &mut Vec<Given<'a>>, word: &'a str) -> Result<(), UserError> {
-    if !word.contains('=') {
-        into.push(Given { name: word, options: Vec::new() });
+pub(super) fn push_operation_arg<'a>(
+    operations: &mut Vec<OperationArgs<'a>>,
+    arg: &'a str,
+) -> Result<(), UserError> {
+    if !arg.contains('=') {
+        operations.push(OperationArgs { name: arg, options: Vec::new() });
         return Ok(());
     }
-    let Some(operation) = into.last_mut() else {
+    let Some(operation) = operations.last_mut() else {
         return Err(UserError::refused(
-            format!("the operation's name (such as monitor) is missing before '{word}'"),
+            format!("the operation's name (such as monitor) is missing before '{arg}'"),
             "write op ACTION NAME=VALUE…, such as op monitor interval=10s",
         ));
     };
-    operation.options.push(pair(word)?);
-    operation.options = each_once(std::mem::take(&mut operation.options))?;
+    operation.options.push(parse_pair(arg)?);
+    operation.options = dedup_pairs(std::mem::take(&mut operation.options))?;
     Ok(())
 }
 
 /// An operation with all its options, as it will be written.
 #[derive(Clone, Debug, PartialEq)]
-pub(super) struct Complete {
+pub(super) struct ResolvedOperation {
     name: String,
     interval: String,
     options: Vec<(String, String)>,
 }
 
 /// Agent actions that are not configured as operations.
-const NO_OPERATIONS: [&str; 8] =
+const NON_OPERATION_ACTIONS: [&str; 8] =
     ["meta-data", "validate-all", "status", "list", "list-status", "methods", "usage", "describe"];
 
 /// The given operations and the default ones for the others, sorted by name.
-pub(super) fn complete(
-    work: &mut Work<'_>,
+pub(super) fn merge_with_defaults(
+    session: &mut EditSession<'_>,
     agent: &AgentSpec,
     info: Option<&AgentInfo>,
-    given: &[Given<'_>],
+    requested: &[OperationArgs<'_>],
     no_defaults: bool,
-) -> Result<Vec<Complete>, UserError> {
-    let mut all = Vec::new();
-    for operation in given {
-        all.push(from_given(work, operation)?);
+) -> Result<Vec<ResolvedOperation>, UserError> {
+    let mut resolved = Vec::new();
+    for operation in requested {
+        resolved.push(resolve_operation(session, operation)?);
     }
-    check_intervals(&all)?;
-    for suggested in defaults_of(agent, info) {
-        let is_given = given.iter().any(|operation| operation.name == suggested.name);
+    check_intervals(&resolved)?;
+    for suggested in suggested_operations(agent, info) {
+        let is_given = requested.iter().any(|operation| operation.name == suggested.name);
         if !is_given && (!no_defaults || suggested.name == "monitor") {
-            all.push(make_unique(suggested, &all));
+            resolved.push(with_unique_interval(suggested, &resolved));
         }
     }
-    all.sort_by(|a, b| a.name.cmp(&b.name));
-    Ok(all)
+    resolved.sort_by(|a, b| a.name.cmp(&b.name));
+    Ok(resolved)
 }
 
 /// An agent's default operations, with their attributes.
@@ -84,26 +87,30 @@ pub(in super::super) fn default_operations(
     agent: &AgentSpec,
     info: &AgentInfo,
 ) -> Vec<(String, Vec<(String, String)>)> {
-    let all = defaults_of(agent, Some(info)).into_iter();
-    all.map(|one| (one.name, [vec![("interval".to_owned(), one.interval)], one.options].concat()))
+    let resolved = suggested_operations(agent, Some(info)).into_iter();
+    resolved
+        .map(|one| (one.name, [vec![("interval".to_owned(), one.interval)], one.options].concat()))
         .collect()
 }
 
 /// The operations that the agent suggests. Fence devices and agents without metadata get only a monitor.
-fn defaults_of(agent: &AgentSpec, info: Option<&AgentInfo>) -> Vec<Complete> {
-    let monitor =
-        Complete { name: "monitor".to_owned(), interval: "60s".to_owned(), options: Vec::new() };
+fn suggested_operations(agent: &AgentSpec, info: Option<&AgentInfo>) -> Vec<ResolvedOperation> {
+    let monitor = ResolvedOperation {
+        name: "monitor".to_owned(),
+        interval: "60s".to_owned(),
+        options: Vec::new(),
+    };
     let Some(info) = info.filter(|_| agent.class != "stonith") else { return vec![monitor] };
-    let actions = info.actions.iter().filter(|a| !NO_OPERATIONS.contains(&a.name.as_str()));
-    let mut all: Vec<Complete> =
+    let actions = info.actions.iter().filter(|a| !NON_OPERATION_ACTIONS.contains(&a.name.as_str()));
+    let mut resolved: Vec<ResolvedOperation> =
         actions.map(|action| from_action(&action.name, &action.attributes)).collect();
-    if !all.iter().any(|operation| operation.name == "monitor") {
-        all.push(monitor);
+    if !resolved.iter().any(|operation| operation.name == "monitor") {
+        resolved.push(monitor);
     }
-    all
+    resolved
 }
 
-fn from_action(name: &str, attributes: &[(String, String)]) -> Complete {
+fn from_action(name: &str, attributes: &[(String, String)]) -> ResolvedOperation {
     let value = |wanted: &str| {
         attributes.iter().find(|(name, _)| name == wanted).map(|(_, value)| value.as_str())
     };
@@ -123,7 +130,7 @@ fn from_action(name: &str, attributes: &[(String, String)]) -> Complete {
     }
     let interval = value("interval").unwrap_or(default_interval(name));
     let interval = if is_zero(interval) { "0s" } else { interval };
-    Complete { name: name.to_owned(), interval: interval.to_owned(), options }
+    ResolvedOperation { name: name.to_owned(), interval: interval.to_owned(), options }
 }
 
 fn default_interval(name: &str) -> &'static str {
@@ -131,8 +138,11 @@ fn default_interval(name: &str) -> &'static str {
 }
 
 /// Results are kept by name and interval, so two monitors need different intervals.
-fn make_unique(mut operation: Complete, others: &[Complete]) -> Complete {
-    let same = |a: &str, b: &Complete| {
+fn with_unique_interval(
+    mut operation: ResolvedOperation,
+    others: &[ResolvedOperation],
+) -> ResolvedOperation {
+    let same = |a: &str, b: &ResolvedOperation| {
         b.name == operation.name && parse_duration(a) == parse_duration(&b.interval)
     };
     let Some(start) = parse_duration(&operation.interval) else { return operation };
@@ -147,7 +157,7 @@ fn make_unique(mut operation: Complete, others: &[Complete]) -> Complete {
 }
 
 /// The valid operation names.
-const OPERATIONS: [&str; 12] = [
+const OPERATION_NAMES: [&str; 12] = [
     "monitor",
     "start",
     "stop",
@@ -162,19 +172,27 @@ const OPERATIONS: [&str; 12] = [
     "meta-data",
 ];
 
-fn from_given(work: &mut Work<'_>, given: &Given<'_>) -> Result<Complete, UserError> {
-    if !OPERATIONS.contains(&given.name) {
-        let near = rota_cib::near::nearest(given.name, OPERATIONS);
-        let near = near.map(|near| format!(" (did you mean '{near}'?)")).unwrap_or_default();
-        work.unless_forced(format!("there is no operation '{}'{near}", given.name))?;
+fn resolve_operation(
+    session: &mut EditSession<'_>,
+    requested: &OperationArgs<'_>,
+) -> Result<ResolvedOperation, UserError> {
+    if !OPERATION_NAMES.contains(&requested.name) {
+        let suggestion = rota_cib::suggest::closest_match(requested.name, OPERATION_NAMES);
+        let suggestion = suggestion
+            .map(|suggestion| format!(" (did you mean '{suggestion}'?)"))
+            .unwrap_or_default();
+        session.fail_unless_forced(format!(
+            "there is no operation '{}'{suggestion}",
+            requested.name
+        ))?;
     }
-    let mut operation = Complete {
-        name: given.name.to_owned(),
-        interval: default_interval(given.name).to_owned(),
+    let mut operation = ResolvedOperation {
+        name: requested.name.to_owned(),
+        interval: default_interval(requested.name).to_owned(),
         options: Vec::new(),
     };
-    for (name, value) in &given.options {
-        check_option(work, name, value)?;
+    for (name, value) in &requested.options {
+        check_option(session, name, value)?;
         let value = match *name {
             "role" => Role::parse(value).map_or(*value, |role| role.as_str()),
             _ => value,
@@ -190,28 +208,28 @@ fn from_given(work: &mut Work<'_>, given: &Given<'_>) -> Result<Complete, UserEr
 }
 
 /// Validates the name and value of an operation option.
-fn check_option(work: &mut Work<'_>, name: &str, value: &str) -> Result<(), UserError> {
-    idle::remark(work, &[(name, value)]);
+fn check_option(session: &mut EditSession<'_>, name: &str, value: &str) -> Result<(), UserError> {
+    ignored_options::warn_about_ignored(session, &[(name, value)]);
     match find_option(OPERATION, name) {
         _ if name == "id" || value.is_empty() => Ok(()),
         Some(known) if known.kind.accepts(value) => Ok(()),
-        Some(known) => work.unless_forced(format!(
+        Some(known) => session.fail_unless_forced(format!(
             "'{value}' is not a valid value for '{name}', give {}",
             known.kind.expected()
         )),
         None => {
-            let near = match suggest(OPERATION, name) {
-                Some(near) => format!(" (did you mean '{near}'?)"),
+            let suggestion = match suggest(OPERATION, name) {
+                Some(suggestion) => format!(" (did you mean '{suggestion}'?)"),
                 None => String::new(),
             };
-            work.unless_forced(format!("operations have no option '{name}'{near}"))
+            session.fail_unless_forced(format!("operations have no option '{name}'{suggestion}"))
         }
     }
 }
 
-fn check_intervals(all: &[Complete]) -> Result<(), UserError> {
-    for (at, operation) in all.iter().enumerate() {
-        let same = all[..at].iter().any(|other| {
+fn check_intervals(resolved: &[ResolvedOperation]) -> Result<(), UserError> {
+    for (at, operation) in resolved.iter().enumerate() {
+        let same = resolved[..at].iter().any(|other| {
             other.name == operation.name
                 && parse_duration(&other.interval) == parse_duration(&operation.interval)
         });
@@ -229,20 +247,24 @@ fn check_intervals(all: &[Complete]) -> Result<(), UserError> {
 }
 
 /// The operation as a configuration element.
-pub(super) fn element(resource: &str, operation: &Complete, ids: &mut Ids) -> Operation {
+pub(super) fn build_operation(
+    resource: &str,
+    operation: &ResolvedOperation,
+    ids: &mut IdGenerator,
+) -> Operation {
     let given_id = operation.options.iter().find(|(name, _)| name == "id");
     let base = match given_id {
         Some((_, id)) => id.clone(),
         None => format!("{resource}-{}-interval-{}", operation.name, operation.interval),
     };
-    let id = ids.fresh(&base);
+    let id = ids.generate(&base);
     let mut parameters = Vec::new();
     let mut attributes: Vec<(Text, Text)> = Vec::new();
     for (name, value) in operation.options.iter().filter(|(name, _)| name != "id") {
         if name == "OCF_CHECK_LEVEL" {
-            let set_id = ids.fresh(&format!("params-{id}"));
+            let set_id = ids.generate(&format!("params-{id}"));
             let pair = NvPair {
-                id: Some(ids.fresh(&format!("{set_id}-{name}"))),
+                id: Some(ids.generate(&format!("{set_id}-{name}"))),
                 name: Some(name.as_str().into()),
                 value: Some(value.as_str().into()),
                 ..NvPair::default()
@@ -262,21 +284,27 @@ pub(super) fn element(resource: &str, operation: &Complete, ids: &mut Ids) -> Op
     }
 }
 
-fn primitive_only<'c>(
-    found: Found<'c>,
+fn require_primitive<'c>(
+    found: ResourceMut<'c>,
     id: &str,
 ) -> Result<&'c mut rota_cib::resource::Primitive, UserError> {
     match found {
-        Found::Primitive(primitive) => Ok(primitive),
-        Found::Group(_) | Found::Clone(_) | Found::Bundle(_) => Err(UserError::refused(
-            format!("'{id}' is a group, clone or bundle, and has no operations of its own"),
-            "name one of its member resources",
-        )),
+        ResourceMut::Primitive(primitive) => Ok(primitive),
+        ResourceMut::Group(_) | ResourceMut::Clone(_) | ResourceMut::Bundle(_) => {
+            Err(UserError::refused(
+                format!("'{id}' is a group, clone or bundle, and has no operations of its own"),
+                "name one of its member resources",
+            ))
+        }
     }
 }
 
 /// Results are kept by name and interval: of two operations that share both, neither is carried out.
-fn check_free(resource: &str, known: &[Operation], new: &Complete) -> Result<(), UserError> {
+fn check_interval_unused(
+    resource: &str,
+    known: &[Operation],
+    new: &ResolvedOperation,
+) -> Result<(), UserError> {
     let interval = parse_duration(&new.interval);
     let same = known
         .iter()
@@ -294,45 +322,52 @@ fn check_free(resource: &str, known: &[Operation], new: &Complete) -> Result<(),
 }
 
 /// `rota resource op add RESOURCE ACTION [NAME=VALUE…]`
-pub(in super::super) fn add(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserError> {
-    let Some((&resource, words)) = words.split_first().filter(|(_, words)| !words.is_empty())
-    else {
+pub(in super::super) fn add_operation(
+    session: &mut EditSession<'_>,
+    args: &[&str],
+) -> Result<(), UserError> {
+    let Some((&resource, args)) = args.split_first().filter(|(_, args)| !args.is_empty()) else {
         return Err(UserError::Form);
     };
-    let mut given = Vec::new();
-    words.iter().try_for_each(|word| collect(&mut given, word))?;
-    let mut ids = work.ids();
-    for operation in &given {
-        let operation = from_given(work, operation)?;
-        let primitive = primitive_only(find::need(&mut work.config, resource)?, resource)?;
-        check_free(resource, &primitive.operations.ops, &operation)?;
-        let element = element(resource, &operation, &mut ids);
+    let mut requested = Vec::new();
+    args.iter().try_for_each(|word| push_operation_arg(&mut requested, word))?;
+    let mut ids = session.id_allocator();
+    for operation in &requested {
+        let operation = resolve_operation(session, operation)?;
+        let primitive =
+            require_primitive(find::require_mut(&mut session.config, resource)?, resource)?;
+        check_interval_unused(resource, &primitive.operations.ops, &operation)?;
+        let element = build_operation(resource, &operation, &mut ids);
         primitive.operations.ops.push(element);
     }
     Ok(())
 }
 
 /// `rota resource op remove RESOURCE ACTION [NAME=VALUE…]`, or the id of an operation
-pub(in super::super) fn remove(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserError> {
-    let before = work.config.clone();
-    match words {
+pub(in super::super) fn remove_operation(
+    session: &mut EditSession<'_>,
+    args: &[&str],
+) -> Result<(), UserError> {
+    let before = session.config.clone();
+    match args {
         [operation_id] => {
-            for resource in &mut work.config.resources {
+            for resource in &mut session.config.resources {
                 for primitive in resource.primitives_mut() {
                     primitive.operations.ops.retain(|op| op.id != *operation_id);
                 }
             }
-            if work.config == before {
+            if session.config == before {
                 let known = before.all_primitives().flat_map(|p| &p.operations.ops);
                 let known = known.map(|op| op.id.as_str());
                 return Err(UserError::not_found("operation", operation_id, known));
             }
         }
         [resource, name, options @ ..] => {
-            let wanted = super::super::words::pairs(options)?;
-            let primitive = primitive_only(find::need(&mut work.config, resource)?, resource)?;
-            primitive.operations.ops.retain(|op| !fits(op, name, &wanted));
-            if work.config == before {
+            let wanted = super::super::name_value::parse_pairs(options)?;
+            let primitive =
+                require_primitive(find::require_mut(&mut session.config, resource)?, resource)?;
+            primitive.operations.ops.retain(|op| !operation_matches(op, name, &wanted));
+            if session.config == before {
                 return Err(UserError::refused(
                     format!("resource '{resource}' has no operation '{name}'"),
                     format!("see: rota resource config {resource}"),
@@ -344,7 +379,7 @@ pub(in super::super) fn remove(work: &mut Work<'_>, words: &[&str]) -> Result<()
     Ok(())
 }
 
-fn fits(op: &Operation, name: &str, options: &[(&str, &str)]) -> bool {
+fn operation_matches(op: &Operation, name: &str, options: &[(&str, &str)]) -> bool {
     op.name == name
         && options.iter().all(|(option, value)| match *option {
             "interval" => parse_duration(&op.interval) == parse_duration(value),

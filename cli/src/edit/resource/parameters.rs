@@ -1,21 +1,21 @@
 //! Checks a resource's parameters against its agent's metadata.
 
-use rota_cib::near::nearest;
 use rota_cib::options::{FENCE_DEVICE, find as find_option};
+use rota_cib::suggest::closest_match;
 
 use crate::edit::agents::{AgentInfo, AgentSpec};
-use crate::edit::work::Work;
+use crate::edit::session::EditSession;
 use crate::error::UserError;
 
 /// Parameters that the agent does not know are refused. `known` names further ones.
 pub(super) fn check_parameters(
-    work: &mut Work<'_>,
+    session: &mut EditSession<'_>,
     agent: &AgentSpec,
     info: &AgentInfo,
-    given: &[(&str, &str)],
+    parameters: &[(&str, &str)],
     known: &[&str],
 ) -> Result<(), UserError> {
-    for (name, value) in given {
+    for (name, value) in parameters {
         let is_fencing = agent.class == "stonith";
         let is_known = info.parameters.iter().any(|p| p.name == *name)
             || known.contains(name)
@@ -23,46 +23,49 @@ pub(super) fn check_parameters(
             || (agent.class == "ocf" && matches!(*name, "trace_ra" | "trace_file"))
             || (is_fencing && find_option(FENCE_DEVICE, name).is_some());
         if is_known {
-            check_value(work, info, (name, value))?;
+            check_value(session, info, (name, value))?;
             continue;
         }
         let names = info.parameters.iter().map(|p| p.name.as_str());
         let common = FENCE_DEVICE.iter().filter(|_| is_fencing).map(|known| known.name);
-        let near = match nearest(name, names.chain(common)) {
-            Some(near) => format!(" (did you mean '{near}'?)"),
+        let suggestion = match closest_match(name, names.chain(common)) {
+            Some(suggestion) => format!(" (did you mean '{suggestion}'?)"),
             None => String::new(),
         };
-        work.unless_forced(format!("agent '{agent}' has no option '{name}'{near}"))?;
+        session
+            .fail_unless_forced(format!("agent '{agent}' has no option '{name}'{suggestion}"))?;
     }
     Ok(())
 }
 
 /// Checks a value's type. The message omits the value, which may be secret.
 fn check_value(
-    work: &mut Work<'_>,
+    session: &mut EditSession<'_>,
     info: &AgentInfo,
     (name, value): (&str, &str),
 ) -> Result<(), UserError> {
     let parameter = info.parameters.iter().find(|parameter| parameter.name == name);
     let kind = parameter.and_then(|parameter| parameter.kind.as_ref());
-    match kind.filter(|_| !value.is_empty()).and_then(|kind| kind.problem_with(value)) {
-        Some(problem) => work.unless_forced(format!("{name} {problem}")),
+    match kind.filter(|_| !value.is_empty()).and_then(|kind| kind.validation_error(value)) {
+        Some(problem) => session.fail_unless_forced(format!("{name} {problem}")),
         None => Ok(()),
     }
 }
 
 /// Refuses a resource that lacks a required parameter.
 pub(super) fn check_required(
-    work: &mut Work<'_>,
+    session: &mut EditSession<'_>,
     agent: &AgentSpec,
     info: &AgentInfo,
-    given: &[(&str, &str)],
+    parameters: &[(&str, &str)],
 ) -> Result<(), UserError> {
-    let has = |name: &str| given.iter().any(|(known, value)| *known == name && !value.is_empty());
+    let has =
+        |name: &str| parameters.iter().any(|(known, value)| *known == name && !value.is_empty());
     // The fencer supplies the target, from pcmk_host_map or the node's name.
-    let own = given.iter().find(|(name, _)| *name == "pcmk_host_argument").map(|(_, name)| *name);
+    let host_argument =
+        parameters.iter().find(|(name, _)| *name == "pcmk_host_argument").map(|(_, name)| *name);
     let is_target = |name: &str| {
-        agent.class == "stonith" && (matches!(name, "port" | "plug") || own == Some(name))
+        agent.class == "stonith" && (matches!(name, "port" | "plug") || host_argument == Some(name))
     };
     let mut missing: Vec<&str> = Vec::new();
     let required = info.parameters.iter().filter(|p| p.required && !is_target(&p.name));
@@ -81,5 +84,5 @@ pub(super) fn check_required(
         return Ok(());
     }
     let missing = missing.join("', '");
-    work.unless_forced(format!("agent '{agent}' needs the option '{missing}'"))
+    session.fail_unless_forced(format!("agent '{agent}' needs the option '{missing}'"))
 }

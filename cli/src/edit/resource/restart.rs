@@ -6,59 +6,61 @@ use rota_cib::constraint::Role;
 use rota_cib::nvset::{NvPair, NvSet};
 use rota_cib::resource::{CloneChild, Resource};
 use rota_cib::rule::{BooleanOp, Rule};
-use rota_cib::validate::closed::is_remote;
+use rota_cib::validate::unsupported::is_remote;
 use rota_cib::{Score, Text, date};
 use rota_ids::NodeName;
-use rota_policy::Running;
+use rota_policy::InstanceStatus;
 
 use super::super::node::node_names;
-use super::super::work::{Restart, Work};
-use super::super::{RESTART, find};
-use super::placement::{Asked, asked, before, end_of_passing, put};
+use super::super::session::{EditSession, Restart};
+use super::super::{RESTART_BAN_PREFIX, find};
+use super::placement::{
+    PlacementRequest, expiry_condition, parse_placement, put_location, temporary_expiry,
+};
 use crate::error::UserError;
 
 /// `rota resource restart RESOURCE [NODE]`
-pub(super) fn restart(work: &mut Work<'_>, given: &[&str]) -> Result<(), UserError> {
-    let mut asked = asked(work, given)?;
-    if work.config.all_primitives().any(|it| it.id == asked.resource && is_remote(it)) {
+pub(super) fn restart(session: &mut EditSession<'_>, args: &[&str]) -> Result<(), UserError> {
+    let mut request = parse_placement(session, args)?;
+    if session.config.all_primitives().any(|it| it.id == request.resource && is_remote(it)) {
         return Err(UserError::refused(
             format!(
                 "resource '{}' is the connection to a remote node, and cannot be restarted with \
                  this command",
-                asked.resource
+                request.resource
             ),
             "to reconnect the node, run 'systemctl restart rota-remoted' there",
         ));
     }
-    let wanted = Restart {
-        resource: asked.resource.into(),
-        node: asked.node.map(Text::from),
+    let target = Restart {
+        resource: request.resource.into(),
+        node: request.node.map(Text::from),
         ..Restart::default()
     };
-    let running = running(work, &wanted);
-    check_place(work, &asked, &running)?;
-    check_managed(&running, asked.node)?;
-    work.out.restart = Some(counted(work, wanted, &running));
-    let end = end_of_passing(work);
-    if asked.node.is_none() && is_in_cloned_group(work, asked.resource) {
-        return tell_to_stop(work, asked.resource, end);
+    let running = running_instances(session, &target);
+    check_running(session, &request, &running)?;
+    check_managed(&running, request.node)?;
+    session.outcome.restart = Some(with_instance_counts(session, target, &running));
+    let end = temporary_expiry(session);
+    if request.node.is_none() && is_in_cloned_group(session, request.resource) {
+        return stop_with_target_role(session, request.resource, end);
     }
-    asked.until = Some(end);
-    let nodes = match asked.node {
+    request.expires_at = Some(end);
+    let nodes = match request.node {
         Some(node) => vec![node.to_owned()],
-        None => node_names(work),
+        None => node_names(session),
     };
     for node in nodes {
-        let id = Text::from(format!("{RESTART}{}-on-{node}", asked.resource));
-        put(work, &id, &asked, &node, Score::NEG_INFINITY);
-        work.out.remove_when_settled.push(id.to_string());
+        let id = Text::from(format!("{RESTART_BAN_PREFIX}{}-on-{node}", request.resource));
+        put_location(session, &id, &request, &node, Score::NEG_INFINITY);
+        session.outcome.remove_when_settled.push(id.to_string());
     }
     Ok(())
 }
 
 /// Whether `id` is a member of a cloned group, where a ban would apply to the whole clone.
-fn is_in_cloned_group(work: &Work<'_>, id: &str) -> bool {
-    let Some(Resource::Clone(clone)) = work.config.resource_holding(id) else { return false };
+fn is_in_cloned_group(session: &EditSession<'_>, id: &str) -> bool {
+    let Some(Resource::Clone(clone)) = session.config.top_level_resource(id) else { return false };
     match &clone.child {
         CloneChild::Group(group) => group.members.iter().any(|member| member.id == id),
         CloneChild::Primitive(_) => false,
@@ -66,14 +68,18 @@ fn is_in_cloned_group(work: &Work<'_>, id: &str) -> bool {
 }
 
 /// Stops a resource with a `target-role` that overrides all others and expires at `until`.
-fn tell_to_stop(work: &mut Work<'_>, resource: &str, until: i64) -> Result<(), UserError> {
-    let id = format!("{RESTART}{resource}");
-    let end = date::iso(until).unwrap_or_default();
+fn stop_with_target_role(
+    session: &mut EditSession<'_>,
+    resource: &str,
+    until: i64,
+) -> Result<(), UserError> {
+    let id = format!("{RESTART_BAN_PREFIX}{resource}");
+    let end = date::format_iso8601(until).unwrap_or_default();
     let rule = Rule {
         id: Some(format!("{id}-rule").into()),
         score: Some(Score::INFINITY),
         boolean_op: Some(BooleanOp::And),
-        conditions: vec![before(&id, &end)],
+        conditions: vec![expiry_condition(&id, &end)],
         ..Rule::default()
     };
     let stopped = NvPair {
@@ -89,46 +95,53 @@ fn tell_to_stop(work: &mut Work<'_>, resource: &str, until: i64) -> Result<(), U
         pairs: vec![stopped],
         ..NvSet::default()
     };
-    let meta = find::need(&mut work.config, resource)?.meta();
+    let meta = find::require_mut(&mut session.config, resource)?.meta_mut();
     meta.retain(|known| known.id != set.id);
     meta.push(set);
-    work.out.remove_when_settled.push(id);
+    session.outcome.remove_when_settled.push(id);
     Ok(())
 }
 
 /// The resource's active instances.
-fn running(work: &Work<'_>, wanted: &Restart) -> Vec<Running> {
+fn running_instances(session: &EditSession<'_>, target: &Restart) -> Vec<InstanceStatus> {
     let zone = rota_settings::system_zone();
-    let mut running = rota_policy::running(work.context.cib, work.context.now, &zone);
-    running.retain(|one| !one.nodes.is_empty() && wanted.is_about(&one.id, &one.parents));
+    let mut running =
+        rota_policy::instance_statuses(session.context.cib, session.context.now, &zone);
+    running.retain(|instance| {
+        !instance.nodes.is_empty() && target.includes_instance(&instance.id, &instance.parents)
+    });
     running
 }
 
 /// Checks that the resource is running, on the named node if there is one.
-fn check_place(work: &Work<'_>, asked: &Asked<'_>, running: &[Running]) -> Result<(), UserError> {
-    let resource = asked.resource;
-    let places: BTreeSet<&str> =
-        running.iter().flat_map(|one| &one.nodes).map(NodeName::as_str).collect();
-    match asked.node {
-        _ if places.is_empty() => Err(UserError::refused(
+fn check_running(
+    session: &EditSession<'_>,
+    request: &PlacementRequest<'_>,
+    running: &[InstanceStatus],
+) -> Result<(), UserError> {
+    let resource = request.resource;
+    let active_nodes: BTreeSet<&str> =
+        running.iter().flat_map(|instance| &instance.nodes).map(NodeName::as_str).collect();
+    match request.node {
+        _ if active_nodes.is_empty() => Err(UserError::refused(
             format!("'{resource}' is not running"),
             format!("see: rota resource why {resource}"),
         )),
-        Some(node) if !places.contains(node) => {
-            let places = Vec::from_iter(places).join(", ");
+        Some(node) if !active_nodes.contains(node) => {
+            let active_nodes = Vec::from_iter(active_nodes).join(", ");
             Err(UserError::refused(
-                format!("'{resource}' runs on {places}"),
+                format!("'{resource}' runs on {active_nodes}"),
                 "name one of these nodes",
             ))
         }
-        Some(_) => check_instances(work, resource),
+        Some(_) => check_is_clone(session, resource),
         None => Ok(()),
     }
 }
 
 /// Only a clone or bundle can restart on one node; any other resource would move.
-fn check_instances(work: &Work<'_>, id: &str) -> Result<(), UserError> {
-    match work.config.resource_holding(id) {
+fn check_is_clone(session: &EditSession<'_>, id: &str) -> Result<(), UserError> {
+    match session.config.top_level_resource(id) {
         Some(Resource::Clone(_) | Resource::Bundle(_)) => Ok(()),
         _ => Err(UserError::refused(
             format!("'{id}' is not a clone"),
@@ -138,20 +151,26 @@ fn check_instances(work: &Work<'_>, id: &str) -> Result<(), UserError> {
 }
 
 /// Refuses unmanaged or blocked instances, which the cluster would not stop.
-fn check_managed(running: &[Running], node: Option<&str>) -> Result<(), UserError> {
-    let is_there = |one: &Running| {
-        one.nodes.iter().any(|place| node.is_none_or(|node| place.as_str() == node))
+fn check_managed(running: &[InstanceStatus], node: Option<&str>) -> Result<(), UserError> {
+    let is_on_node = |instance: &InstanceStatus| {
+        instance
+            .nodes
+            .iter()
+            .any(|active_node| node.is_none_or(|node| active_node.as_str() == node))
     };
-    match running.iter().find(|one| !one.managed && is_there(one)) {
+    match running.iter().find(|instance| !instance.managed && is_on_node(instance)) {
         None => Ok(()),
-        Some(one) if one.blocked && one.failed => Err(UserError::refused(
-            format!("'{}' has failed and is blocked, so it cannot be restarted", one.id),
-            format!("fix the cause, then run: rota resource cleanup {}", rota_ids::leaf(&one.id)),
+        Some(instance) if instance.blocked && instance.failed => Err(UserError::refused(
+            format!("'{}' has failed and is blocked, so it cannot be restarted", instance.id),
+            format!(
+                "fix the cause, then run: rota resource cleanup {}",
+                rota_ids::strip_instance_suffix(&instance.id)
+            ),
         )),
-        Some(one) => Err(UserError::refused(
+        Some(instance) => Err(UserError::refused(
             format!(
                 "resource '{}' is unmanaged where it runs, so the cluster cannot restart it",
-                one.id
+                instance.id
             ),
             "end the maintenance of the cluster, the node or the resource ('rota resource manage') first",
         )),
@@ -159,14 +178,20 @@ fn check_managed(running: &[Running], node: Option<&str>) -> Result<(), UserErro
 }
 
 /// Counts the instances that must run again. Those on a lost node are recovered, not restarted.
-fn counted(work: &Work<'_>, wanted: Restart, running: &[Running]) -> Restart {
+fn with_instance_counts(
+    session: &EditSession<'_>,
+    target: Restart,
+    running: &[InstanceStatus],
+) -> Restart {
     let zone = rota_settings::system_zone();
-    let lost = rota_policy::unclean(work.context.cib, work.context.now, &zone);
-    let places = |one: &Running| one.nodes.iter().filter(|node| !lost.contains(*node)).count();
-    let promoted = running.iter().filter(|one| one.role == Role::Promoted);
+    let lost = rota_policy::unclean_nodes(session.context.cib, session.context.now, &zone);
+    let count_active = |instance: &InstanceStatus| {
+        instance.nodes.iter().filter(|node| !lost.contains(*node)).count()
+    };
+    let promoted = running.iter().filter(|instance| instance.role == Role::Promoted);
     Restart {
-        places: running.iter().map(places).sum(),
-        promoted: promoted.map(places).sum(),
-        ..wanted
+        places: running.iter().map(count_active).sum(),
+        promoted: promoted.map(count_active).sum(),
+        ..target
     }
 }

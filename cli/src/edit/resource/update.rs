@@ -5,18 +5,18 @@ use rota_cib::options::{META, find as find_option, suggest};
 use rota_cib::resource::Primitive;
 
 use super::super::agents::AgentSpec;
-use super::super::find::{self, Found};
-use super::super::sets::set_values;
+use super::super::find::{self, ResourceMut};
+use super::super::name_value::parse_pairs;
+use super::super::nvsets::set_values;
+use super::super::session::EditSession;
 use super::super::stonith;
-use super::super::words::pairs;
-use super::super::work::Work;
-use super::create::{is_built_in, primitive_words, validate};
+use super::create::{is_built_in, parse_create_args, validate_with_agent};
 use super::operations;
 use super::parameters::check_parameters;
 use crate::error::UserError;
 
 /// Meta attributes that apply to a clone and not to its child.
-const OF_CLONES: [&str; 9] = [
+const CLONE_ONLY_META: [&str; 9] = [
     "clone-max",
     "clone-node-max",
     "clone-min",
@@ -30,59 +30,65 @@ const OF_CLONES: [&str; 9] = [
 
 /// `rota resource update ID [NAME=VALUE…] [op ACTION NAME=VALUE…] [meta NAME=VALUE…]`; an empty value
 /// removes.
-pub(in super::super) fn update(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserError> {
-    let Some((id, rest)) = words.split_first().filter(|(_, rest)| !rest.is_empty()) else {
+pub(in super::super) fn update_resource(
+    session: &mut EditSession<'_>,
+    args: &[&str],
+) -> Result<(), UserError> {
+    let Some((id, rest)) = args.split_first().filter(|(_, rest)| !rest.is_empty()) else {
         return Err(UserError::Form);
     };
-    let sections = primitive_words(without_agent(work, id, rest)?)?;
-    let has_place =
-        sections.clone.is_some() || sections.group.is_some() || sections.bundle.is_some();
-    if has_place {
+    let sections = parse_create_args(strip_agent_arg(session, id, rest)?)?;
+    let has_parent_args = sections.clone_args.is_some()
+        || sections.group_args.is_some()
+        || sections.bundle_args.is_some();
+    if has_parent_args {
         return Err(UserError::refused(
             "'resource update' changes only parameters, operations and meta attributes",
             "see: rota resource clone, rota resource group add; options of a clone: rota resource meta CLONE-ID",
         ));
     }
-    let (parameters, meta) = (pairs(&sections.parameters)?, pairs(&sections.meta)?);
-    check_meta(work, &meta)?;
-    check_known(work, id, &parameters)?;
-    stonith::check_own(work, &parameters)?;
-    let mut ids = work.ids();
-    let mut idle = None;
-    match find::need(&mut work.config, id)? {
-        Found::Primitive(primitive) => {
-            idle = meta.iter().find(|(name, value)| OF_CLONES.contains(name) && !value.is_empty());
+    let (parameters, meta) = (parse_pairs(&sections.parameters)?, parse_pairs(&sections.meta)?);
+    check_meta(session, &meta)?;
+    check_updated_parameters(session, id, &parameters)?;
+    stonith::check_fencer_parameters(session, &parameters)?;
+    let mut ids = session.id_allocator();
+    let mut ineffective = None;
+    match find::require_mut(&mut session.config, id)? {
+        ResourceMut::Primitive(primitive) => {
+            ineffective = meta
+                .iter()
+                .find(|(name, value)| CLONE_ONLY_META.contains(name) && !value.is_empty());
             let base = format!("{id}-instance_attributes");
             set_values(&mut primitive.parameters, &base, &parameters, &mut ids);
             set_values(&mut primitive.meta, &format!("{id}-meta_attributes"), &meta, &mut ids);
         }
         // Options of a clone or group are meta attributes.
-        found @ (Found::Group(_) | Found::Clone(_) | Found::Bundle(_)) => {
+        found @ (ResourceMut::Group(_) | ResourceMut::Clone(_) | ResourceMut::Bundle(_)) => {
             let all: Vec<(&str, &str)> = parameters.iter().chain(&meta).copied().collect();
-            set_values(found.meta(), &format!("{id}-meta_attributes"), &all, &mut ids);
+            set_values(found.meta_mut(), &format!("{id}-meta_attributes"), &all, &mut ids);
         }
     }
-    if let Some((name, _)) = idle {
-        work.remark(format!(
+    if let Some((name, _)) = ineffective {
+        session.add_message(format!(
             "warning: '{name}' applies only to a clone: rota resource meta CLONE-ID {name}=…"
         ));
     }
-    stonith::check_apart(work, id)?;
+    stonith::check_single_target(session, id)?;
     for operation in &sections.operations {
-        operations::update(work, id, operation)?;
+        operations::update_operation(session, id, operation)?;
     }
-    validate_now(work, id)
+    validate_updated(session, id)
 }
 
 /// Scripts repeat the agent after the id. pcs ignores it; here it must be the resource's agent.
-fn without_agent<'w, 'a>(
-    work: &Work<'_>,
+fn strip_agent_arg<'w, 'a>(
+    session: &EditSession<'_>,
     id: &str,
-    words: &'w [&'a str],
+    args: &'w [&'a str],
 ) -> Result<&'w [&'a str], UserError> {
     let agent =
-        work.config.all_primitives().find(|primitive| primitive.id == id).and_then(agent_of);
-    let (Some(agent), [first, rest @ ..]) = (agent, words) else { return Ok(words) };
+        session.config.all_primitives().find(|primitive| primitive.id == id).and_then(agent_spec);
+    let (Some(agent), [first, rest @ ..]) = (agent, args) else { return Ok(args) };
     if first.eq_ignore_ascii_case(&agent.agent) || *first == agent.to_string() {
         return Ok(rest);
     }
@@ -92,14 +98,16 @@ fn without_agent<'w, 'a>(
             "delete the resource and create it again",
         ));
     }
-    Ok(words)
+    Ok(args)
 }
 
 /// Has the agent validate the updated parameters, if it is built in or `--agent-validation` is given.
-fn validate_now(work: &mut Work<'_>, id: &str) -> Result<(), UserError> {
-    let Found::Primitive(primitive) = find::need(&mut work.config, id)? else { return Ok(()) };
-    let Some(spec) = agent_of(primitive) else { return Ok(()) };
-    if !work.words.has("--agent-validation") && !is_built_in(&spec) {
+fn validate_updated(session: &mut EditSession<'_>, id: &str) -> Result<(), UserError> {
+    let ResourceMut::Primitive(primitive) = find::require_mut(&mut session.config, id)? else {
+        return Ok(());
+    };
+    let Some(spec) = agent_spec(primitive) else { return Ok(()) };
+    if !session.args.has_option("--agent-validation") && !is_built_in(&spec) {
         return Ok(());
     }
     let pairs = primitive.parameters.iter().flat_map(|set| &set.pairs);
@@ -107,11 +115,11 @@ fn validate_now(work: &mut Work<'_>, id: &str) -> Result<(), UserError> {
     let pairs: Vec<(Text, Text)> = pairs.collect();
     let pairs: Vec<(&str, &str)> =
         pairs.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();
-    validate(work, &spec, &pairs)
+    validate_with_agent(session, &spec, &pairs)
 }
 
 /// The agent of a primitive that names one itself.
-pub fn agent_of(primitive: &Primitive) -> Option<AgentSpec> {
+pub fn agent_spec(primitive: &Primitive) -> Option<AgentSpec> {
     Some(AgentSpec {
         class: primitive.class.as_ref()?.as_str().to_owned(),
         provider: primitive.provider.as_ref().map(ToString::to_string),
@@ -120,11 +128,15 @@ pub fn agent_of(primitive: &Primitive) -> Option<AgentSpec> {
 }
 
 /// Checks parameters against the agent's metadata. Names that the resource already has are accepted.
-fn check_known(work: &mut Work<'_>, id: &str, given: &[(&str, &str)]) -> Result<(), UserError> {
-    let Found::Primitive(primitive) = find::need(&mut work.config, id)? else {
-        return check_meta(work, given);
+fn check_updated_parameters(
+    session: &mut EditSession<'_>,
+    id: &str,
+    values: &[(&str, &str)],
+) -> Result<(), UserError> {
+    let ResourceMut::Primitive(primitive) = find::require_mut(&mut session.config, id)? else {
+        return check_meta(session, values);
     };
-    let Some(spec) = agent_of(primitive) else { return Ok(()) };
+    let Some(spec) = agent_spec(primitive) else { return Ok(()) };
     let known: Vec<String> = primitive
         .parameters
         .iter()
@@ -132,18 +144,18 @@ fn check_known(work: &mut Work<'_>, id: &str, given: &[(&str, &str)]) -> Result<
         .filter_map(|pair| pair.name.as_ref().map(ToString::to_string))
         .collect();
     let known: Vec<&str> = known.iter().map(String::as_str).collect();
-    match work.context.agents.describe(&spec) {
+    match session.context.agents.describe(&spec) {
         Some(info) => {
             // A fence device may not need its plug parameter.
             let is_device = spec.class == "stonith";
             let needed = |name: &str| info.parameters.iter().any(|p| p.required && p.name == name);
             let is_needed = |name: &str| !is_device && needed(name);
             for (name, _) in
-                given.iter().filter(|(name, value)| value.is_empty() && is_needed(name))
+                values.iter().filter(|(name, value)| value.is_empty() && is_needed(name))
             {
-                work.unless_forced(format!("the agent requires '{name}'"))?;
+                session.fail_unless_forced(format!("the agent requires '{name}'"))?;
             }
-            check_parameters(work, &spec, &info, given, &known)
+            check_parameters(session, &spec, &info, values, &known)
         }
         None => Ok(()),
     }
@@ -151,23 +163,23 @@ fn check_known(work: &mut Work<'_>, id: &str, given: &[(&str, &str)]) -> Result<
 
 /// Validates the names and values of meta attributes.
 pub(in super::super) fn check_meta(
-    work: &mut Work<'_>,
-    given: &[(&str, &str)],
+    session: &mut EditSession<'_>,
+    values: &[(&str, &str)],
 ) -> Result<(), UserError> {
-    for (name, value) in given {
+    for (name, value) in values {
         match find_option(META, name) {
             _ if value.is_empty() => {}
             Some(known) if known.kind.accepts(value) => {}
-            Some(known) => work.unless_forced(format!(
+            Some(known) => session.fail_unless_forced(format!(
                 "'{value}' is not a valid value for '{name}', give {}",
                 known.kind.expected()
             ))?,
             // Custom names are allowed; only likely typos are refused.
             None => match suggest(META, name) {
-                Some(near) => work.unless_forced(format!(
-                    "unknown meta attribute '{name}' (did you mean '{near}'?)"
+                Some(suggestion) => session.fail_unless_forced(format!(
+                    "unknown meta attribute '{name}' (did you mean '{suggestion}'?)"
                 ))?,
-                None => work.remark(format!("warning: unknown meta attribute '{name}'")),
+                None => session.add_message(format!("warning: unknown meta attribute '{name}'")),
             },
         }
     }

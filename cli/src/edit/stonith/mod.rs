@@ -1,207 +1,215 @@
 //! `rota stonith …`: configures fence devices and levels. Fencing and its history are in `commands::stonith`.
 
-mod apart;
-mod cover;
+mod coverage;
+mod fencer_parameters;
 mod level;
-mod own;
+mod single_host_check;
 
-pub(super) use apart::check_apart;
-pub(super) use level::{lines as levels, show as show_levels, target_words};
-pub(super) use own::check_own;
+pub(super) use fencer_parameters::check_fencer_parameters;
+pub(super) use level::{format_target, show_fencing_levels as show_levels, write_levels as levels};
+pub(super) use single_host_check::check_single_target;
 
+use super::agent_catalog;
 use super::agents::AgentSpec;
-use super::catalog;
-use super::resource::{self, Depth, Sections, build, primitive_words};
-use super::sets::set_values;
-use super::verb::{Needs, Verb};
-use super::work::Work;
-use super::{find, running, show};
+use super::command::{CibCommand, CibScope};
+use super::nvsets::set_values;
+use super::resource::{self, CleanupScope, CreateArgs, build_primitive, parse_create_args};
+use super::session::EditSession;
+use super::{find, resource_status, show};
 use crate::error::UserError;
 
 /// The `rota stonith` commands.
-pub(super) const VERBS: &[Verb] = &[
-    Verb::question(
+pub(super) const CIB_COMMANDS: &[CibCommand] = &[
+    CibCommand::query(
         "stonith [status]",
         "[ID | TAG] [node=NODE] [--hide-inactive]",
         "Show the status of fence devices",
-        running::devices,
+        resource_status::show_fence_device_status,
     )
-    .needing(Needs::Histories),
-    Verb::question(
+    .with_cib_scope(CibScope::Histories),
+    CibCommand::query(
         "stonith list",
         "[FILTER] [--nodesc]",
         "List the installed fence agents",
-        catalog::devices,
+        agent_catalog::list_fence_agents,
     )
-    .needing(Needs::NoCluster),
-    Verb::question(
+    .with_cib_scope(CibScope::NoCluster),
+    CibCommand::query(
         "stonith describe",
         "AGENT [--full] [--output-format FORMAT]",
         "Describe a fence agent and its parameters (text or json)",
-        catalog::describe_device,
+        agent_catalog::describe_fence_agent,
     )
-    .needing(Needs::NoCluster),
-    Verb::edit(
+    .with_cib_scope(CibScope::NoCluster),
+    CibCommand::edit(
         "stonith create",
         "ID AGENT [NAME=VALUE…] [op ACTION NAME=VALUE…]… [meta NAME=VALUE…] [--disabled] \
          [--no-default-ops] [--agent-validation]",
         "Create a fence device\n\n'rota stonith describe AGENT' lists the parameters. \
          password=- prompts for the password, and password_file=PATH reads it from a file.",
-        create,
+        create_device,
     ),
-    Verb::edit(
+    CibCommand::edit(
         "stonith update",
         "ID [NAME=VALUE…] [op ACTION NAME=VALUE…]… [meta NAME=VALUE…] [--agent-validation]",
         "Change a fence device; an empty value removes an option\n\npassword=- and \
          password_file=PATH work as in 'stonith create'.",
-        |work, words| {
-            check_devices(work, words.get(..1).unwrap_or_default())?;
-            resource::update(work, words)
+        |session, args| {
+            check_devices(session, args.get(..1).unwrap_or_default())?;
+            resource::update_resource(session, args)
         },
     ),
-    Verb::edit(
+    CibCommand::edit(
         "stonith delete|remove",
         "ID…",
         "Delete fence devices and all references to them",
-        |work, ids| {
-            check_devices(work, ids)?;
-            resource::delete(work, ids)?;
-            cover::warn_of_unfenced_peer(work);
+        |session, ids| {
+            check_devices(session, ids)?;
+            resource::delete_resources(session, ids)?;
+            coverage::warn_of_unfenced_peer(session);
             Ok(())
         },
     ),
-    Verb::edit("stonith enable", "ID…", "Allow the cluster to use fence devices", |work, ids| {
-        check_devices(work, ids)?;
-        resource::enable(work, ids)
-    }),
-    Verb::edit(
+    CibCommand::edit(
+        "stonith enable",
+        "ID…",
+        "Allow the cluster to use fence devices",
+        |session, ids| {
+            check_devices(session, ids)?;
+            resource::enable(session, ids)
+        },
+    ),
+    CibCommand::edit(
         "stonith disable",
         "ID…",
         "Keep the cluster from using fence devices",
-        |work, ids| {
-            check_devices(work, ids)?;
-            resource::disable(work, ids)?;
-            cover::warn_of_unfenced_peer(work);
+        |session, ids| {
+            check_devices(session, ids)?;
+            resource::disable(session, ids)?;
+            coverage::warn_of_unfenced_peer(session);
             Ok(())
         },
     ),
-    Verb::edit(
+    CibCommand::edit(
         "stonith meta",
         "ID NAME=VALUE…",
         "Set a fence device's meta attributes",
-        |work, words| {
-            check_devices(work, words.get(..1).unwrap_or_default())?;
-            resource::meta(work, words)
+        |session, args| {
+            check_devices(session, args.get(..1).unwrap_or_default())?;
+            resource::set_meta_attributes(session, args)
         },
     ),
-    Verb::edit(
+    CibCommand::edit(
         "stonith op add",
         "ID ACTION [NAME=VALUE…]",
         "Add an operation, such as a monitor",
-        |work, words| {
-            check_devices(work, words.get(..1).unwrap_or_default())?;
-            resource::operations::add(work, words)
+        |session, args| {
+            check_devices(session, args.get(..1).unwrap_or_default())?;
+            resource::operations::add_operation(session, args)
         },
     ),
-    Verb::edit(
+    CibCommand::edit(
         "stonith op delete|remove",
         "ID ACTION [NAME=VALUE…]\nOPERATION-ID",
         "Delete the matching operation",
-        resource::operations::remove,
+        resource::operations::remove_operation,
     ),
-    Verb::question(
+    CibCommand::query(
         "stonith op defaults",
-        resource::DEFAULTS_FORMS,
+        resource::DEFAULTS_USAGE,
         "Show or set the defaults for the operations of all resources",
         resource::operation_defaults,
     )
-    .changing_if(resource::changes_defaults),
-    Verb::question(
+    .with_change_predicate(resource::changes_defaults),
+    CibCommand::query(
         "stonith defaults",
-        resource::DEFAULTS_FORMS,
+        resource::DEFAULTS_USAGE,
         "Show or set the default meta attributes of all resources",
         resource::resource_defaults,
     )
-    .changing_if(resource::changes_defaults),
-    Verb::question(
+    .with_change_predicate(resource::changes_defaults),
+    CibCommand::query(
         "stonith failcount",
-        resource::FAILCOUNT_FORMS,
+        resource::FAILCOUNT_USAGE,
         "Show or reset fail counts",
         resource::failcount,
     )
-    .changing_if(resource::is_reset)
-    .needing(Needs::Histories),
-    Verb::question(
+    .with_change_predicate(resource::is_reset)
+    .with_cib_scope(CibScope::Histories),
+    CibCommand::query(
         "stonith config|show",
         "[ID…] [--show-secrets] [--output-format FORMAT]",
         "Show the configuration of fence devices (text, json or cmd)",
-        config,
+        show_config,
     ),
-    Verb::edit(
+    CibCommand::edit(
         "stonith level add",
         "LEVEL TARGET DEVICE… [id=ID]",
         "Add a fencing level\n\nTARGET is a node, regexp%PATTERN or attrib%NAME=VALUE.",
-        level::add,
+        level::add_level,
     ),
-    Verb::edit(
+    CibCommand::edit(
         "stonith level delete|remove",
         "LEVEL [target TARGET] [stonith DEVICE…]",
         "Delete a fencing level",
-        level::remove,
+        level::remove_level,
     ),
-    Verb::edit(
+    CibCommand::edit(
         "stonith level clear",
         "[target TARGET | stonith DEVICE…]",
         "Delete all fencing levels, or those of a target or device",
-        level::clear,
+        level::clear_levels,
     ),
-    Verb::question(
+    CibCommand::query(
         "stonith level verify",
         "",
         "Check that the devices and nodes of all levels exist",
-        level::verify,
+        level::verify_levels,
     ),
-    Verb::question(
+    CibCommand::query(
         "stonith level [config]",
         "[--output-format FORMAT]",
         "Show the fencing levels",
-        level::show,
+        level::show_fencing_levels,
     ),
-    Verb::edit(
+    CibCommand::edit(
         "stonith cleanup",
         "[ID] [node=NODE] [operation=ACTION [interval=TIME]] [--strict]",
         "Clear the failures of fence devices",
-        |work, words| resource::cleanup(work, words, Depth::Failures),
+        |session, args| resource::cleanup(session, args, CleanupScope::Failures),
     )
-    .needing(Needs::Histories),
-    Verb::edit(
+    .with_cib_scope(CibScope::Histories),
+    CibCommand::edit(
         "stonith refresh",
         "[ID] [node=NODE] [--strict]",
         "Clear the operation history of fence devices and probe again",
-        |work, words| resource::cleanup(work, words, Depth::Everything),
+        |session, args| resource::cleanup(session, args, CleanupScope::AllHistory),
     )
-    .needing(Needs::Histories),
+    .with_cib_scope(CibScope::Histories),
 ];
 
 /// `rota stonith config [ID…]`; all of them with their levels.
-fn config(work: &mut Work<'_>, ids: &[&str]) -> Result<(), UserError> {
-    check_devices(work, ids)?;
-    show::devices(work, ids)?;
-    let is_text = matches!(work.words.value("--output-format"), None | Some("text"));
-    if ids.is_empty() && is_text && !work.config.fencing_topology.is_empty() {
-        work.line("\nFencing Levels:");
-        levels(work, " ");
+fn show_config(session: &mut EditSession<'_>, ids: &[&str]) -> Result<(), UserError> {
+    check_devices(session, ids)?;
+    show::show_fence_devices(session, ids)?;
+    let is_text = matches!(session.args.value("--output-format"), None | Some("text"));
+    if ids.is_empty() && is_text && !session.config.fencing_topology.is_empty() {
+        session.write_line("\nFencing Levels:");
+        levels(session, " ");
     }
     Ok(())
 }
 
 /// `rota stonith create ID AGENT [NAME=VALUE…] [op …] [meta …]`
-fn create(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserError> {
-    let [id, agent, rest @ ..] = words else {
+fn create_device(session: &mut EditSession<'_>, args: &[&str]) -> Result<(), UserError> {
+    let [id, agent, rest @ ..] = args else {
         return Err(UserError::Form);
     };
-    let sections: Sections<'_> = primitive_words(rest)?;
-    if sections.clone.is_some() || sections.group.is_some() || sections.bundle.is_some() {
+    let sections: CreateArgs<'_> = parse_create_args(rest)?;
+    if sections.clone_args.is_some()
+        || sections.group_args.is_some()
+        || sections.bundle_args.is_some()
+    {
         return Err(UserError::refused(
             "fence devices cannot be in clones, groups or bundles",
             "omit the clone, group or bundle: every node can use a fence device",
@@ -209,24 +217,25 @@ fn create(work: &mut Work<'_>, words: &[&str]) -> Result<(), UserError> {
     }
     let agent = agent.strip_prefix("stonith:").unwrap_or(agent);
     let agent = AgentSpec { class: "stonith".to_owned(), provider: None, agent: agent.to_owned() };
-    let mut ids = work.ids();
-    let mut device = build(work, id, &agent, &sections, &mut ids)?;
-    if work.has("--disabled") {
+    let mut ids = session.id_allocator();
+    let mut device = build_primitive(session, id, &agent, &sections, &mut ids)?;
+    if session.has_option("--disabled") {
         let base = format!("{id}-meta_attributes");
         set_values(&mut device.meta, &base, &[("target-role", "Stopped")], &mut ids);
     }
-    work.config.resources.push(device.into());
-    check_apart(work, id)?;
-    cover::remark_cover(work, id);
+    session.config.resources.push(device.into());
+    check_single_target(session, id)?;
+    coverage::report_fencing_coverage(session, id);
     Ok(())
 }
 
 /// Whether these are fence devices.
-fn check_devices(work: &Work<'_>, ids: &[&str]) -> Result<(), UserError> {
+fn check_devices(session: &EditSession<'_>, ids: &[&str]) -> Result<(), UserError> {
     for id in ids {
-        find::check(&work.config, id)?;
-        let primitive = work.config.all_primitives().find(|primitive| primitive.id == *id);
-        let is_device = primitive.is_some_and(|primitive| find::is_device(&work.config, primitive));
+        find::check_exists(&session.config, id)?;
+        let primitive = session.config.all_primitives().find(|primitive| primitive.id == *id);
+        let is_device =
+            primitive.is_some_and(|primitive| find::is_fence_device(&session.config, primitive));
         if !is_device {
             return Err(UserError::refused(
                 format!("'{id}' is not a fence device"),

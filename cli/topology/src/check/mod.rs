@@ -1,18 +1,20 @@
-//! Finds what would fail on a host. The caller supplies the facts, through [`System`].
+//! Finds what would fail on a host. The caller supplies the facts, through [`HostInspector`].
 
 mod network;
 mod openstack;
 
 use std::net::IpAddr;
 
-use crate::files::{self, File};
-use crate::mistake::Mistake;
-use crate::places::{Job, Places, Topology};
+use crate::error::SpecError;
+use crate::files::{self, GeneratedFile};
+use crate::placement::{Placement, ServiceTier, Topology};
 use crate::site::{Host, Site};
-use crate::spec::{Agents, Kind, Sst};
+use crate::spec::{AgentProvider, DatabaseKind, SstMethod};
+
+pub use crate::compat::check_aliases::*;
 
 /// The host that is checked. Errors are messages for the operator.
-pub trait System {
+pub trait HostInspector {
     /// A file's text; `None` if it does not exist.
     fn read(&self, path: &str) -> Result<Option<String>, String>;
 
@@ -26,7 +28,7 @@ pub trait System {
     fn has_program(&self, name: &str) -> bool;
 
     /// The state of a systemd unit's file.
-    fn unit(&self, name: &str) -> Result<UnitFile, String>;
+    fn unit(&self, name: &str) -> Result<UnitFileState, String>;
 
     /// The addresses that a host name resolves to.
     fn resolve(&self, name: &str) -> Vec<IpAddr>;
@@ -38,7 +40,7 @@ pub trait System {
 
 /// The state of a systemd unit's file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum UnitFile {
+pub enum UnitFileState {
     /// It is not installed.
     Missing,
     /// It cannot be started.
@@ -53,37 +55,38 @@ pub enum UnitFile {
 ///
 /// # Errors
 /// With the first mistake in the spec.
-pub fn problems(
+pub fn find_problems(
     topology: Topology,
     spec: &str,
     name: &str,
-    system: &dyn System,
-) -> Result<Option<Vec<String>>, Mistake> {
-    let site = Site::read(spec)?;
-    let places = Places::new(topology, &site)?;
-    let mut files = files::all(&places)?;
+    system: &dyn HostInspector,
+) -> Result<Option<Vec<String>>, SpecError> {
+    let site = Site::parse(spec)?;
+    let placement = Placement::new(topology, &site)?;
+    let mut files = files::generate_all(&placement)?;
     let Some(host) = site.hosts.iter().find(|host| host.name == name) else { return Ok(None) };
     files.retain(|file| file.host == name);
-    let mut check = Check { places: &places, host, files: &files, system, problems: Vec::new() };
-    check.generated_files();
-    check.units();
-    check.prerequisites();
-    network::check(&mut check);
-    openstack::check(&mut check);
+    let mut check =
+        HostCheck { placement: &placement, host, files: &files, system, problems: Vec::new() };
+    check.check_generated_files();
+    check.check_units();
+    check.check_prerequisites();
+    network::check_network(&mut check);
+    openstack::check_openstack(&mut check);
     Ok(Some(check.problems))
 }
 
-struct Check<'a> {
-    places: &'a Places<'a>,
+struct HostCheck<'a> {
+    placement: &'a Placement<'a>,
     host: &'a Host,
-    files: &'a [File],
-    system: &'a dyn System,
+    files: &'a [GeneratedFile],
+    system: &'a dyn HostInspector,
     problems: Vec<String>,
 }
 
-impl Check<'_> {
-    fn does(&self, job: Job) -> bool {
-        self.places.does(self.host, job)
+impl HostCheck<'_> {
+    fn runs(&self, tier: ServiceTier) -> bool {
+        self.placement.host_runs(self.host, tier)
     }
 
     fn report(&mut self, problem: String) {
@@ -100,8 +103,8 @@ impl Check<'_> {
         })
     }
 
-    fn generated_files(&mut self) {
-        for File { path, text, .. } in self.files {
+    fn check_generated_files(&mut self) {
+        for GeneratedFile { path, text, .. } in self.files {
             let problem = match self.system.read(path) {
                 Ok(Some(found)) if found == *text => continue,
                 Ok(Some(_)) => format!("{path} differs from the spec. Run 'rota topology install'"),
@@ -112,46 +115,52 @@ impl Check<'_> {
         }
     }
 
-    fn units(&mut self) {
-        let site = self.places.site;
-        let is_own = site.agents == Agents::Rota;
-        let is_mariadb_unit = matches!(site.database.kind, Kind::Shared | Kind::Drbd);
+    fn check_units(&mut self) {
+        let site = self.placement.site;
+        let uses_rota_agents = site.agents == AgentProvider::Rota;
+        let is_mariadb_unit =
+            matches!(site.database.kind, DatabaseKind::Shared | DatabaseKind::Drbd);
         // Each unit with its job, and whether the cluster starts it through systemd.
         let infrastructure = [
-            (site.unit("haproxy"), Job::Balancer, !is_own),
-            (site.unit("mariadb"), Job::Database, is_mariadb_unit),
-            (site.unit("rabbitmq-server"), Job::Queue, !is_own),
+            (site.unit_name("haproxy"), ServiceTier::Balancer, !uses_rota_agents),
+            (site.unit_name("mariadb"), ServiceTier::Database, is_mariadb_unit),
+            (site.unit_name("rabbitmq-server"), ServiceTier::Queue, !uses_rota_agents),
         ];
-        let services = site.units.iter().chain([&site.cache]).map(|unit| {
-            (unit.systemd.as_str(), unit.job, !(is_own && unit.name == "cinder-volume"))
+        let services = site.units.iter().chain([&site.memcached]).map(|unit| {
+            (unit.systemd.as_str(), unit.job, !(uses_rota_agents && unit.name == "cinder-volume"))
         });
-        for (unit, job, is_used) in infrastructure.into_iter().chain(services) {
-            if !self.does(job) {
+        for (unit, tier, is_used) in infrastructure.into_iter().chain(services) {
+            if !self.runs(tier) {
                 continue;
             }
             let problem = match self.system.unit(unit) {
-                Ok(UnitFile::Missing) => format!(
+                Ok(UnitFileState::Missing) => format!(
                     "the unit {unit} is missing. Install its package, or correct [units] in the spec"
                 ),
-                Ok(UnitFile::Enabled) => format!(
+                Ok(UnitFileState::Enabled) => format!(
                     "the unit {unit} starts at boot, outside the cluster. Run 'systemctl disable {unit}'"
                 ),
-                Ok(UnitFile::Masked) if is_used => {
+                Ok(UnitFileState::Masked) if is_used => {
                     format!("the unit {unit} is masked. Run 'systemctl unmask {unit}'")
                 }
-                Ok(UnitFile::Masked | UnitFile::Disabled) => continue,
+                Ok(UnitFileState::Masked | UnitFileState::Disabled) => continue,
                 Err(error) => format!("could not query systemd: {error}"),
             };
             self.report(problem);
         }
     }
 
-    fn prerequisites(&mut self) {
-        let site = self.places.site;
-        let is_galera = self.does(Job::Database) && site.database.kind == Kind::Galera;
-        let backup = is_galera && site.settings.sst == Sst::Mariabackup;
+    fn check_prerequisites(&mut self) {
+        let site = self.placement.site;
+        let is_galera =
+            self.runs(ServiceTier::Database) && site.database.kind == DatabaseKind::Galera;
+        let backup = is_galera && site.settings.sst == SstMethod::Mariabackup;
         for (is_needed, names, purpose) in [
-            (self.does(Job::Api) || self.does(Job::Balancer), &["nft"][..], "draining"),
+            (
+                self.runs(ServiceTier::Api) || self.runs(ServiceTier::Balancer),
+                &["nft"][..],
+                "draining",
+            ),
             (backup, &["mariadb-backup", "mariabackup"], "Galera's state transfer"),
             (backup, &["socat"], "Galera's state transfer"),
             (is_galera && !backup, &["rsync"], "Galera's state transfer"),
@@ -160,7 +169,7 @@ impl Check<'_> {
                 self.report(format!("{purpose} needs {}, which is not installed", names[0]));
             }
         }
-        if !self.does(Job::Balancer) {
+        if !self.runs(ServiceTier::Balancer) {
             return;
         }
         for path in site.settings.certificates.values() {

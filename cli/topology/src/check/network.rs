@@ -2,10 +2,10 @@
 
 use std::net::IpAddr;
 
-use super::Check;
+use super::HostCheck;
 use crate::files::frontend_ports;
-use crate::places::Job;
-use crate::spec::Kind;
+use crate::placement::ServiceTier;
+use crate::spec::DatabaseKind;
 
 pub(super) const AMQP_PORT: u16 = 5672;
 
@@ -24,7 +24,7 @@ pub(super) struct Listener {
 }
 
 /// The listening sockets, from the tables of proc(5).
-pub(super) fn listeners(check: &mut Check<'_>) -> Vec<Listener> {
+pub(super) fn listeners(check: &mut HostCheck<'_>) -> Vec<Listener> {
     let tables = check.read("/proc/net/tcp") + &check.read("/proc/net/tcp6");
     let listener = |line: &str| {
         let [_, local, _, "0A", ..] = line.split_whitespace().collect::<Vec<_>>()[..] else {
@@ -37,16 +37,16 @@ pub(super) fn listeners(check: &mut Check<'_>) -> Vec<Listener> {
     tables.lines().filter_map(listener).collect()
 }
 
-pub(super) fn check(check: &mut Check<'_>) {
+pub(super) fn check_network(check: &mut HostCheck<'_>) {
     check_names(check);
     check_ports(check);
     check_apache(check);
 }
 
 /// Galera and RabbitMQ find their peers by name.
-fn check_names(check: &mut Check<'_>) {
-    for job in [Job::Database, Job::Queue] {
-        let peers = if check.does(job) { check.places.hosts(job) } else { Vec::new() };
+fn check_names(check: &mut HostCheck<'_>) {
+    for tier in [ServiceTier::Database, ServiceTier::Queue] {
+        let peers = if check.runs(tier) { check.placement.hosts(tier) } else { Vec::new() };
         for peer in peers {
             let (name, address) = (&peer.name, peer.address);
             let found = check.system.resolve(name);
@@ -59,17 +59,17 @@ fn check_names(check: &mut Check<'_>) {
     }
 }
 
-fn check_ports(check: &mut Check<'_>) {
-    let is_galera = check.places.site.database.kind == Kind::Galera;
+fn check_ports(check: &mut HostCheck<'_>) {
+    let is_galera = check.placement.site.database.kind == DatabaseKind::Galera;
     let mut balanced = Vec::new();
-    if check.does(Job::Balancer) {
-        balanced = frontend_ports(check.places);
+    if check.runs(ServiceTier::Balancer) {
+        balanced = frontend_ports(check.placement);
         balanced.extend(is_galera.then_some(3306));
     }
     let internal: [(bool, &[u16]); 3] = [
-        (check.does(Job::Database) && is_galera, &[3306, 4567, 9200]),
-        (check.does(Job::Queue), &[4369, AMQP_PORT, 25672]),
-        (check.does(Job::Api), &[11211]),
+        (check.runs(ServiceTier::Database) && is_galera, &[3306, 4567, 9200]),
+        (check.runs(ServiceTier::Queue), &[4369, AMQP_PORT, 25672]),
+        (check.runs(ServiceTier::Api), &[11211]),
     ];
     for Listener { port, .. } in listeners(check).into_iter().filter(|one| one.is_wildcard) {
         let effect = if balanced.contains(&port) {
@@ -87,14 +87,15 @@ fn check_ports(check: &mut Check<'_>) {
 }
 
 /// Packages have `Listen` lines of their own, which no other file can override.
-fn check_apache(check: &mut Check<'_>) {
-    let units = check.places.services().filter(|unit| unit.is_in_apache() && check.does(unit.job));
+fn check_apache(check: &mut HostCheck<'_>) {
+    let units =
+        check.placement.services().filter(|unit| unit.is_in_apache() && check.runs(unit.job));
     let ports: Vec<String> =
         units.filter_map(|unit| Some(unit.port.as_ref()?.number.to_string())).collect();
     if ports.is_empty() {
         return;
     }
-    let is_generated = check.places.site.settings.distribution.is_some();
+    let is_generated = check.placement.site.settings.distribution.is_some();
     let mut paths = vec!["/etc/apache2/ports.conf".to_owned()];
     paths.extend(APACHE_DIRECTORIES.iter().flat_map(|directory| check.system.list(directory)));
     paths
@@ -112,7 +113,9 @@ fn check_apache(check: &mut Check<'_>) {
                 check.report(format!(
                     "'Listen {socket}' in {path} duplicates a generated line. Remove it"
                 ));
-            } else if check.does(Job::Balancer) && ["*", "0.0.0.0", "[::]"].contains(&address) {
+            } else if check.runs(ServiceTier::Balancer)
+                && ["*", "0.0.0.0", "[::]"].contains(&address)
+            {
                 let own = check.host.address;
                 check.report(format!(
                     "'Listen {socket}' in {path} collides with HAProxy. Use 'Listen {own}:{port}'"

@@ -2,9 +2,9 @@
 
 use rota_oslo_config::Config;
 
-use super::Check;
+use super::HostCheck;
 use super::network::{AMQP_PORT, listeners};
-use crate::places::Job;
+use crate::placement::ServiceTier;
 use crate::spec::{Distribution, QueueType};
 
 const GLANCE_CONFIG: &str = "/etc/glance/glance-api.conf";
@@ -14,15 +14,18 @@ const CONSOLE_DEFAULTS: &str = "/etc/default/nova-consoleproxy";
 const SHARED_FILE_SYSTEMS: [&str; 10] =
     ["ceph", "cifs", "gfs2", "glusterfs", "gpfs", "lustre", "nfs", "nfs4", "ocfs2", "smb3"];
 
-pub(super) fn check(check: &mut Check<'_>) {
+pub(super) fn check_openstack(check: &mut HostCheck<'_>) {
     check_conflicts(check);
     check_queues(check);
-    let runs = |name| check.does(Job::Api) && check.places.services().any(|unit| unit.name == name);
+    let runs = |name| {
+        check.runs(ServiceTier::Api) && check.placement.services().any(|unit| unit.name == name)
+    };
     let (has_glance, has_console) = (runs("glance-api"), runs("nova-novncproxy"));
     if has_glance {
         check_image_store(check);
     }
-    if has_console && check.places.site.settings.layout() == Distribution::Debian {
+    if has_console && check.placement.site.settings.effective_distribution() == Distribution::Debian
+    {
         let defaults = format!("[shell]\n{}", check.read(CONSOLE_DEFAULTS));
         let defaults = Config::parse([defaults.as_str()]);
         if defaults.get("shell", "NOVA_CONSOLE_PROXY_TYPE").is_some_and(|kind| kind != "novnc") {
@@ -35,7 +38,7 @@ pub(super) fn check(check: &mut Check<'_>) {
 
 /// A project's main file overrides the generated one for programs that are started with
 /// `--config-file`, and is overridden by it for the others.
-fn check_conflicts(check: &mut Check<'_>) {
+fn check_conflicts(check: &mut HostCheck<'_>) {
     for file in check.files {
         let ["", "etc", project, directory, "60-rota.conf"] =
             file.path.split('/').collect::<Vec<_>>()[..]
@@ -68,11 +71,11 @@ fn check_conflicts(check: &mut Check<'_>) {
     }
 }
 
-fn check_queues(check: &mut Check<'_>) {
-    if !check.does(Job::Queue) {
+fn check_queues(check: &mut HostCheck<'_>) {
+    if !check.runs(ServiceTier::Queue) {
         return;
     }
-    let remedy = match check.places.site.settings.queue_type {
+    let remedy = match check.placement.site.settings.queue_type {
         QueueType::Classic => {
             "Set type = \"quorum\" in [queue], and see docs/topologies/changes.md"
         }
@@ -80,7 +83,7 @@ fn check_queues(check: &mut Check<'_>) {
     };
     let is_running = listeners(check).iter().any(|listener| listener.port == AMQP_PORT);
     if !is_running {
-        if check.places.site.settings.queue_type == QueueType::Classic {
+        if check.placement.site.settings.queue_type == QueueType::Classic {
             check.report(format!("OpenStack's queues will not be replicated. {remedy}"));
         }
         return;
@@ -107,7 +110,7 @@ fn check_queues(check: &mut Check<'_>) {
 }
 
 /// An image in a local directory can be downloaded only through the host that received it.
-fn check_image_store(check: &mut Check<'_>) {
+fn check_image_store(check: &mut HostCheck<'_>) {
     let directories = ["/etc/glance/glance.conf.d", "/etc/glance/glance-api.conf.d"];
     let mut paths: Vec<String> =
         directories.iter().flat_map(|one| check.system.list(one)).collect();

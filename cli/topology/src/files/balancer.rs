@@ -1,14 +1,14 @@
 //! `haproxy.cfg`, which is the same on all load balancers.
 
-use super::appended;
-use crate::places::{Job, Places};
-use crate::site::{DATABASE, Host, INTERNAL, Port, Vip};
-use crate::spec::{Distribution, Kind, Role, Seconds, Service};
+use super::appended_text;
+use crate::placement::{Placement, ServiceTier};
+use crate::site::{DATABASE_VIP, Host, INTERNAL_VIP, Port, Vip};
+use crate::spec::{DatabaseKind, Distribution, Role, Seconds, Service};
 
-pub(super) const PATH: &str = "/etc/haproxy/haproxy.cfg";
+pub(super) const CONFIG_PATH: &str = "/etc/haproxy/haproxy.cfg";
 
 /// With strict limits, HAProxy does not start if it may open fewer files than twice `maxconn`.
-const GLOBAL: &str = "\
+const GLOBAL_SECTION: &str = "\
 global
     log /dev/log local0
     user haproxy
@@ -19,7 +19,7 @@ global
 
 /// A refused or unanswered connection goes to another server at once. Keepalive probes find a host
 /// that lost power during a request, without a short limit on the request itself.
-const DEFAULTS: &str = "
+const DEFAULTS_SECTION: &str = "
 defaults
     log global
     mode http
@@ -41,7 +41,7 @@ defaults
 ";
 
 /// Idle server connections would keep a stopping API from draining.
-const HTTP: &str = "    option forwardfor\n    option http-server-close\n";
+const HTTP_OPTIONS: &str = "    option forwardfor\n    option http-server-close\n";
 
 /// Only requests without side effects are repeated once a server may have received them.
 const RETRY_READS: &str = "    retry-on conn-failure empty-response
@@ -62,7 +62,7 @@ const FORWARDED_PROTO: &str = "    http-request set-header X-Forwarded-Proto htt
 const HTTP_CHECK: &str = "check observe layer4 error-limit 2 on-error mark-down";
 
 /// The check goes to `galera-health`, because a partitioned server still accepts connections.
-const GALERA: &str = "    mode tcp
+const GALERA_OPTIONS: &str = "    mode tcp
     option tcplog
     option clitcpka
     option httpchk
@@ -85,46 +85,48 @@ const SWIFT_PORT: u16 = 8080;
 const HTTPS_PORT: u16 = 443;
 
 /// The whole file.
-pub(super) fn haproxy(places: &Places<'_>) -> String {
-    let socket = match places.site.settings.layout() {
+pub(super) fn render_haproxy_config(placement: &Placement<'_>) -> String {
+    let socket = match placement.site.settings.effective_distribution() {
         Distribution::Debian | Distribution::Ubuntu => "/run/haproxy/admin.sock",
         Distribution::Rhel => "/var/lib/haproxy/stats",
     };
-    let mut text = format!("{GLOBAL}    stats socket {socket} mode 660 level admin\n{DEFAULTS}");
-    if places.site.database.kind == Kind::Galera {
-        text += &galera(places);
+    let mut text = format!(
+        "{GLOBAL_SECTION}    stats socket {socket} mode 660 level admin\n{DEFAULTS_SECTION}"
+    );
+    if placement.site.database.kind == DatabaseKind::Galera {
+        text += &galera_section(placement);
     }
-    for unit in places.services() {
+    for unit in placement.services() {
         let Some(port) = &unit.port else { continue };
         let request_timeout = unit.timeouts.request;
-        let api = Api { name: &unit.name, service: unit.service, request_timeout };
-        text += &http_section(places, &api, port, &places.hosts(unit.job));
+        let api = BalancedApi { name: &unit.name, service: unit.service, request_timeout };
+        text += &http_section(placement, &api, port, &placement.hosts(unit.job));
     }
-    let proxies: Vec<&Host> = places.site.hosts_for(Role::ObjectProxy).collect();
+    let proxies: Vec<&Host> = placement.site.hosts_for(Role::ObjectProxy).collect();
     if !proxies.is_empty() {
         let check = Some("/healthcheck".to_owned());
         let port = Port { number: SWIFT_PORT, is_public: true, check, haproxy: Vec::new() };
-        let request = places.site.settings.request_timeout;
-        let api = Api { name: "swift-proxy", service: None, request_timeout: request };
-        text += &http_section(places, &api, &port, &proxies);
+        let request = placement.site.settings.request_timeout;
+        let api = BalancedApi { name: "swift-proxy", service: None, request_timeout: request };
+        text += &http_section(placement, &api, &port, &proxies);
     }
     text
 }
 
 /// Changes with the file, so that applying a spec reloads HAProxy. It is FNV-1a, which unlike the
 /// standard library's hash is the same in every release.
-pub(crate) fn revision(places: &Places<'_>) -> String {
-    let text = haproxy(places) + &appended(places, PATH);
+pub(crate) fn config_revision(placement: &Placement<'_>) -> String {
+    let text = render_haproxy_config(placement) + &appended_text(placement, CONFIG_PATH);
     let step = |hash: u64, byte| (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3);
     format!("{:016x}", text.bytes().fold(0xcbf2_9ce4_8422_2325, step))
 }
 
 /// The HTTP ports that HAProxy binds on at least one VIP.
-pub(crate) fn frontend_ports(places: &Places<'_>) -> Vec<u16> {
-    let site = places.site;
+pub(crate) fn frontend_ports(placement: &Placement<'_>) -> Vec<u16> {
+    let site = placement.site;
     let mut ports: Vec<u16> =
-        places.services().filter_map(|unit| Some(unit.port.as_ref()?.number)).collect();
-    let has_dashboard = places.services().any(|unit| unit.service == Some(Service::Horizon));
+        placement.services().filter_map(|unit| Some(unit.port.as_ref()?.number)).collect();
+    let has_dashboard = placement.services().any(|unit| unit.service == Some(Service::Horizon));
     ports.extend((has_dashboard && !site.settings.certificates.is_empty()).then_some(HTTPS_PORT));
     ports.extend(site.hosts_for(Role::ObjectProxy).next().map(|_| SWIFT_PORT));
     ports.sort_unstable();
@@ -132,17 +134,23 @@ pub(crate) fn frontend_ports(places: &Places<'_>) -> Vec<u16> {
 }
 
 /// What an HTTP section needs to know of its service.
-struct Api<'a> {
+struct BalancedApi<'a> {
     name: &'a str,
     service: Option<Service>,
     request_timeout: Option<Seconds>,
 }
 
-fn http_section(places: &Places<'_>, api: &Api<'_>, port: &Port, hosts: &[&Host]) -> String {
-    let certificates = &places.site.settings.certificates;
-    let is_served = |vip: &&Vip| vip.name == INTERNAL || port.is_public && vip.name != DATABASE;
+fn http_section(
+    placement: &Placement<'_>,
+    api: &BalancedApi<'_>,
+    port: &Port,
+    hosts: &[&Host],
+) -> String {
+    let certificates = &placement.site.settings.certificates;
+    let is_served =
+        |vip: &&Vip| vip.name == INTERNAL_VIP || port.is_public && vip.name != DATABASE_VIP;
     let (mut text, mut redirected) = (format!("\nlisten {}\n", api.name), Vec::new());
-    for Vip { name, address, .. } in places.site.vips.iter().filter(is_served) {
+    for Vip { name, address, .. } in placement.site.vips.iter().filter(is_served) {
         let number = port.number;
         text += &match certificates.get(name) {
             None => format!("    bind {address}:{number}\n"),
@@ -155,7 +163,7 @@ fn http_section(places: &Places<'_>, api: &Api<'_>, port: &Port, hosts: &[&Host]
             Some(file) => format!("    bind {address}:{number} ssl crt {file}\n"),
         };
     }
-    text += HTTP;
+    text += HTTP_OPTIONS;
     if !redirected.is_empty() {
         let addresses = redirected.join(" ");
         text += &format!(
@@ -174,10 +182,10 @@ fn http_section(places: &Places<'_>, api: &Api<'_>, port: &Port, hosts: &[&Host]
         text += &format!("    option httpchk GET {path}\n");
     }
     text.extend(port.haproxy.iter().map(|line| format!("    {line}\n")));
-    text + &servers(hosts, port.number, HTTP_CHECK)
+    text + &server_lines(hosts, port.number, HTTP_CHECK)
 }
 
-fn servers(hosts: &[&Host], port: u16, options: &str) -> String {
+fn server_lines(hosts: &[&Host], port: u16, options: &str) -> String {
     let server =
         |host: &&Host| format!("    server {} {}:{port} {options}\n", host.name, host.address);
     hosts.iter().map(server).collect()
@@ -185,11 +193,11 @@ fn servers(hosts: &[&Host], port: u16, options: &str) -> String {
 
 /// All connections go to one node, because Galera aborts conflicting writes on several. They stay
 /// there when another node returns, and the load balancers share that choice.
-fn galera(places: &Places<'_>) -> String {
+fn galera_section(placement: &Placement<'_>) -> String {
     let peer = |host: &&Host| format!("    peer {} {}:1024\n", host.name, host.address);
-    let peers: String = places.hosts(Job::Balancer).iter().map(peer).collect();
+    let peers: String = placement.hosts(ServiceTier::Balancer).iter().map(peer).collect();
     let bind = |vip: &&Vip| format!("    bind {}:3306\n", vip.address);
-    let binds: String = places.site.database_vips().iter().map(bind).collect();
-    let servers = servers(&places.hosts(Job::Database), 3306, GALERA_CHECK);
-    format!("\npeers balancers\n{peers}\nlisten galera\n{binds}{GALERA}{servers}")
+    let binds: String = placement.site.database_vips().iter().map(bind).collect();
+    let servers = server_lines(&placement.hosts(ServiceTier::Database), 3306, GALERA_CHECK);
+    format!("\npeers balancers\n{peers}\nlisten galera\n{binds}{GALERA_OPTIONS}{servers}")
 }

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use crate::places::{Job, Places};
+use crate::placement::{Placement, ServiceTier};
 use crate::site::Host;
-use crate::spec::{Distribution, Sst};
+use crate::spec::{Distribution, SstMethod};
 
 /// MariaDB reads the directory in alphabetical order, and this file must follow the package's.
-pub(super) fn path(distribution: Distribution) -> &'static str {
+pub(super) fn config_path(distribution: Distribution) -> &'static str {
     match distribution {
         Distribution::Debian | Distribution::Ubuntu => "/etc/mysql/mariadb.conf.d/60-rota.cnf",
         Distribution::Rhel => "/etc/my.cnf.d/zz-rota.cnf",
@@ -15,11 +15,12 @@ pub(super) fn path(distribution: Distribution) -> &'static str {
 }
 
 /// Galera's configuration. Its ports have no authentication, so they use the host's address only.
-pub(super) fn galera(places: &Places<'_>, host: &Host) -> String {
-    let (site, address) = (places.site, host.address);
-    let hosts = places.hosts(Job::Database);
+pub(super) fn galera_config(placement: &Placement<'_>, host: &Host) -> String {
+    let (site, address) = (placement.site, host.address);
+    let hosts = placement.hosts(ServiceTier::Database);
     let names: Vec<&str> = hosts.iter().map(|host| host.name.as_str()).collect();
-    let library = if site.settings.layout() == Distribution::Rhel { "lib64" } else { "lib" };
+    let library =
+        if site.settings.effective_distribution() == Distribution::Rhel { "lib64" } else { "lib" };
     let mut options = BTreeMap::from([
         ("gmcast.listen_addr".to_owned(), format!("tcp://{address}:4567")),
         ("ist.recv_bind".to_owned(), address.to_string()),
@@ -28,9 +29,9 @@ pub(super) fn galera(places: &Places<'_>, host: &Host) -> String {
     let options: Vec<String> =
         options.iter().map(|(name, value)| format!("{name}={value}")).collect();
     let (sst_section, sst) = match site.settings.sst {
-        Sst::Rsync => (String::new(), "rsync"),
+        SstMethod::Rsync => (String::new(), "rsync"),
         // The account mysql@localhost authenticates by its Unix socket.
-        Sst::Mariabackup => {
+        SstMethod::Mariabackup => {
             (format!("[sst]\nsockopt = bind={address}\n\n"), "mariabackup\nwsrep_sst_auth = mysql:")
         }
     };
@@ -59,7 +60,7 @@ wsrep_sst_method = {sst}
 
 /// The configuration of a primary and its replicas. `server_id` is the host's address as a number,
 /// so that it does not change when hosts are added or removed.
-pub(super) fn replication(host: &Host) -> String {
+pub(super) fn replication_config(host: &Host) -> String {
     format!(
         "[mysqld]
 bind-address = 0.0.0.0
@@ -82,11 +83,13 @@ rpl_semi_sync_master_wait_point = AFTER_SYNC
 }
 
 /// The DRBD resource that replicates the database disk.
-pub(super) fn drbd(places: &Places<'_>) -> String {
-    let mut hosts = places.hosts(Job::Database);
+pub(super) fn drbd_config(placement: &Placement<'_>) -> String {
+    let mut hosts = placement.hosts(ServiceTier::Database);
     // DRBD stores the node IDs in its metadata, so they keep following the order of the spec.
-    hosts.sort_by_key(|host| places.site.written_order.iter().position(|name| *name == host.name));
-    let disk = places.site.database.device.as_ref().map(|d| d.get_ref().as_str());
+    hosts.sort_by_key(|host| {
+        placement.site.spec_host_order.iter().position(|name| *name == host.name)
+    });
+    let disk = placement.site.database.device.as_ref().map(|d| d.get_ref().as_str());
     let disk = disk.unwrap_or_default();
     let names: Vec<&str> = hosts.iter().map(|host| host.name.as_str()).collect();
     let on = |(id, host): (usize, &&Host)| {

@@ -5,21 +5,24 @@
 
 use std::collections::BTreeMap;
 
-use super::{Files, computed};
+use super::{HostFiles, leak_path};
 use crate::spec::Seconds;
 
 /// Debian's `TimeoutStopSec`, which also limits `ExecStop`.
 const STOP_TIMEOUT: u32 = 15;
 
-pub(super) fn add(files: &mut Files<'_>) {
+pub(super) fn add_drain_drop_ins(files: &mut HostFiles<'_>) {
     let mut units: BTreeMap<&str, (Vec<u16>, Seconds)> = BTreeMap::new();
     // Apache's own stop is graceful.
-    for unit in files.places.services().filter(|unit| files.does(unit.job) && !unit.is_in_apache())
+    for unit in
+        files.placement.services().filter(|unit| files.runs(unit.job) && !unit.is_in_apache())
     {
-        let Some(port) = unit.port.as_ref().filter(|_| unit.drain().0 > 0) else { continue };
+        let Some(port) = unit.port.as_ref().filter(|_| unit.drain_timeout().0 > 0) else {
+            continue;
+        };
         let (ports, limit) = units.entry(unit.systemd_stem()).or_insert((Vec::new(), Seconds(0)));
         ports.push(port.number);
-        *limit = unit.drain().max(*limit);
+        *limit = unit.drain_timeout().max(*limit);
     }
     for (unit, (ports, Seconds(limit))) in units {
         let address = files.host.address;
@@ -42,6 +45,6 @@ ExecStopPost=-+/usr/sbin/nft 'add table {table}; delete table {table}'
         if limit >= STOP_TIMEOUT {
             text += &format!("TimeoutStopSec={}\n", limit + 1);
         }
-        files.add(computed(format!("/etc/systemd/system/{unit}.service.d/60-rota.conf")), &text);
+        files.add(leak_path(format!("/etc/systemd/system/{unit}.service.d/60-rota.conf")), &text);
     }
 }

@@ -1,15 +1,17 @@
 //! Binds the APIs that ignore their oslo.config options to the host's own address, because HAProxy
 //! uses the same ports on the VIPs.
 
-use super::{Files, computed};
-use crate::site::Unit;
+use super::{HostFiles, leak_path};
+use crate::site::ServiceUnit;
 use crate::spec::Distribution;
 
-pub(super) fn add(files: &mut Files<'_>) {
-    let apis = files.places.services().filter(|unit| unit.port.is_some() && files.does(unit.job));
-    let (in_apache, others): (Vec<&Unit>, Vec<&Unit>) = apis.partition(|unit| unit.is_in_apache());
-    let (settings, address) = (&files.places.site.settings, files.host.address);
-    if settings.layout() == Distribution::Debian {
+pub(super) fn add_listen_addresses(files: &mut HostFiles<'_>) {
+    let apis =
+        files.placement.services().filter(|unit| unit.port.is_some() && files.runs(unit.job));
+    let (in_apache, others): (Vec<&ServiceUnit>, Vec<&ServiceUnit>) =
+        apis.partition(|unit| unit.is_in_apache());
+    let (settings, address) = (&files.placement.site.settings, files.host.address);
+    if settings.effective_distribution() == Distribution::Debian {
         // Debian's init scripts start uwsgi with "--http-socket :PORT", and then read this file.
         // Without --need-app, a worker that failed to load its application, for example during a
         // database failover, keeps running and answers 500 for ever.
@@ -17,10 +19,11 @@ pub(super) fn add(files: &mut Files<'_>) {
             "DAEMON_ARGS=$(printf '%s' \"$DAEMON_ARGS\" | \
              sed -E 's/--https?-socket :/--need-app &/; s/-socket :/-socket {address}:/')\n"
         );
-        let mut names: Vec<&str> = others.iter().filter_map(|unit| defaults_name(unit)).collect();
+        let mut names: Vec<&str> =
+            others.iter().filter_map(|unit| defaults_file_name(unit)).collect();
         names.sort_unstable();
         names.dedup();
-        names.iter().for_each(|name| files.add(computed(format!("/etc/default/{name}")), &line));
+        names.iter().for_each(|name| files.add(leak_path(format!("/etc/default/{name}")), &line));
     }
     if let Some(distribution) = settings.distribution.filter(|_| !in_apache.is_empty()) {
         let ports = in_apache.iter().filter_map(|unit| unit.port.as_ref());
@@ -35,7 +38,7 @@ pub(super) fn add(files: &mut Files<'_>) {
 }
 
 /// The file in `/etc/default` that a service's init script reads, if it may start uwsgi.
-fn defaults_name(unit: &Unit) -> Option<&str> {
+fn defaults_file_name(unit: &ServiceUnit) -> Option<&str> {
     match unit.systemd_stem() {
         "neutron-api" => Some("neutron-server"),
         "nova-novncproxy" => None,

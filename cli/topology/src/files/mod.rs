@@ -5,19 +5,19 @@ mod database;
 mod drain;
 mod listeners;
 mod openstack;
-mod queue;
+mod rabbitmq;
 
 use crate::compat::is_from_earlier_release;
-use crate::mistake::{Found, Mistake};
-use crate::places::{Job, Places};
+use crate::error::{SpannedError, SpecError};
+use crate::placement::{Placement, ServiceTier};
 use crate::site::Host;
-use crate::spec::{Distribution, Kind};
+use crate::spec::{DatabaseKind, Distribution};
 
-pub(crate) use balancer::{frontend_ports, revision};
+pub(crate) use balancer::{config_revision, frontend_ports};
 
 /// A file for one host.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct File {
+pub struct GeneratedFile {
     /// The host's name.
     pub host: String,
     /// The absolute path.
@@ -26,10 +26,10 @@ pub struct File {
     pub text: String,
 }
 
-impl File {
+impl GeneratedFile {
     /// If it contains passwords: the only group that may read it.
-    pub fn private_to(&self) -> Option<&'static str> {
-        openstack::private_to(self)
+    pub fn reader_group(&self) -> Option<&'static str> {
+        openstack::reader_group(self)
     }
 }
 
@@ -53,31 +53,32 @@ net.ipv4.tcp_keepalive_probes = 5
 ";
 
 /// The files of one host, as they are collected.
-struct Files<'a> {
-    places: &'a Places<'a>,
+struct HostFiles<'a> {
+    placement: &'a Placement<'a>,
     host: &'a Host,
-    files: Vec<File>,
+    files: Vec<GeneratedFile>,
 }
 
-impl Files<'_> {
-    fn does(&self, job: Job) -> bool {
-        self.places.does(self.host, job)
+impl HostFiles<'_> {
+    fn runs(&self, tier: ServiceTier) -> bool {
+        self.placement.host_runs(self.host, tier)
     }
 
     fn add(&mut self, path: &'static str, text: &str) {
-        let text = format!("{HEADER}{text}{}", appended(self.places, path));
-        self.files.push(File { host: self.host.name.clone(), path, text });
+        let text = format!("{HEADER}{text}{}", appended_text(self.placement, path));
+        self.files.push(GeneratedFile { host: self.host.name.clone(), path, text });
     }
 }
 
-/// A path that depends on the spec. [`File::path`] is public and `'static`, so the few bytes are leaked.
-fn computed(path: String) -> &'static str {
+/// A path that depends on the spec. [`GeneratedFile::path`] is public and `'static`, so the few bytes are leaked.
+fn leak_path(path: String) -> &'static str {
     path.leak()
 }
 
 /// The spec's addition to a file.
-fn appended(places: &Places<'_>, path: &str) -> String {
-    let found = places.site.settings.append.iter().find(|(known, _)| known.get_ref() == path);
+fn appended_text(placement: &Placement<'_>, path: &str) -> String {
+    let found =
+        placement.site.settings.appended_text.iter().find(|(known, _)| known.get_ref() == path);
     found.map_or_else(String::new, |(_, text)| format!("{}\n", text.trim_end()))
 }
 
@@ -85,53 +86,56 @@ fn appended(places: &Places<'_>, path: &str) -> String {
 ///
 /// # Errors
 /// When the spec appends to a file that is not generated.
-pub fn all(places: &Places<'_>) -> Result<Vec<File>, Mistake> {
-    let site = places.site;
-    let files: Vec<File> = site.hosts.iter().flat_map(|host| of_host(places, host)).collect();
-    let mut paths = site.settings.append.keys();
+pub fn generate_all(placement: &Placement<'_>) -> Result<Vec<GeneratedFile>, SpecError> {
+    let site = placement.site;
+    let files: Vec<GeneratedFile> =
+        site.hosts.iter().flat_map(|host| generate_for_host(placement, host)).collect();
+    let mut paths = site.settings.appended_text.keys();
     match paths.find(|path| files.iter().all(|file| file.path != *path.get_ref())) {
         Some(path) => {
-            let wrong = format!("'{path}' in [append] is not a generated file");
-            let instead = "use a path that 'rota topology generate' lists";
-            Err(Found::at(path.span(), wrong, instead).in_text(&site.text))
+            let problem = format!("'{path}' in [append] is not a generated file");
+            let remedy = "use a path that 'rota topology generate' lists";
+            Err(SpannedError::new(path.span(), problem, remedy).resolve_line(&site.spec_text))
         }
         None => Ok(files),
     }
 }
 
-fn of_host(places: &Places<'_>, host: &Host) -> Vec<File> {
-    let mut files = Files { places, host, files: Vec::new() };
-    if files.does(Job::Balancer) {
-        files.add(balancer::PATH, &balancer::haproxy(places));
+fn generate_for_host(placement: &Placement<'_>, host: &Host) -> Vec<GeneratedFile> {
+    let mut files = HostFiles { placement, host, files: Vec::new() };
+    if files.runs(ServiceTier::Balancer) {
+        files.add(balancer::CONFIG_PATH, &balancer::render_haproxy_config(placement));
     }
-    if Job::ALL.into_iter().any(|job| files.does(job)) {
-        let bind = if files.does(Job::Balancer) { NONLOCAL_BIND } else { "" };
+    if ServiceTier::ALL.into_iter().any(|tier| files.runs(tier)) {
+        let bind = if files.runs(ServiceTier::Balancer) { NONLOCAL_BIND } else { "" };
         files.add("/etc/sysctl.d/60-rota.conf", &format!("{bind}{KEEPALIVE}"));
     }
-    if files.does(Job::Database) {
-        let path = database::path(places.site.settings.layout());
-        match places.site.database.kind {
-            Kind::Galera => files.add(path, &database::galera(places, host)),
-            Kind::Replication => files.add(path, &database::replication(host)),
-            Kind::Shared => {}
-            Kind::Drbd => files.add("/etc/drbd.d/database.res", &database::drbd(places)),
+    if files.runs(ServiceTier::Database) {
+        let path = database::config_path(placement.site.settings.effective_distribution());
+        match placement.site.database.kind {
+            DatabaseKind::Galera => files.add(path, &database::galera_config(placement, host)),
+            DatabaseKind::Replication => files.add(path, &database::replication_config(host)),
+            DatabaseKind::Shared => {}
+            DatabaseKind::Drbd => {
+                files.add("/etc/drbd.d/database.res", &database::drbd_config(placement))
+            }
         }
     }
-    if files.does(Job::Queue) {
-        queue::add(&mut files);
+    if files.runs(ServiceTier::Queue) {
+        rabbitmq::add_rabbitmq_config(&mut files);
     }
-    if files.does(Job::Api) {
+    if files.runs(ServiceTier::Api) {
         add_memcached(&mut files);
     }
-    openstack::add(&mut files);
-    listeners::add(&mut files);
-    drain::add(&mut files);
+    openstack::add_openstack_config(&mut files);
+    listeners::add_listen_addresses(&mut files);
+    drain::add_drain_drop_ins(&mut files);
     files.files
 }
 
-fn add_memcached(files: &mut Files<'_>) {
+fn add_memcached(files: &mut HostFiles<'_>) {
     let address = files.host.address;
-    match files.places.site.settings.layout() {
+    match files.placement.site.settings.effective_distribution() {
         Distribution::Debian | Distribution::Ubuntu => files.add(
             "/etc/memcached.conf",
             &format!("-l {address}\n-p 11211\n-u memcache\n-m 1024\n-c 8192\n"),

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use super::{File, Files, computed};
-use crate::catalog::{ENTRIES, project};
-use crate::places::Job;
+use super::{GeneratedFile, HostFiles, leak_path};
+use crate::catalog::{CATALOG, project_name};
+use crate::placement::ServiceTier;
 use crate::spec::{Distribution, QueueType, Role, Service};
 
 /// The RabbitMQ user of all services.
@@ -14,9 +14,9 @@ const RABBITMQ_USER: &str = "openstack";
 const SECRET_OPTIONS: [&str; 2] = ["connection", "transport_url"];
 
 /// The project that a file belongs to, if the file sets an option with a password.
-pub(super) fn private_to(file: &File) -> Option<&'static str> {
+pub(super) fn reader_group(file: &GeneratedFile) -> Option<&'static str> {
     let (directory, _) = file.path.strip_prefix("/etc/")?.split_once('/')?;
-    let is_project = ENTRIES.iter().any(|entry| project(entry.service) == Some(directory));
+    let is_project = CATALOG.iter().any(|entry| project_name(entry.service) == Some(directory));
     let mut options = file.text.lines().filter_map(|line| line.split_once('='));
     let has_password = options.any(|(name, _)| SECRET_OPTIONS.contains(&name.trim()));
     (is_project && has_password).then_some(directory)
@@ -24,11 +24,11 @@ pub(super) fn private_to(file: &File) -> Option<&'static str> {
 
 /// Options by section, in the order in which they were set.
 #[derive(Default)]
-struct Snippet {
+struct ConfigSnippet {
     sections: Vec<(&'static str, String)>,
 }
 
-impl Snippet {
+impl ConfigSnippet {
     fn set(&mut self, section: &'static str, name: &str, value: impl std::fmt::Display) {
         let line = format!("{name} = {value}\n");
         match self.sections.iter_mut().find(|(known, _)| *known == section) {
@@ -37,33 +37,34 @@ impl Snippet {
         }
     }
 
-    fn add_to(&self, files: &mut Files<'_>, project: &str, directory: &str) {
+    fn add_to(&self, files: &mut HostFiles<'_>, project: &str, directory: &str) {
         let sections = self.sections.iter().map(|(name, lines)| format!("[{name}]\n{lines}"));
         let text = sections.collect::<Vec<_>>().join("\n");
-        let path = computed(format!("/etc/{project}/{directory}/60-rota.conf"));
+        let path = leak_path(format!("/etc/{project}/{directory}/60-rota.conf"));
         files.add(path, &text);
     }
 }
 
-pub(super) fn add(files: &mut Files<'_>) {
-    let site = files.places.site;
-    let on_host = |jobs: &[Job]| -> BTreeSet<&'static str> {
+pub(super) fn add_openstack_config(files: &mut HostFiles<'_>) {
+    let site = files.placement.site;
+    let on_host = |jobs: &[ServiceTier]| -> BTreeSet<&'static str> {
         let units =
-            site.units.iter().filter(|unit| jobs.contains(&unit.job) && files.does(unit.job));
-        units.filter_map(|unit| project(unit.service?)).collect()
+            site.units.iter().filter(|unit| jobs.contains(&unit.job) && files.runs(unit.job));
+        units.filter_map(|unit| project_name(unit.service?)).collect()
     };
-    let (servers, mut agents) = (on_host(&[Job::Api, Job::Volume]), on_host(&[Job::Network]));
+    let (servers, mut agents) =
+        (on_host(&[ServiceTier::Api, ServiceTier::Volume]), on_host(&[ServiceTier::Network]));
     if files.host.role == Role::Compute {
         // All clients of a RabbitMQ cluster must agree on the queue type.
         let services = [Service::Nova, Service::Neutron].into_iter();
-        agents.extend(services.filter(|one| site.openstack.contains(one)).filter_map(project));
+        agents.extend(services.filter(|one| site.openstack.contains(one)).filter_map(project_name));
     }
     for &project in servers.union(&agents) {
         let is_server = servers.contains(project);
-        let snippet = snippet(files, project, is_server);
+        let snippet = project_snippet(files, project, is_server);
         snippet.add_to(files, project, &format!("{project}.conf.d"));
         // Neutron's units pass --config-dir, which turns off the default directory.
-        let directories = match (project, site.settings.layout()) {
+        let directories = match (project, site.settings.effective_distribution()) {
             ("neutron", Distribution::Debian) => {
                 vec![("server.conf.d", is_server), ("agent.conf.d", agents.contains(project))]
             }
@@ -74,14 +75,14 @@ pub(super) fn add(files: &mut Files<'_>) {
             snippet.add_to(files, project, directory);
         }
     }
-    if files.does(Job::Volume) {
-        add_shared_names(files);
+    if files.runs(ServiceTier::Volume) {
+        add_shared_host_names(files);
     }
 }
 
-fn snippet(files: &Files<'_>, project: &str, is_server: bool) -> Snippet {
-    let mut snippet = Snippet::default();
-    if is_server && files.does(Job::Api) {
+fn project_snippet(files: &HostFiles<'_>, project: &str, is_server: bool) -> ConfigSnippet {
+    let mut snippet = ConfigSnippet::default();
+    if is_server && files.runs(ServiceTier::Api) {
         set_api(&mut snippet, files, project);
     }
     if project != "placement" {
@@ -93,7 +94,7 @@ fn snippet(files: &Files<'_>, project: &str, is_server: bool) -> Snippet {
     snippet
 }
 
-fn set_api(snippet: &mut Snippet, files: &Files<'_>, project: &str) {
+fn set_api(snippet: &mut ConfigSnippet, files: &HostFiles<'_>, project: &str) {
     let listeners: &[(&str, &str)] = match project {
         "glance" | "neutron" => &[("DEFAULT", "bind_host")],
         "nova" => &[
@@ -107,10 +108,10 @@ fn set_api(snippet: &mut Snippet, files: &Files<'_>, project: &str) {
         _ => &[],
     };
     listeners.iter().for_each(|(section, name)| snippet.set(section, name, files.host.address));
-    if !files.places.site.settings.certificates.is_empty() {
+    if !files.placement.site.settings.certificates.is_empty() {
         snippet.set("oslo_middleware", "enable_proxy_headers_parsing", true);
     }
-    let hosts = files.places.hosts(Job::Api);
+    let hosts = files.placement.hosts(ServiceTier::Api);
     let caches: Vec<String> = hosts.iter().map(|host| format!("{}:11211", host.address)).collect();
     let caches = caches.join(",");
     // Each connection waits for the socket timeout once before it skips a dead server.
@@ -128,12 +129,12 @@ fn set_api(snippet: &mut Snippet, files: &Files<'_>, project: &str) {
     }
 }
 
-fn set_messaging(snippet: &mut Snippet, files: &Files<'_>, project: &str) {
-    let settings = &files.places.site.settings;
+fn set_messaging(snippet: &mut ConfigSnippet, files: &HostFiles<'_>, project: &str) {
+    let settings = &files.placement.site.settings;
     // Keystone uses RabbitMQ only if the site turns on its notifications.
     if let Some(password) = settings.rabbitmq_password().filter(|_| project != "keystone") {
         let account = format!("{RABBITMQ_USER}:{}", percent_encoded(password));
-        let hosts = files.places.hosts(Job::Queue);
+        let hosts = files.placement.hosts(ServiceTier::Queue);
         let brokers: Vec<String> =
             hosts.iter().map(|host| format!("{account}@{}:5672", host.address)).collect();
         snippet.set("DEFAULT", "transport_url", format!("rabbit://{}/", brokers.join(",")));
@@ -143,8 +144,8 @@ fn set_messaging(snippet: &mut Snippet, files: &Files<'_>, project: &str) {
     }
 }
 
-fn set_database(snippet: &mut Snippet, files: &Files<'_>, project: &str) {
-    let site = files.places.site;
+fn set_database(snippet: &mut ConfigSnippet, files: &HostFiles<'_>, project: &str) {
+    let site = files.placement.site;
     let databases: &[(&'static str, &str)] = match project {
         "placement" => &[("placement_database", "placement")],
         "nova" => &[("database", "nova"), ("api_database", "nova_api")],
@@ -169,17 +170,17 @@ fn set_database(snippet: &mut Snippet, files: &Files<'_>, project: &str) {
 
 /// Gives the services that move between hosts one name. It goes into the program's own directory,
 /// because schedulers that share a name abort each other's requests.
-fn add_shared_names(files: &mut Files<'_>) {
-    let site = files.places.site;
-    for unit in site.units.iter().filter(|unit| unit.job == Job::Volume) {
-        let Some(project) = unit.service.and_then(project) else { continue };
+fn add_shared_host_names(files: &mut HostFiles<'_>) {
+    let site = files.placement.site;
+    for unit in site.units.iter().filter(|unit| unit.job == ServiceTier::Volume) {
+        let Some(project) = unit.service.and_then(project_name) else { continue };
         let host = if project == "cinder" { &site.settings.volume_host } else { &site.name };
         let mut text = format!("[DEFAULT]\nhost = {host}\n");
         for backend in site.settings.volume_backends.iter().filter(|_| unit.name == "cinder-volume")
         {
             text += &format!("\n[{backend}]\nbackend_host = {host}\n");
         }
-        files.add(computed(format!("/etc/{project}/{}.conf.d/60-rota.conf", unit.name)), &text);
+        files.add(leak_path(format!("/etc/{project}/{}.conf.d/60-rota.conf", unit.name)), &text);
     }
 }
 

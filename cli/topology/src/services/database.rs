@@ -1,56 +1,56 @@
 //! The resources for each kind of database.
 
-use super::order::Stage;
-use super::{AGAIN, Orders, traffic};
+use super::order::StartStage;
+use super::{CommandBuilder, FAILURE_TIMEOUT_META, load_balancer};
 use crate::command::Command;
-use crate::places::Job;
-use crate::site::DATABASE;
-use crate::spec::{Distribution, Kind, Sst};
+use crate::placement::ServiceTier;
+use crate::site::DATABASE_VIP;
+use crate::spec::{DatabaseKind, Distribution, SstMethod};
 
 /// The account that replicas use to connect to the primary.
 pub const REPLICATION_USER: &str = "replication";
 
-const RHEL_FILES: &str = "log=/var/log/mariadb/mariadb.log pid=/run/mariadb/mariadb.pid socket=/var/lib/mysql/mysql.sock";
+const RHEL_PATH_PARAMS: &str = "log=/var/log/mariadb/mariadb.log pid=/run/mariadb/mariadb.pid socket=/var/lib/mysql/mysql.sock";
 
 /// Adds the resources for the spec's kind of database.
-pub(super) fn add(orders: &mut Orders<'_>) {
-    match orders.places.site.database.kind {
-        Kind::Galera => galera(orders),
-        Kind::Replication => replication(orders),
-        Kind::Shared => {
-            let device = device(orders);
-            one_at_a_time(orders, &device);
+pub(super) fn add_database(builder: &mut CommandBuilder<'_>) {
+    match builder.placement.site.database.kind {
+        DatabaseKind::Galera => add_galera(builder),
+        DatabaseKind::Replication => add_replication(builder),
+        DatabaseKind::Shared => {
+            let device = data_device(builder);
+            add_active_passive_group(builder, &device);
         }
-        Kind::Drbd => drbd(orders),
+        DatabaseKind::Drbd => add_drbd(builder),
     }
 }
 
-fn names(orders: &Orders<'_>) -> Vec<String> {
-    orders.places.hosts(Job::Database).iter().map(|host| host.name.clone()).collect()
+fn database_host_names(builder: &CommandBuilder<'_>) -> Vec<String> {
+    builder.placement.hosts(ServiceTier::Database).iter().map(|host| host.name.clone()).collect()
 }
 
-fn device(orders: &Orders<'_>) -> String {
-    let device = orders.places.site.database.device.as_ref();
+fn data_device(builder: &CommandBuilder<'_>) -> String {
+    let device = builder.placement.site.database.device.as_ref();
     device.map(|device| device.get_ref().clone()).unwrap_or_default()
 }
 
 /// Adds Galera with all instances promoted. No start is ordered after it, because a promotion with a full state
 /// transfer takes long while the other nodes are serving.
-fn galera(orders: &mut Orders<'_>) {
-    let names = names(orders);
+fn add_galera(builder: &mut CommandBuilder<'_>) {
+    let names = database_host_names(builder);
     let (all, count) = (names.join(","), names.len());
-    let settings = &orders.places.site.settings;
+    let settings = &builder.placement.site.settings;
     // The agents' defaults are Debian's paths.
-    let paths = match settings.layout() {
+    let paths = match settings.effective_distribution() {
         Distribution::Debian | Distribution::Ubuntu => "",
-        Distribution::Rhel if orders.is_own() => {
-            &format!(" binary=/usr/libexec/mariadbd {RHEL_FILES}")
+        Distribution::Rhel if builder.uses_rota_agents() => {
+            &format!(" binary=/usr/libexec/mariadbd {RHEL_PATH_PARAMS}")
         }
-        Distribution::Rhel => &format!(" {RHEL_FILES}"),
+        Distribution::Rhel => &format!(" {RHEL_PATH_PARAMS}"),
     };
-    let create = match orders.is_own() {
+    let create = match builder.uses_rota_agents() {
         true => format!(
-            "ocf:rota:galera wsrep_cluster_address=gcomm://{all}{paths} meta {AGAIN} promotable \
+            "ocf:rota:galera wsrep_cluster_address=gcomm://{all}{paths} meta {FAILURE_TIMEOUT_META} promotable \
              promoted-max={count} notify=true"
         ),
         false => format!(
@@ -60,83 +60,86 @@ fn galera(orders: &mut Orders<'_>) {
              promoted-max={count} ordered=true"
         ),
     };
-    orders.give(&format!("resource create galera {create}"));
-    orders.place("galera-clone", Job::Database);
+    builder.push_command(&format!("resource create galera {create}"));
+    builder.place_resource("galera-clone", ServiceTier::Database);
     // HAProxy's health check. There is no upstream agent for it.
-    let hosts = orders.places.hosts(Job::Database);
+    let hosts = builder.placement.hosts(ServiceTier::Database);
     let addresses: Vec<String> =
         hosts.iter().map(|host| format!("{}:{}", host.name, host.address)).collect();
-    let donor = if settings.sst == Sst::Mariabackup { "true" } else { "false" };
+    let donor = if settings.sst == SstMethod::Mariabackup { "true" } else { "false" };
     let health = Command::new("resource create galera-health ocf:rota:galera-health")
-        .with("address_map", &addresses.join(";"))
-        .with("available_when_donor", donor)
-        .then(&format!("op monitor interval=10s meta {AGAIN} clone interleave=true"));
-    orders.commands.push(health);
-    orders.place("galera-health-clone", Job::Database);
+        .with_param("address_map", &addresses.join(";"))
+        .with_param("available_when_donor", donor)
+        .with_args(&format!(
+            "op monitor interval=10s meta {FAILURE_TIMEOUT_META} clone interleave=true"
+        ));
+    builder.commands.push(health);
+    builder.place_resource("galera-health-clone", ServiceTier::Database);
 }
 
-fn replication(orders: &mut Orders<'_>) {
-    let password = orders.places.site.database.password.clone().unwrap_or_default();
-    let paths = match orders.places.site.settings.layout() {
+fn add_replication(builder: &mut CommandBuilder<'_>) {
+    let password = builder.placement.site.database.password.clone().unwrap_or_default();
+    let paths = match builder.placement.site.settings.effective_distribution() {
         Distribution::Debian | Distribution::Ubuntu => {
             "binary=/usr/sbin/mariadbd datadir=/var/lib/mysql config=/etc/mysql/my.cnf \
              log=/var/log/mysql/error.log pid=/run/mysqld/mysqld.pid socket=/run/mysqld/mysqld.sock"
         }
         Distribution::Rhel => &format!(
-            "binary=/usr/libexec/mariadbd datadir=/var/lib/mysql config=/etc/my.cnf {RHEL_FILES}"
+            "binary=/usr/libexec/mariadbd datadir=/var/lib/mysql config=/etc/my.cnf {RHEL_PATH_PARAMS}"
         ),
     };
     let create = Command::new(&format!("resource create mariadb ocf:heartbeat:mariadb {paths}"))
-    .with("replication_user", REPLICATION_USER)
-    .secret("replication_passwd", "REPLICATION_PASSWORD", &password)
-    .with("node_list", &names(orders).join(" "))
-    .then(
+    .with_param("replication_user", REPLICATION_USER)
+    .with_secret("replication_passwd", "REPLICATION_PASSWORD", &password)
+    .with_param("node_list", &database_host_names(builder).join(" "))
+    .with_args(
         "op start timeout=120s op stop timeout=120s op promote timeout=120s op demote timeout=120s op \
          monitor interval=5s role=Promoted timeout=30s op monitor interval=7s role=Unpromoted \
          timeout=30s op notify timeout=60s promotable notify=true",
     );
-    orders.commands.push(create);
-    orders.place("mariadb-clone", Job::Database);
-    orders.stages.push((Stage::PromotedData, "mariadb-clone".to_owned()));
-    let Some(vip) = orders.places.site.vips_named(DATABASE).next() else { return };
-    let create = traffic::create(orders, vip);
-    orders.give(&create);
-    orders.place(&vip.id, Job::Database);
-    orders.give(&format!("constraint colocation add {} with Promoted mariadb-clone", vip.id));
-    orders.give(&format!("constraint order promote mariadb-clone then start {}", vip.id));
+    builder.commands.push(create);
+    builder.place_resource("mariadb-clone", ServiceTier::Database);
+    builder.start_stages.push((StartStage::PromotedDatabase, "mariadb-clone".to_owned()));
+    let Some(vip) = builder.placement.site.vips_named(DATABASE_VIP).next() else { return };
+    let create = load_balancer::vip_create_command(builder, vip);
+    builder.push_command(&create);
+    builder.place_resource(&vip.id, ServiceTier::Database);
+    builder
+        .push_command(&format!("constraint colocation add {} with Promoted mariadb-clone", vip.id));
+    builder.push_command(&format!("constraint order promote mariadb-clone then start {}", vip.id));
 }
 
 /// Adds a group of the file system, the virtual IP and the server.
-fn one_at_a_time(orders: &mut Orders<'_>, device: &str) {
+fn add_active_passive_group(builder: &mut CommandBuilder<'_>, device: &str) {
     let disk = Command::new("resource create database-disk ocf:heartbeat:Filesystem")
-        .with("device", device)
-        .then("directory=/var/lib/mysql fstype=xfs op start timeout=60s op stop timeout=60s")
-        .then("op monitor interval=20s timeout=40s --group database");
-    orders.commands.push(disk);
-    if let Some(vip) = orders.places.site.vips_named(DATABASE).next() {
-        let create = traffic::create(orders, vip);
-        orders.give(&format!("{create} --group database"));
+        .with_param("device", device)
+        .with_args("directory=/var/lib/mysql fstype=xfs op start timeout=60s op stop timeout=60s")
+        .with_args("op monitor interval=20s timeout=40s --group database");
+    builder.commands.push(disk);
+    if let Some(vip) = builder.placement.site.vips_named(DATABASE_VIP).next() {
+        let create = load_balancer::vip_create_command(builder, vip);
+        builder.push_command(&format!("{create} --group database"));
     }
-    let unit = orders.places.site.unit("mariadb").to_owned();
-    orders.give(&format!(
+    let unit = builder.placement.site.unit_name("mariadb").to_owned();
+    builder.push_command(&format!(
         "resource create mariadb systemd:{unit} op start timeout=300s op stop timeout=300s op monitor \
          interval=10s timeout=30s --group database"
     ));
-    orders.place("database", Job::Database);
-    orders.stages.push((Stage::Ground, "database".to_owned()));
+    builder.place_resource("database", ServiceTier::Database);
+    builder.start_stages.push((StartStage::Infrastructure, "database".to_owned()));
 }
 
 /// Adds DRBD and colocates the database group with its primary.
-fn drbd(orders: &mut Orders<'_>) {
-    let count = names(orders).len();
-    orders.give(&format!(
+fn add_drbd(builder: &mut CommandBuilder<'_>) {
+    let count = database_host_names(builder).len();
+    builder.push_command(&format!(
         "resource create database-copy ocf:linbit:drbd drbd_resource=database op start timeout=240s op \
          stop timeout=100s op monitor interval=29s role=Promoted op monitor interval=31s \
          role=Unpromoted promotable promoted-max=1 promoted-node-max=1 clone-max={count} \
          clone-node-max=1 notify=true"
     ));
-    orders.place("database-copy-clone", Job::Database);
-    one_at_a_time(orders, "/dev/drbd0");
-    orders.give("constraint colocation add database with Promoted database-copy-clone");
-    orders.give("constraint order promote database-copy-clone then start database");
+    builder.place_resource("database-copy-clone", ServiceTier::Database);
+    add_active_passive_group(builder, "/dev/drbd0");
+    builder.push_command("constraint colocation add database with Promoted database-copy-clone");
+    builder.push_command("constraint order promote database-copy-clone then start database");
 }

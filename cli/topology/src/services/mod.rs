@@ -2,16 +2,16 @@
 
 mod database;
 mod fencing;
+mod load_balancer;
 mod openstack;
 mod order;
-mod traffic;
 
 use crate::command::Command;
-use crate::places::{Job, Part, Places, role_name};
-use crate::spec::Agents;
+use crate::placement::{ClusterLayout, Placement, ServiceTier, role_name};
+use crate::spec::AgentProvider;
 
 /// The node attribute that holds a member's role.
-const ROLE: &str = "host-role";
+const ROLE_ATTRIBUTE: &str = "host-role";
 
 /// The tag that holds all services made from a spec.
 pub const TAG: &str = "topology";
@@ -20,88 +20,96 @@ pub const TAG: &str = "topology";
 pub const OPENSTACK_TAG: &str = "topology-openstack";
 
 /// Expires failures, so that a failed start is retried after its dependencies have come up.
-const AGAIN: &str = "failure-timeout=60s";
+const FAILURE_TIMEOUT_META: &str = "failure-timeout=60s";
 
 /// The commands that configure an empty cluster.
-pub fn commands(places: &Places<'_>, part: &Part<'_>) -> Vec<Command> {
-    let mut orders = Orders {
-        places,
-        part,
+pub fn commands(placement: &Placement<'_>, cluster: &ClusterLayout<'_>) -> Vec<Command> {
+    let mut builder = CommandBuilder {
+        placement,
+        cluster,
         commands: Vec::new(),
-        stages: Vec::new(),
-        all: Vec::new(),
-        openstack: Vec::new(),
+        start_stages: Vec::new(),
+        resource_ids: Vec::new(),
+        openstack_ids: Vec::new(),
     };
-    orders.roles();
-    for host in places.remotes(part) {
-        orders.give(&format!(
+    builder.add_role_attributes();
+    for host in placement.remote_nodes(cluster) {
+        builder.push_command(&format!(
             "resource create {} ocf:pacemaker:remote server={}",
             host.name, host.address
         ));
     }
-    fencing::add(&mut orders);
-    for job in &part.jobs {
-        match job {
-            Job::Balancer => traffic::add(&mut orders),
-            Job::Database => database::add(&mut orders),
-            Job::Queue => openstack::add_queue(&mut orders),
-            Job::Api => openstack::add_cache(&mut orders),
-            Job::Network | Job::Volume => {}
+    fencing::add_fence_devices(&mut builder);
+    for tier in &cluster.jobs {
+        match tier {
+            ServiceTier::Balancer => load_balancer::add_haproxy_and_vips(&mut builder),
+            ServiceTier::Database => database::add_database(&mut builder),
+            ServiceTier::Queue => openstack::add_queue(&mut builder),
+            ServiceTier::Api => openstack::add_cache(&mut builder),
+            ServiceTier::Network | ServiceTier::Volume => {}
         }
     }
-    openstack::add(&mut orders);
-    order::add(&mut orders);
-    let tag = Command::new(&format!("tag create {TAG} {}", orders.all.join(" ")));
-    orders.commands.push(tag);
-    if !orders.openstack.is_empty() {
-        orders.give(&format!("tag create {OPENSTACK_TAG} {}", orders.openstack.join(" ")));
+    openstack::add_openstack_services(&mut builder);
+    order::add_order_constraints(&mut builder);
+    let tag = Command::new(&format!("tag create {TAG} {}", builder.resource_ids.join(" ")));
+    builder.commands.push(tag);
+    if !builder.openstack_ids.is_empty() {
+        builder.push_command(&format!(
+            "tag create {OPENSTACK_TAG} {}",
+            builder.openstack_ids.join(" ")
+        ));
     }
-    orders.commands
+    builder.commands
 }
 
 /// Collects the commands of one cluster.
-struct Orders<'a> {
-    places: &'a Places<'a>,
-    part: &'a Part<'a>,
+struct CommandBuilder<'a> {
+    placement: &'a Placement<'a>,
+    cluster: &'a ClusterLayout<'a>,
     commands: Vec<Command>,
     /// The start stage of each ordered resource.
-    stages: Vec<(order::Stage, String)>,
+    start_stages: Vec<(order::StartStage, String)>,
     /// All services.
-    all: Vec<String>,
+    resource_ids: Vec<String>,
     /// The members of [`OPENSTACK_TAG`].
-    openstack: Vec<String>,
+    openstack_ids: Vec<String>,
 }
 
-impl Orders<'_> {
-    fn give(&mut self, words: &str) {
-        self.commands.push(Command::new(words));
+impl CommandBuilder<'_> {
+    fn push_command(&mut self, args: &str) {
+        self.commands.push(Command::new(args));
     }
 
     /// Registers a resource and restricts it to the hosts of its job.
-    fn place(&mut self, id: &str, job: Job) {
-        self.all.push(id.to_owned());
-        if let Some(role) = self.places.bound_to(job, self.part) {
+    fn place_resource(&mut self, id: &str, tier: ServiceTier) {
+        self.resource_ids.push(id.to_owned());
+        if let Some(role) = self.placement.required_role(tier, self.cluster) {
             // Exclusive discovery skips probes on other nodes, where the agent may not be installed.
-            self.give(&format!(
-                "constraint location {id} rule resource-discovery=exclusive score=0 {ROLE} eq {}",
+            self.push_command(&format!(
+                "constraint location {id} rule resource-discovery=exclusive score=0 {ROLE_ATTRIBUTE} eq {}",
                 role_name(role)
             ));
-        } else if !self.places.remotes(self.part).is_empty() {
-            self.give(&format!("constraint location {id} rule resource-discovery=never score=-INFINITY #kind ne cluster"));
+        } else if !self.placement.remote_nodes(self.cluster).is_empty() {
+            self.push_command(&format!("constraint location {id} rule resource-discovery=never score=-INFINITY #kind ne cluster"));
         }
     }
 
-    fn roles(&mut self) {
-        let is_bound = |job: &Job| self.places.bound_to(*job, self.part).is_some();
-        if !self.part.jobs.iter().any(is_bound) {
+    fn add_role_attributes(&mut self) {
+        let is_bound =
+            |tier: &ServiceTier| self.placement.required_role(*tier, self.cluster).is_some();
+        if !self.cluster.jobs.iter().any(is_bound) {
             return;
         }
-        for host in &self.part.members {
-            self.give(&format!("node attribute {} {ROLE}={}", host.name, role_name(host.role)));
+        for host in &self.cluster.members {
+            self.push_command(&format!(
+                "node attribute {} {ROLE_ATTRIBUTE}={}",
+                host.name,
+                role_name(host.role)
+            ));
         }
     }
 
-    fn is_own(&self) -> bool {
-        self.places.site.agents == Agents::Rota
+    fn uses_rota_agents(&self) -> bool {
+        self.placement.site.agents == AgentProvider::Rota
     }
 }

@@ -4,18 +4,19 @@ use std::collections::BTreeMap;
 
 use toml::Spanned;
 
-use super::{DATABASE, all, check_name, check_path};
-use crate::catalog::project;
-use crate::mistake::Found;
+use super::{DATABASE_VIP, check_name, check_path, expand_list};
+use crate::catalog::project_name;
+use crate::error::SpannedError;
 use crate::spec::{
-    DatabaseTable, Distribution, Document, Kind, Placed, QueueType, Seconds, Service, Sst,
+    DatabaseKind, DatabaseTable, Distribution, QueueType, Seconds, Service, SpannedString,
+    SpecDocument, SstMethod,
 };
 
 /// Delays new connections by three seconds at most: clients retransmit after one and after three.
-const VIP_DRAIN: Seconds = Seconds(2);
+const DEFAULT_VIP_DRAIN: Seconds = Seconds(2);
 
 /// The key of RabbitMQ's password in `[passwords]`.
-const RABBITMQ: &str = "rabbitmq";
+const RABBITMQ_PASSWORD_KEY: &str = "rabbitmq";
 
 /// The optional parts of a spec.
 #[derive(Debug)]
@@ -24,7 +25,7 @@ pub struct Settings {
     /// site's own configuration of Apache and Erlang.
     pub distribution: Option<Distribution>,
     pub queue_type: QueueType,
-    pub sst: Sst,
+    pub sst: SstMethod,
     /// Additional `wsrep_provider_options`.
     pub provider_options: BTreeMap<String, String>,
     /// Certificate files by the name of the VIP.
@@ -37,14 +38,14 @@ pub struct Settings {
     pub has_remotes: bool,
     pub request_timeout: Option<Seconds>,
     /// Text to append, by the path of a generated file.
-    pub append: BTreeMap<Placed, String>,
+    pub appended_text: BTreeMap<SpannedString, String>,
     passwords: BTreeMap<String, String>,
 }
 
 impl Settings {
-    pub(super) fn new(spec: &Document) -> Result<Self, Found> {
+    pub(super) fn new(spec: &SpecDocument) -> Result<Self, SpannedError> {
         check_galera(spec)?;
-        let (volume_host, volume_backends) = volumes(spec)?;
+        let (volume_host, volume_backends) = volume_host_and_backends(spec)?;
         let provider_options = spec.database.provider_options.clone().map(Spanned::into_inner);
         Ok(Self {
             distribution: spec.distribution,
@@ -54,41 +55,41 @@ impl Settings {
             certificates: certificates(spec)?,
             volume_host,
             volume_backends,
-            vip_drain: spec.common_timeouts().vip_drain.unwrap_or(VIP_DRAIN),
+            vip_drain: spec.common_timeouts().vip_drain.unwrap_or(DEFAULT_VIP_DRAIN),
             has_remotes: spec.compute.remote,
             request_timeout: spec.common_timeouts().request,
-            append: spec.append.clone(),
+            appended_text: spec.append.clone(),
             passwords: passwords(spec)?,
         })
     }
 
     /// The distribution whose names and paths are used.
-    pub fn layout(&self) -> Distribution {
+    pub fn effective_distribution(&self) -> Distribution {
         self.distribution.unwrap_or_default()
     }
 
     /// The password of a project's database account.
     pub fn database_password(&self, project: &str) -> Option<&str> {
-        self.passwords.get(project).or_else(|| self.passwords.get(DATABASE)).map(String::as_str)
+        self.passwords.get(project).or_else(|| self.passwords.get(DATABASE_VIP)).map(String::as_str)
     }
 
     /// The password of OpenStack's RabbitMQ account.
     pub fn rabbitmq_password(&self) -> Option<&str> {
-        self.passwords.get(RABBITMQ).map(String::as_str)
+        self.passwords.get(RABBITMQ_PASSWORD_KEY).map(String::as_str)
     }
 }
 
-fn check_galera(spec: &Document) -> Result<(), Found> {
+fn check_galera(spec: &SpecDocument) -> Result<(), SpannedError> {
     let DatabaseTable { kind, sst, provider_options, .. } = &spec.database;
     let at = sst.as_ref().map(Spanned::span).or(provider_options.as_ref().map(Spanned::span));
-    if let Some(at) = at.filter(|_| *kind != Kind::Galera) {
-        let wrong = "'sst' and 'provider-options' apply only to Galera";
-        return Err(Found::at(at, wrong, "remove them"));
+    if let Some(at) = at.filter(|_| *kind != DatabaseKind::Galera) {
+        let problem = "'sst' and 'provider-options' apply only to Galera";
+        return Err(SpannedError::new(at, problem, "remove them"));
     }
     let Some(options) = provider_options else { return Ok(()) };
     let is_plain = |c: char| c.is_ascii_alphanumeric() || "/-_.:,+@".contains(c);
     match options.get_ref().iter().find(|(_, value)| !value.chars().all(is_plain)) {
-        Some((name, value)) => Err(Found::at(
+        Some((name, value)) => Err(SpannedError::new(
             options.span(),
             format!("{value:?} is not a valid value of {name}"),
             "use only letters, digits and the characters / - _ . : , + @",
@@ -97,63 +98,75 @@ fn check_galera(spec: &Document) -> Result<(), Found> {
     }
 }
 
-fn certificates(spec: &Document) -> Result<BTreeMap<String, String>, Found> {
-    let certificate = |(vip, path): (&String, &Placed)| {
-        if !spec.vips.contains_key(vip) || vip == DATABASE {
-            let wrong = format!("'{vip}' in [tls] is not a VIP of the APIs");
-            return Err(Found::at(path.span(), wrong, "use a name from [vips]"));
+fn certificates(spec: &SpecDocument) -> Result<BTreeMap<String, String>, SpannedError> {
+    let certificate = |(vip, path): (&String, &SpannedString)| {
+        if !spec.vips.contains_key(vip) || vip == DATABASE_VIP {
+            let problem = format!("'{vip}' in [tls] is not a VIP of the APIs");
+            return Err(SpannedError::new(path.span(), problem, "use a name from [vips]"));
         }
         Ok((vip.clone(), check_path(path)?))
     };
     spec.tls.iter().map(certificate).collect()
 }
 
-fn passwords(spec: &Document) -> Result<BTreeMap<String, String>, Found> {
-    let mut known = vec![DATABASE, RABBITMQ];
-    known.extend(spec.openstack.iter().filter_map(|service| project(*service)));
-    let password = |(account, password): (&String, &Placed)| {
+fn passwords(spec: &SpecDocument) -> Result<BTreeMap<String, String>, SpannedError> {
+    let mut known = vec![DATABASE_VIP, RABBITMQ_PASSWORD_KEY];
+    known.extend(spec.openstack.iter().filter_map(|service| project_name(*service)));
+    let password = |(account, password): (&String, &SpannedString)| {
         if !known.contains(&account.as_str()) {
-            let wrong = format!("'{account}' in [passwords] is not an account");
-            return Err(Found::at(password.span(), wrong, format!("use {}", known.join(", "))));
+            let problem = format!("'{account}' in [passwords] is not an account");
+            return Err(SpannedError::new(
+                password.span(),
+                problem,
+                format!("use {}", known.join(", ")),
+            ));
         }
         if password.get_ref().is_empty() {
-            let wrong = format!("the password of '{account}' is empty");
-            return Err(Found::at(password.span(), wrong, "set a password, or remove the line"));
+            let problem = format!("the password of '{account}' is empty");
+            return Err(SpannedError::new(
+                password.span(),
+                problem,
+                "set a password, or remove the line",
+            ));
         }
         // oslo.messaging decodes it, and does not encode it again for the connection.
-        if account == RABBITMQ && password.get_ref().contains('/') {
-            let wrong = "OpenStack cannot use a RabbitMQ password that contains '/'";
-            return Err(Found::at(password.span(), wrong, "choose a password without '/'"));
+        if account == RABBITMQ_PASSWORD_KEY && password.get_ref().contains('/') {
+            let problem = "OpenStack cannot use a RabbitMQ password that contains '/'";
+            return Err(SpannedError::new(
+                password.span(),
+                problem,
+                "choose a password without '/'",
+            ));
         }
         // These would need percent-encoding, on which 'keystone-manage db_sync' fails.
         let is_plain = |c: char| c.is_ascii_graphic() && !"@%\\'\"".contains(c);
-        if account != RABBITMQ && !password.get_ref().chars().all(is_plain) {
-            let wrong =
+        if account != RABBITMQ_PASSWORD_KEY && !password.get_ref().chars().all(is_plain) {
+            let problem =
                 format!("OpenStack cannot use the password of '{account}' in a database URL");
-            let instead = "use printable ASCII without spaces, quotes, backslashes, '@' and '%'";
-            return Err(Found::at(password.span(), wrong, instead));
+            let remedy = "use printable ASCII without spaces, quotes, backslashes, '@' and '%'";
+            return Err(SpannedError::new(password.span(), problem, remedy));
         }
         Ok((account.clone(), password.get_ref().clone()))
     };
     spec.passwords.iter().map(password).collect()
 }
 
-fn volumes(spec: &Document) -> Result<(String, Vec<String>), Found> {
+fn volume_host_and_backends(spec: &SpecDocument) -> Result<(String, Vec<String>), SpannedError> {
     let Some(cinder) = &spec.cinder else { return Ok((spec.name.get_ref().clone(), Vec::new())) };
     let host = cinder.host.as_ref().unwrap_or(&spec.name);
     if !spec.openstack.contains(&Service::Cinder) {
         let at = cinder.backends.as_ref().unwrap_or(host).span();
-        let instead = "add \"cinder\" to 'openstack', or remove [cinder]";
-        return Err(Found::at(
+        let remedy = "add \"cinder\" to 'openstack', or remove [cinder]";
+        return Err(SpannedError::new(
             at,
             "[cinder] is set, but 'openstack' does not list Cinder",
-            instead,
+            remedy,
         ));
     }
     // Ceph deployments commonly use a name such as rbd:volumes.
     check_name(host, &host.get_ref().replacen(':', "", 1))?;
     let Some(written) = &cinder.backends else { return Ok((host.get_ref().clone(), Vec::new())) };
-    let backends = all(written)?;
+    let backends = expand_list(written)?;
     backends.iter().try_for_each(|backend| check_name(written, backend))?;
     Ok((host.get_ref().clone(), backends))
 }

@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use super::{check_name, check_path};
-use crate::catalog::{self, ENTRIES, Entry, INFRASTRUCTURE, METADATA};
-use crate::mistake::Found;
-use crate::places::Job;
+use crate::catalog::{self, CATALOG, CatalogEntry, INFRASTRUCTURE_UNITS, METADATA_API_UNIT};
+use crate::error::SpannedError;
+use crate::placement::ServiceTier;
 use crate::spec::{
-    Document, NeutronBackend, Placed, Role, Seconds, Service, ServiceSettings, Timeouts,
+    NeutronBackend, Role, Seconds, Service, ServiceSettings, SpannedString, SpecDocument, Timeouts,
 };
 
 /// The ports of the infrastructure, which HAProxy or a service on the same hosts uses.
@@ -20,7 +20,7 @@ const RESERVED_NAMES: [&str; 8] =
 
 /// A service that runs as a systemd unit.
 #[derive(Clone, Debug)]
-pub struct Unit {
+pub struct ServiceUnit {
     /// Its name in the spec.
     pub name: String,
     /// Its systemd unit. Several services may share one.
@@ -28,7 +28,7 @@ pub struct Unit {
     /// The part of OpenStack that it belongs to; `None` for an additional service.
     pub service: Option<Service>,
     /// Which hosts run it.
-    pub job: Job,
+    pub job: ServiceTier,
     /// What HAProxy balances.
     pub port: Option<Port>,
     /// The timeouts that the spec sets for it.
@@ -48,7 +48,7 @@ pub struct Port {
     pub haproxy: Vec<String>,
 }
 
-impl Unit {
+impl ServiceUnit {
     /// Whether Apache serves it.
     pub fn is_in_apache(&self) -> bool {
         ["apache2", "httpd"].contains(&self.systemd_stem())
@@ -60,70 +60,77 @@ impl Unit {
     }
 
     /// How long a stop waits for requests.
-    pub fn drain(&self) -> Seconds {
+    pub fn drain_timeout(&self) -> Seconds {
         self.timeouts.drain.unwrap_or(Seconds(10))
     }
 
     /// The timeout of a stop.
     pub fn stop_timeout(&self) -> Seconds {
-        self.timeouts.stop.unwrap_or(Seconds(if self.job == Job::Volume { 200 } else { 100 }))
+        self.timeouts.stop.unwrap_or(Seconds(if self.job == ServiceTier::Volume {
+            200
+        } else {
+            100
+        }))
     }
 }
 
 /// The selected services, and memcached.
-pub(super) fn resolve(spec: &Document) -> Result<(Vec<Unit>, Unit), Found> {
+pub(super) fn resolve_units(
+    spec: &SpecDocument,
+) -> Result<(Vec<ServiceUnit>, ServiceUnit), SpannedError> {
     check_unit_names(spec)?;
-    let mut units: Vec<Unit> = ENTRIES.iter().filter_map(|entry| built_in(spec, entry)).collect();
-    let mut cache = plain(spec, "memcached", Job::Api);
+    let mut units: Vec<ServiceUnit> =
+        CATALOG.iter().filter_map(|entry| built_in_unit(spec, entry)).collect();
+    let mut cache = default_unit(spec, "memcached", ServiceTier::Api);
     for (name, settings) in &spec.services {
         let known = units.iter_mut().chain([&mut cache]).find(|unit| unit.name == *name.get_ref());
         match known {
             Some(_) if settings.role.is_some() => {
-                let wrong = format!("the role of the built-in service '{name}' is fixed");
-                return Err(Found::at(name.span(), wrong, "remove 'role'"));
+                let problem = format!("the role of the built-in service '{name}' is fixed");
+                return Err(SpannedError::new(name.span(), problem, "remove 'role'"));
             }
-            Some(unit) => adjust(unit, name, settings)?,
-            None => units.push(additional(spec, name, settings)?),
+            Some(unit) => apply_settings(unit, name, settings)?,
+            None => units.push(custom_unit(spec, name, settings)?),
         }
     }
-    let at = |unit: &Unit| {
+    let span = |unit: &ServiceUnit| {
         let written = spec.services.keys().find(|name| *name.get_ref() == unit.name);
         written.map_or_else(
             || spec.timeouts.as_ref().map_or(0..0, toml::Spanned::span),
             toml::Spanned::span,
         )
     };
-    units.iter().chain([&cache]).try_for_each(|unit| check_timeouts(unit, at(unit)))?;
-    check_ports(spec, &units, at)?;
+    units.iter().chain([&cache]).try_for_each(|unit| check_timeouts(unit, span(unit)))?;
+    check_ports(spec, &units, span)?;
     Ok((units, cache))
 }
 
-fn check_unit_names(spec: &Document) -> Result<(), Found> {
+fn check_unit_names(spec: &SpecDocument) -> Result<(), SpannedError> {
     if let Some(neutron) = &spec.neutron
         && !spec.openstack.contains(&Service::Neutron)
     {
-        let wrong = "[neutron] is set, but 'openstack' does not list Neutron";
-        let instead = "add \"neutron\" to 'openstack', or remove [neutron]";
-        return Err(Found::at(neutron.backend.span(), wrong, instead));
+        let problem = "[neutron] is set, but 'openstack' does not list Neutron";
+        let remedy = "add \"neutron\" to 'openstack', or remove [neutron]";
+        return Err(SpannedError::new(neutron.backend.span(), problem, remedy));
     }
     for (name, unit) in &spec.units {
         let is_additional = spec.services.keys().any(|service| service.get_ref() == name);
-        if !is_additional && !catalog::names().any(|known| known == name) {
-            let known = catalog::names().collect::<Vec<_>>().join(", ");
-            let instead = format!("define the service in [services.{name}], or use one of {known}");
-            return Err(Found::at(
+        if !is_additional && !catalog::service_names().any(|known| known == name) {
+            let known = catalog::service_names().collect::<Vec<_>>().join(", ");
+            let remedy = format!("define the service in [services.{name}], or use one of {known}");
+            return Err(SpannedError::new(
                 unit.span(),
                 format!("'{name}' is not a known service"),
-                instead,
+                remedy,
             ));
         }
         if !unit.get_ref().is_empty() {
             check_name(unit, unit.get_ref())?;
-        } else if is_additional || INFRASTRUCTURE.contains(&name.as_str()) {
-            let wrong = format!("'{name}' cannot be omitted");
-            return Err(Found::at(
+        } else if is_additional || INFRASTRUCTURE_UNITS.contains(&name.as_str()) {
+            let problem = format!("'{name}' cannot be omitted");
+            return Err(SpannedError::new(
                 unit.span(),
-                wrong,
+                problem,
                 "give the name of the service's systemd unit, or remove the line",
             ));
         }
@@ -131,75 +138,89 @@ fn check_unit_names(spec: &Document) -> Result<(), Found> {
     Ok(())
 }
 
-fn plain(spec: &Document, name: &str, job: Job) -> Unit {
+fn default_unit(spec: &SpecDocument, name: &str, tier: ServiceTier) -> ServiceUnit {
     let systemd = spec.units.get(name).map_or(name, |unit| unit.get_ref()).to_owned();
-    Unit {
+    ServiceUnit {
         name: name.to_owned(),
         systemd,
         service: None,
-        job,
+        job: tier,
         port: None,
         timeouts: spec.common_timeouts(),
     }
 }
 
-fn built_in(spec: &Document, entry: &Entry) -> Option<Unit> {
+fn built_in_unit(spec: &SpecDocument, entry: &CatalogEntry) -> Option<ServiceUnit> {
     if !spec.openstack.contains(&entry.service) {
         return None;
     }
     let is_ovn = spec.neutron.as_ref().is_some_and(|n| *n.backend.get_ref() == NeutronBackend::Ovn);
     let systemd = match spec.units.get(entry.name) {
         Some(unit) => Some(unit.get_ref().clone()).filter(|unit| !unit.is_empty())?,
-        None if is_ovn && entry.job == Job::Network => return None,
-        None => entry.unit(spec.distribution.unwrap_or_default())?,
+        None if is_ovn && entry.job == ServiceTier::Network => return None,
+        None => entry.systemd_unit(spec.distribution.unwrap_or_default())?,
     };
     let port = entry.port.map(|number| Port {
         number,
-        is_public: entry.name != METADATA,
-        check: entry.check(spec.distribution).map(str::to_owned),
+        is_public: entry.name != METADATA_API_UNIT,
+        check: entry.health_check_path(spec.distribution).map(str::to_owned),
         haproxy: Vec::new(),
     });
-    Some(Unit { systemd, service: Some(entry.service), port, ..plain(spec, entry.name, entry.job) })
+    Some(ServiceUnit {
+        systemd,
+        service: Some(entry.service),
+        port,
+        ..default_unit(spec, entry.name, entry.job)
+    })
 }
 
-fn additional(spec: &Document, name: &Placed, settings: &ServiceSettings) -> Result<Unit, Found> {
+fn custom_unit(
+    spec: &SpecDocument,
+    name: &SpannedString,
+    settings: &ServiceSettings,
+) -> Result<ServiceUnit, SpannedError> {
     let text = name.get_ref().as_str();
     check_name(name, text)?;
     let is_generated = ["vip-", "bmc-", "database-"].iter().any(|start| text.starts_with(start));
-    if is_generated || RESERVED_NAMES.contains(&text) || INFRASTRUCTURE.contains(&text) {
-        let wrong = format!("'{text}' is part of the infrastructure, not an OpenStack service");
-        return Err(Found::at(
+    if is_generated || RESERVED_NAMES.contains(&text) || INFRASTRUCTURE_UNITS.contains(&text) {
+        let problem = format!("'{text}' is part of the infrastructure, not an OpenStack service");
+        return Err(SpannedError::new(
             name.span(),
-            wrong,
+            problem,
             "use another name, or [append] for its settings",
         ));
     }
-    if catalog::names().any(|known| known == text) {
-        let wrong = format!("the built-in service '{text}' is not enabled");
-        return Err(Found::at(
+    if catalog::service_names().any(|known| known == text) {
+        let problem = format!("the built-in service '{text}' is not enabled");
+        return Err(SpannedError::new(
             name.span(),
-            wrong,
+            problem,
             "check 'openstack' and [units], or remove this service's section",
         ));
     }
-    let job = match settings.role.as_ref().map(|role| *role.get_ref()) {
-        Some(Role::Control) => Job::Api,
-        Some(Role::Network) => Job::Network,
-        Some(Role::BlockStorage) => Job::Volume,
+    let tier = match settings.role.as_ref().map(|role| *role.get_ref()) {
+        Some(Role::Control) => ServiceTier::Api,
+        Some(Role::Network) => ServiceTier::Network,
+        Some(Role::BlockStorage) => ServiceTier::Volume,
         _ => {
-            let wrong = format!("'{text}' is not a built-in service, and has no valid role");
-            let instead = "set 'role' to \"control\", \"network\" or \"block-storage\"";
-            return Err(Found::at(name.span(), wrong, instead));
+            let problem = format!("'{text}' is not a built-in service, and has no valid role");
+            let remedy = "set 'role' to \"control\", \"network\" or \"block-storage\"";
+            return Err(SpannedError::new(name.span(), problem, remedy));
         }
     };
-    let mut unit = plain(spec, text, job);
-    adjust(&mut unit, name, settings)?;
+    let mut unit = default_unit(spec, text, tier);
+    apply_settings(&mut unit, name, settings)?;
     Ok(unit)
 }
 
-fn adjust(unit: &mut Unit, name: &Placed, settings: &ServiceSettings) -> Result<(), Found> {
-    let refuse =
-        |wrong: &str, instead| Err(Found::at(name.span(), format!("'{name}' {wrong}"), instead));
+fn apply_settings(
+    unit: &mut ServiceUnit,
+    name: &SpannedString,
+    settings: &ServiceSettings,
+) -> Result<(), SpannedError> {
+    let refuse = |problem: &str, remedy| {
+        Err(SpannedError::new(name.span(), format!("'{name}' {problem}"), remedy))
+    };
     let (own, all) = (settings.timeouts, unit.timeouts);
     if own.vip_drain.is_some() {
         return refuse("has no VIP of its own", "move 'vip-drain' to [timeouts]");
@@ -213,7 +234,7 @@ fn adjust(unit: &mut Unit, name: &Placed, settings: &ServiceSettings) -> Result<
         vip_drain: None,
     };
     if let Some(number) = &settings.port {
-        if catalog::names().any(|known| known == unit.name) {
+        if catalog::service_names().any(|known| known == unit.name) {
             return refuse("is built in, so its port is fixed", "remove 'port'");
         }
         let number = *number.get_ref();
@@ -233,33 +254,33 @@ fn adjust(unit: &mut Unit, name: &Placed, settings: &ServiceSettings) -> Result<
     port.check = settings.check.as_ref().map(check_path).transpose()?.or(port.check.take());
     for line in &settings.haproxy {
         if line.get_ref().contains(char::is_control) {
-            let wrong = "an item of 'haproxy' contains a line break or control character";
-            return Err(Found::at(line.span(), wrong, "write one item for each line"));
+            let problem = "an item of 'haproxy' contains a line break or control character";
+            return Err(SpannedError::new(line.span(), problem, "write one item for each line"));
         }
         port.haproxy.push(line.get_ref().clone());
     }
     Ok(())
 }
 
-fn check_timeouts(unit: &Unit, at: Range<usize>) -> Result<(), Found> {
+fn check_timeouts(unit: &ServiceUnit, span: Range<usize>) -> Result<(), SpannedError> {
     let Timeouts { start, stop, monitor, request, .. } = unit.timeouts;
     if [start, stop, monitor, request].contains(&Some(Seconds(0))) {
-        let wrong = format!("a timeout of '{}' is 0", unit.name);
-        return Err(Found::at(at, wrong, "only 'drain' and 'vip-drain' may be 0"));
+        let problem = format!("a timeout of '{}' is 0", unit.name);
+        return Err(SpannedError::new(span, problem, "only 'drain' and 'vip-drain' may be 0"));
     }
     // A stop that times out has the node fenced.
-    if unit.port.is_some() && unit.drain().0 * 2 > unit.stop_timeout().0 {
-        let wrong = format!("'{}' would drain for more than half of its stop timeout", unit.name);
-        return Err(Found::at(at, wrong, "raise the timeout 'stop', or lower 'drain'"));
+    if unit.port.is_some() && unit.drain_timeout().0 * 2 > unit.stop_timeout().0 {
+        let problem = format!("'{}' would drain for more than half of its stop timeout", unit.name);
+        return Err(SpannedError::new(span, problem, "raise the timeout 'stop', or lower 'drain'"));
     }
     Ok(())
 }
 
 fn check_ports(
-    spec: &Document,
-    units: &[Unit],
-    at: impl Fn(&Unit) -> Range<usize>,
-) -> Result<(), Found> {
+    spec: &SpecDocument,
+    units: &[ServiceUnit],
+    span: impl Fn(&ServiceUnit) -> Range<usize>,
+) -> Result<(), SpannedError> {
     let mut owners = BTreeMap::from(RESERVED_PORTS.map(|port| (port, "the infrastructure")));
     if spec.hosts.contains_key(&Role::ObjectProxy) {
         owners.insert(8080, "Swift");
@@ -270,8 +291,9 @@ fn check_ports(
     for unit in units {
         let Some(port) = &unit.port else { continue };
         if let Some(owner) = owners.insert(port.number, &unit.name) {
-            let wrong = format!("port {} of '{}' is reserved for {owner}", port.number, unit.name);
-            return Err(Found::at(at(unit), wrong, "use another port"));
+            let problem =
+                format!("port {} of '{}' is reserved for {owner}", port.number, unit.name);
+            return Err(SpannedError::new(span(unit), problem, "use another port"));
         }
     }
     Ok(())

@@ -1,26 +1,29 @@
 //! The basic keys of a spec. Programs construct and destructure these types, so they cannot gain
-//! fields; new keys go into [`Document`] and [`DatabaseTable`].
+//! fields; new keys go into [`SpecDocument`] and [`DatabaseTable`].
 
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
 
-use super::{Agents, Bmc, DatabaseTable, Document, Hosts, Kind, Pdu, Placed, Role, Service};
+use super::{
+    AgentProvider, Bmc, DatabaseKind, DatabaseTable, Hosts, Pdu, Role, Service, SpannedString,
+    SpecDocument,
+};
 
-/// The hosts, addresses and services of a [`Document`].
+/// The hosts, addresses and services of a [`SpecDocument`].
 #[derive(Debug, Deserialize)]
-#[serde(from = "Document")]
+#[serde(from = "SpecDocument")]
 pub struct Spec {
     /// The cluster's name.
-    pub name: Placed,
+    pub name: SpannedString,
     /// Whose agents run the services.
-    pub agents: Agents,
+    pub agents: AgentProvider,
     /// The selected parts of OpenStack.
     pub openstack: Vec<Service>,
     /// Networks by name.
-    pub networks: BTreeMap<String, Placed>,
+    pub networks: BTreeMap<String, SpannedString>,
     /// Virtual IPs by name.
-    pub vips: BTreeMap<String, Placed>,
+    pub vips: BTreeMap<String, SpannedString>,
     /// Hosts by role.
     pub hosts: BTreeMap<Role, Hosts>,
     /// The agent and account for the hosts' BMCs.
@@ -30,11 +33,11 @@ pub struct Spec {
     /// The database.
     pub database: Database,
     /// The systemd unit of a service, by the service's name in Debian.
-    pub units: BTreeMap<String, Placed>,
+    pub units: BTreeMap<String, SpannedString>,
 }
 
-impl From<Document> for Spec {
-    fn from(document: Document) -> Self {
+impl From<SpecDocument> for Spec {
+    fn from(document: SpecDocument) -> Self {
         Self {
             name: document.name,
             agents: document.agents,
@@ -55,9 +58,9 @@ impl From<Document> for Spec {
 #[serde(from = "DatabaseTable")]
 pub struct Database {
     /// How it survives the loss of a host.
-    pub kind: Kind,
+    pub kind: DatabaseKind,
     /// The data disk of `shared` and `drbd`.
-    pub device: Option<Placed>,
+    pub device: Option<SpannedString>,
     /// The password of the user `replication`.
     pub password: Option<String>,
 }

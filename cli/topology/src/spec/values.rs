@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Deserializer};
 use toml::{Spanned, Table, Value};
 
-use super::Placed;
+use super::SpannedString;
 
 /// Why a value in the topology spec is invalid.
 #[derive(Debug, thiserror::Error)]
@@ -62,7 +62,7 @@ impl TryFrom<Value> for Scalar {
 
     fn try_from(value: Value) -> Result<Self, ValueError> {
         match value {
-            Value::String(text) => Line::try_from(text).map(|line| Self(line.0)),
+            Value::String(text) => SingleLine::try_from(text).map(|line| Self(line.0)),
             Value::Integer(number) => Ok(Self(number.to_string())),
             Value::Float(number) => Ok(Self(number.to_string())),
             Value::Boolean(flag) => Ok(Self(flag.to_string())),
@@ -74,9 +74,9 @@ impl TryFrom<Value> for Scalar {
 /// A string without control characters. Numbers are refused, because `0x10` would become `16`.
 #[derive(Deserialize)]
 #[serde(try_from = "String")]
-struct Line(String);
+struct SingleLine(String);
 
-impl TryFrom<String> for Line {
+impl TryFrom<String> for SingleLine {
     type Error = ValueError;
 
     fn try_from(text: String) -> Result<Self, ValueError> {
@@ -154,36 +154,42 @@ impl TryFrom<Table> for Options {
     }
 }
 
-fn placed<T>(value: Spanned<T>, text: impl FnOnce(T) -> String) -> Placed {
+fn to_spanned_string<T>(value: Spanned<T>, text: impl FnOnce(T) -> String) -> SpannedString {
     Spanned::new(value.span(), text(value.into_inner()))
 }
 
 pub(super) fn line<'de, D: Deserializer<'de>>(input: D) -> Result<String, D::Error> {
-    Ok(Line::deserialize(input)?.0)
+    Ok(SingleLine::deserialize(input)?.0)
 }
 
-pub(super) fn list<'de, D: Deserializer<'de>>(input: D) -> Result<Placed, D::Error> {
-    Ok(placed(Spanned::<List>::deserialize(input)?, |list| list.0))
+pub(super) fn list<'de, D: Deserializer<'de>>(input: D) -> Result<SpannedString, D::Error> {
+    Ok(to_spanned_string(Spanned::<List>::deserialize(input)?, |list| list.0))
 }
 
 pub(super) fn optional_list<'de, D: Deserializer<'de>>(
     input: D,
-) -> Result<Option<Placed>, D::Error> {
+) -> Result<Option<SpannedString>, D::Error> {
     list(input).map(Some)
 }
 
 pub(super) fn table_of_lists<'de, D: Deserializer<'de>>(
     input: D,
-) -> Result<BTreeMap<String, Placed>, D::Error> {
+) -> Result<BTreeMap<String, SpannedString>, D::Error> {
     let table = BTreeMap::<String, Spanned<List>>::deserialize(input)?;
-    Ok(table.into_iter().map(|(key, value)| (key, placed(value, |list| list.0))).collect())
+    Ok(table
+        .into_iter()
+        .map(|(key, value)| (key, to_spanned_string(value, |list| list.0)))
+        .collect())
 }
 
 pub(super) fn unit_names<'de, D: Deserializer<'de>>(
     input: D,
-) -> Result<BTreeMap<String, Placed>, D::Error> {
+) -> Result<BTreeMap<String, SpannedString>, D::Error> {
     let table = BTreeMap::<String, Spanned<UnitName>>::deserialize(input)?;
-    Ok(table.into_iter().map(|(key, value)| (key, placed(value, |name| name.0))).collect())
+    Ok(table
+        .into_iter()
+        .map(|(key, value)| (key, to_spanned_string(value, |name| name.0)))
+        .collect())
 }
 
 pub(super) fn options<'de, D: Deserializer<'de>>(

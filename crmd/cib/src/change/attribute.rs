@@ -2,8 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::record::{node_state, replace};
-use super::{Refused, Rules};
+use super::record::{ensure_node_state, replace};
+use super::{ChangeError, Rules};
 use crate::nvset::{NvPair, NvSet};
 use crate::value::parse_score;
 use crate::{Cib, Score, Text};
@@ -61,7 +61,7 @@ pub struct AttributeChange {
 
 impl AttributeChange {
     /// The sets that hold this kind of attribute; `None` if the node is unknown.
-    pub(super) fn sets<'c>(&self, cib: &'c Cib) -> Option<&'c [NvSet]> {
+    pub(super) fn candidate_sets<'c>(&self, cib: &'c Cib) -> Option<&'c [NvSet]> {
         match self.lifetime {
             Lifetime::Forever => {
                 let node = cib.config.nodes.iter().find(|node| node.id == self.node)?;
@@ -81,7 +81,7 @@ impl AttributeChange {
     }
 
     /// Which of these sets has the attribute.
-    pub(super) fn found_in(&self, sets: &[NvSet]) -> Option<usize> {
+    pub(super) fn containing_set_index(&self, sets: &[NvSet]) -> Option<usize> {
         sets.iter().position(|set| {
             self.set.as_ref().is_none_or(|wanted| set.id.as_ref() == Some(wanted))
                 && set.pairs.iter().any(|pair| pair.name.as_ref() == Some(&self.name))
@@ -90,26 +90,26 @@ impl AttributeChange {
 
     fn is_unset_already(&self, cib: &Cib) -> bool {
         self.value == NewValue::Unset
-            && self.sets(cib).is_none_or(|sets| self.found_in(sets).is_none())
+            && self.candidate_sets(cib).is_none_or(|sets| self.containing_set_index(sets).is_none())
     }
 }
 
 /// Adds `number` to a value with score arithmetic.
-pub(super) fn added(old: Option<&str>, number: i32) -> Text {
+pub(super) fn add_to_score(old: Option<&str>, number: i32) -> Text {
     let old = old.and_then(parse_score).unwrap_or(Score::ZERO);
     Text::from((old + Score::new(number)).to_string())
 }
 
 /// Updates a node attribute and returns whether it changed.
-pub(super) fn change(
+pub(super) fn apply_change(
     cib: &mut Cib,
     change: &AttributeChange,
     rules: Rules,
-) -> Result<bool, Refused> {
+) -> Result<bool, ChangeError> {
     let (prefix, sets) = match change.lifetime {
         Lifetime::Forever => {
             let node = cib.config.nodes.iter_mut().find(|node| node.id == change.node);
-            let node = node.ok_or_else(|| Refused::NoSuchNode(change.node.clone()))?;
+            let node = node.ok_or_else(|| ChangeError::NoSuchNode(change.node.clone()))?;
             match change.kind {
                 AttributeKind::Plain => ("nodes", &mut node.attributes),
                 AttributeKind::Utilization => ("nodes-utilization", &mut node.utilization),
@@ -120,7 +120,7 @@ pub(super) fn change(
             return Ok(false);
         }
         Lifetime::UntilReboot => {
-            let state = node_state(cib, &change.node);
+            let state = ensure_node_state(cib, &change.node);
             state.attributes_id.get_or_insert_with(|| change.node.clone());
             match change.kind {
                 AttributeKind::Plain => ("status", &mut state.attributes),
@@ -135,29 +135,29 @@ pub(super) fn change(
 fn set_pair(sets: &mut Vec<NvSet>, set_id: Text, change: &AttributeChange, rules: Rules) -> bool {
     let is_named = |pair: &NvPair| pair.name.as_ref() == Some(&change.name);
     // An attribute that is there already stays in its set.
-    let found = change.found_in(sets);
-    let old = found.and_then(|at| sets[at].pairs.iter_mut().find(|pair| is_named(pair)));
+    let found = change.containing_set_index(sets);
+    let old = found.and_then(|index| sets[index].pairs.iter_mut().find(|pair| is_named(pair)));
     let value = match &change.value {
         NewValue::Set(value) => value.clone(),
         NewValue::Add(number) => {
-            added(old.as_ref().and_then(|pair| pair.value.as_deref()), *number)
+            add_to_score(old.as_ref().and_then(|pair| pair.value.as_deref()), *number)
         }
         NewValue::Unset => {
-            let Some(at) = found else { return false };
-            sets[at].pairs.retain(|pair| !is_named(pair));
+            let Some(index) = found else { return false };
+            sets[index].pairs.retain(|pair| !is_named(pair));
             return true;
         }
     };
     if let Some(pair) = old {
         return replace(&mut pair.value, Some(value));
     }
-    let at = sets.iter().position(|set| set.id.as_ref() == Some(&set_id)).unwrap_or_else(|| {
+    let index = sets.iter().position(|set| set.id.as_ref() == Some(&set_id)).unwrap_or_else(|| {
         sets.push(NvSet { id: Some(set_id.clone()), ..NvSet::default() });
         sets.len() - 1
     });
     let id = xml_id(&[&set_id, &change.name]);
-    let id = if rules == Rules::Unversioned { id } else { free_id(&sets[at], id) };
-    sets[at].pairs.push(NvPair {
+    let id = if rules == Rules::Unversioned { id } else { unused_id(&sets[index], id) };
+    sets[index].pairs.push(NvPair {
         id: Some(id),
         name: Some(change.name.clone()),
         value: Some(value),
@@ -168,7 +168,7 @@ fn set_pair(sets: &mut Vec<NvSet>, set_id: Text, change: &AttributeChange, rules
 
 /// Returns `base`, with a numeric suffix if it is taken. Names that differ only in illegal characters would otherwise
 /// share an id and make the document unreadable.
-fn free_id(set: &NvSet, base: Text) -> Text {
+fn unused_id(set: &NvSet, base: Text) -> Text {
     let is_free = |id: &Text| set.pairs.iter().all(|pair| pair.id.as_ref() != Some(id));
     let numbered = (1..).map(|number| Text::from(format!("{base}-{number}")));
     std::iter::once(base.clone()).chain(numbered).find(is_free).unwrap_or(base)

@@ -7,10 +7,10 @@ use serde::{Deserialize, Serialize};
 use crate::acl::{AclRole, AclSubject, Alert};
 use crate::constraint::Constraint;
 use crate::fencing::Level;
-use crate::fresh::Ids;
+use crate::id_generator::IdGenerator;
 use crate::node::Node;
 use crate::nvset::{NvSet, remove_value, set_values};
-use crate::options::{self, Known};
+use crate::options::{self, OptionSpec};
 use crate::resource::{Primitive, Resource};
 use crate::tag::Tag;
 use crate::{Config, Text};
@@ -23,12 +23,12 @@ pub enum Edit {
         /// The complete item.
         item: Box<Item>,
         /// Its position in the list.
-        place: Place,
+        place: InsertPosition,
     },
     /// Removes an item.
     Remove {
         /// From which list.
-        list: List,
+        list: ConfigSection,
         /// The item's id.
         id: Text,
     },
@@ -48,7 +48,7 @@ impl Edit {
     pub(crate) fn concerns_nodes(&self) -> bool {
         match self {
             Self::Put { item, .. } => matches!(**item, Item::Node(_)),
-            Self::Remove { list, .. } => *list == List::Nodes,
+            Self::Remove { list, .. } => *list == ConfigSection::Nodes,
             Self::SetProperties { .. } => false,
             Self::ReplaceAll(_) => true,
         }
@@ -57,7 +57,7 @@ impl Edit {
 
 /// Where an item is put.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Place {
+pub enum InsertPosition {
     /// Where the item with the same id is; at the end, if there is none.
     #[default]
     Same,
@@ -99,20 +99,20 @@ pub enum Item {
 
 impl Item {
     /// The item's list and its id in that list.
-    pub fn key(&self) -> (List, Text) {
+    pub fn key(&self) -> (ConfigSection, Text) {
         let (list, key) = match self {
-            Self::Properties(item) => (List::Properties, item.key()),
-            Self::ResourceDefaults(item) => (List::ResourceDefaults, item.key()),
-            Self::OperationDefaults(item) => (List::OperationDefaults, item.key()),
-            Self::Node(item) => (List::Nodes, item.key()),
-            Self::Resource(item) => (List::Resources, item.key()),
-            Self::Template(item) => (List::Templates, item.key()),
-            Self::Constraint(item) => (List::Constraints, item.key()),
-            Self::Level(item) => (List::Levels, item.key()),
-            Self::Tag(item) => (List::Tags, item.key()),
-            Self::AclRole(item) => (List::AclRoles, item.key()),
-            Self::AclSubject(item) => (List::AclSubjects, item.key()),
-            Self::Alert(item) => (List::Alerts, item.key()),
+            Self::Properties(item) => (ConfigSection::Properties, item.key()),
+            Self::ResourceDefaults(item) => (ConfigSection::ResourceDefaults, item.key()),
+            Self::OperationDefaults(item) => (ConfigSection::OperationDefaults, item.key()),
+            Self::Node(item) => (ConfigSection::Nodes, item.key()),
+            Self::Resource(item) => (ConfigSection::Resources, item.key()),
+            Self::Template(item) => (ConfigSection::Templates, item.key()),
+            Self::Constraint(item) => (ConfigSection::Constraints, item.key()),
+            Self::Level(item) => (ConfigSection::Levels, item.key()),
+            Self::Tag(item) => (ConfigSection::Tags, item.key()),
+            Self::AclRole(item) => (ConfigSection::AclRoles, item.key()),
+            Self::AclSubject(item) => (ConfigSection::AclSubjects, item.key()),
+            Self::Alert(item) => (ConfigSection::Alerts, item.key()),
         };
         (list, key.into())
     }
@@ -120,7 +120,7 @@ impl Item {
 
 /// The lists of a configuration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub enum List {
+pub enum ConfigSection {
     /// [`Config::properties`].
     Properties,
     /// [`Config::rsc_defaults`].
@@ -203,7 +203,7 @@ macro_rules! with_list_of {
 }
 
 /// Applies the edits in order. Fails with the first item to remove that does not exist.
-pub(super) fn apply(config: &mut Config, edits: &[Edit]) -> Result<(), (List, Text)> {
+pub(super) fn apply(config: &mut Config, edits: &[Edit]) -> Result<(), (ConfigSection, Text)> {
     for edit in edits {
         match edit {
             Edit::Put { item, place } => {
@@ -223,96 +223,108 @@ pub(super) fn apply(config: &mut Config, edits: &[Edit]) -> Result<(), (List, Te
 
 /// Sets each property under the given name and removes its aliases.
 fn set_properties(config: &mut Config, id: &Text, values: &[(Text, Text)]) {
-    let mut ids = Ids::new(config);
+    let mut ids = IdGenerator::new(config);
     let list = &mut config.properties;
-    let (at, set) = match list.iter().position(|set| set.id.as_ref() == Some(id)) {
-        Some(at) => (at, list.remove(at)),
+    let (index, set) = match list.iter().position(|set| set.id.as_ref() == Some(id)) {
+        Some(index) => (index, list.remove(index)),
         None => (0, NvSet { id: Some(id.clone()), ..NvSet::default() }),
     };
     let mut sets = vec![set];
     for (name, _) in values {
-        let names = options::find(options::CLUSTER, name).into_iter().flat_map(Known::names);
+        let names = options::find(options::CLUSTER, name).into_iter().flat_map(OptionSpec::names);
         for other in names.filter(|other| other != name) {
             remove_value(&mut sets, other);
         }
     }
     let pairs: Vec<(&str, &str)> = values.iter().map(|(n, v)| (n.as_str(), v.as_str())).collect();
     set_values(&mut sets, id, &pairs, &mut ids);
-    list.splice(at..at, sets);
+    list.splice(index..index, sets);
 }
 
-fn put<T: Identified + Clone>(list: &mut Vec<T>, item: &T, place: &Place) {
+fn put<T: Identified + Clone>(list: &mut Vec<T>, item: &T, place: &InsertPosition) {
     let old = list.iter().position(|other| other.key() == item.key());
-    let at = match (place, old) {
-        (Place::Same, Some(old)) => {
+    let index = match (place, old) {
+        (InsertPosition::Same, Some(old)) => {
             list[old] = item.clone();
             return;
         }
         (_, Some(old)) => {
             list.remove(old);
-            position(list, place)
+            insert_index(list, place)
         }
-        (_, None) => position(list, place),
+        (_, None) => insert_index(list, place),
     };
-    list.insert(at, item.clone());
+    list.insert(index, item.clone());
 }
 
-fn position<T: Identified>(list: &[T], place: &Place) -> usize {
+fn insert_index<T: Identified>(list: &[T], place: &InsertPosition) -> usize {
     match place {
-        Place::First => 0,
-        Place::Same => list.len(),
-        Place::After(id) => {
-            list.iter().position(|other| other.key() == id).map_or(list.len(), |at| at + 1)
+        InsertPosition::First => 0,
+        InsertPosition::Same => list.len(),
+        InsertPosition::After(id) => {
+            list.iter().position(|other| other.key() == id).map_or(list.len(), |index| index + 1)
         }
     }
 }
 
-fn remove_from(config: &mut Config, list: List, id: &str) -> bool {
+fn remove_from(config: &mut Config, list: ConfigSection, id: &str) -> bool {
     match list {
-        List::Properties => remove(&mut config.properties, id),
-        List::ResourceDefaults => remove(&mut config.rsc_defaults, id),
-        List::OperationDefaults => remove(&mut config.op_defaults, id),
-        List::Nodes => remove(&mut config.nodes, id),
-        List::Resources => remove(&mut config.resources, id),
-        List::Templates => remove(&mut config.templates, id),
-        List::Constraints => remove(&mut config.constraints, id),
-        List::Levels => remove(&mut config.fencing_topology, id),
-        List::Tags => remove(&mut config.tags, id),
-        List::AclRoles => remove(&mut config.acls.roles, id),
-        List::AclSubjects => remove(&mut config.acls.subjects, id),
-        List::Alerts => remove(&mut config.alerts, id),
+        ConfigSection::Properties => remove(&mut config.properties, id),
+        ConfigSection::ResourceDefaults => remove(&mut config.rsc_defaults, id),
+        ConfigSection::OperationDefaults => remove(&mut config.op_defaults, id),
+        ConfigSection::Nodes => remove(&mut config.nodes, id),
+        ConfigSection::Resources => remove(&mut config.resources, id),
+        ConfigSection::Templates => remove(&mut config.templates, id),
+        ConfigSection::Constraints => remove(&mut config.constraints, id),
+        ConfigSection::Levels => remove(&mut config.fencing_topology, id),
+        ConfigSection::Tags => remove(&mut config.tags, id),
+        ConfigSection::AclRoles => remove(&mut config.acls.roles, id),
+        ConfigSection::AclSubjects => remove(&mut config.acls.subjects, id),
+        ConfigSection::Alerts => remove(&mut config.alerts, id),
     }
 }
 
 fn remove<T: Identified>(list: &mut Vec<T>, id: &str) -> bool {
-    let at = list.iter().position(|item| item.key() == id);
-    at.map(|at| list.remove(at)).is_some()
+    let index = list.iter().position(|item| item.key() == id);
+    index.map(|index| list.remove(index)).is_some()
 }
 
 /// The edits that turn `a` into `b`, including the order of items.
 pub fn diff(a: &Config, b: &Config) -> Vec<Edit> {
     let mut edits = Some(Vec::new());
     let e = &mut edits;
-    lists(e, List::Properties, &a.properties, &b.properties, Item::Properties);
-    lists(e, List::ResourceDefaults, &a.rsc_defaults, &b.rsc_defaults, Item::ResourceDefaults);
-    lists(e, List::OperationDefaults, &a.op_defaults, &b.op_defaults, Item::OperationDefaults);
-    lists(e, List::Nodes, &a.nodes, &b.nodes, Item::Node);
-    lists(e, List::Resources, &a.resources, &b.resources, Item::Resource);
-    lists(e, List::Templates, &a.templates, &b.templates, Item::Template);
-    lists(e, List::Constraints, &a.constraints, &b.constraints, Item::Constraint);
-    lists(e, List::Levels, &a.fencing_topology, &b.fencing_topology, Item::Level);
-    lists(e, List::Tags, &a.tags, &b.tags, Item::Tag);
-    lists(e, List::AclRoles, &a.acls.roles, &b.acls.roles, Item::AclRole);
-    lists(e, List::AclSubjects, &a.acls.subjects, &b.acls.subjects, Item::AclSubject);
-    lists(e, List::Alerts, &a.alerts, &b.alerts, Item::Alert);
+    diff_lists(e, ConfigSection::Properties, &a.properties, &b.properties, Item::Properties);
+    diff_lists(
+        e,
+        ConfigSection::ResourceDefaults,
+        &a.rsc_defaults,
+        &b.rsc_defaults,
+        Item::ResourceDefaults,
+    );
+    diff_lists(
+        e,
+        ConfigSection::OperationDefaults,
+        &a.op_defaults,
+        &b.op_defaults,
+        Item::OperationDefaults,
+    );
+    diff_lists(e, ConfigSection::Nodes, &a.nodes, &b.nodes, Item::Node);
+    diff_lists(e, ConfigSection::Resources, &a.resources, &b.resources, Item::Resource);
+    diff_lists(e, ConfigSection::Templates, &a.templates, &b.templates, Item::Template);
+    diff_lists(e, ConfigSection::Constraints, &a.constraints, &b.constraints, Item::Constraint);
+    diff_lists(e, ConfigSection::Levels, &a.fencing_topology, &b.fencing_topology, Item::Level);
+    diff_lists(e, ConfigSection::Tags, &a.tags, &b.tags, Item::Tag);
+    diff_lists(e, ConfigSection::AclRoles, &a.acls.roles, &b.acls.roles, Item::AclRole);
+    diff_lists(e, ConfigSection::AclSubjects, &a.acls.subjects, &b.acls.subjects, Item::AclSubject);
+    diff_lists(e, ConfigSection::Alerts, &a.alerts, &b.alerts, Item::Alert);
     // Ids that are not unique cannot be edited one by one.
     edits.unwrap_or_else(|| vec![Edit::ReplaceAll(Box::new(b.clone()))])
 }
 
 /// Adds the edits between two lists; `edits` becomes none if ids are not unique.
-fn lists<T: Identified + Clone + PartialEq>(
+fn diff_lists<T: Identified + Clone + PartialEq>(
     edits: &mut Option<Vec<Edit>>,
-    list: List,
+    list: ConfigSection,
     a: &[T],
     b: &[T],
     item: impl Fn(T) -> Item,
@@ -320,55 +332,55 @@ fn lists<T: Identified + Clone + PartialEq>(
     if a == b {
         return;
     }
-    let Some(known) = edits else { return };
+    let Some(collected) = edits else { return };
     let new: FxHashSet<&str> = b.iter().map(Identified::key).collect();
     let old: FxHashMap<&str, (usize, &T)> =
-        a.iter().enumerate().map(|(at, item)| (item.key(), (at, item))).collect();
+        a.iter().enumerate().map(|(index, item)| (item.key(), (index, item))).collect();
     if new.len() != b.len() || old.len() != a.len() {
         *edits = None;
         return;
     }
-    for gone in a.iter().filter(|item| !new.contains(item.key())) {
-        known.push(Edit::Remove { list, id: gone.key().into() });
+    for removed in a.iter().filter(|item| !new.contains(item.key())) {
+        collected.push(Edit::Remove { list, id: removed.key().into() });
     }
     let common: Vec<usize> =
-        b.iter().filter_map(|item| old.get(item.key()).map(|(at, _)| *at)).collect();
+        b.iter().filter_map(|item| old.get(item.key()).map(|(index, _)| *index)).collect();
     // Most items keep their order; only the others are moved.
-    let staying: FxHashSet<usize> = longest_rising(&common).into_iter().collect();
+    let staying: FxHashSet<usize> = longest_increasing_subsequence(&common).into_iter().collect();
     let mut previous: Option<&str> = None;
-    for one in b {
-        let place = match (old.get(one.key()), previous) {
-            (Some((at, same)), _) if staying.contains(at) && *same == one => None,
-            (Some((at, _)), _) if staying.contains(at) => Some(Place::Same),
-            (_, None) => Some(Place::First),
-            (_, Some(previous)) => Some(Place::After(previous.into())),
+    for new_item in b {
+        let place = match (old.get(new_item.key()), previous) {
+            (Some((index, same)), _) if staying.contains(index) && *same == new_item => None,
+            (Some((index, _)), _) if staying.contains(index) => Some(InsertPosition::Same),
+            (_, None) => Some(InsertPosition::First),
+            (_, Some(previous)) => Some(InsertPosition::After(previous.into())),
         };
         if let Some(place) = place {
-            known.push(Edit::Put { item: Box::new(item(one.clone())), place });
+            collected.push(Edit::Put { item: Box::new(item(new_item.clone())), place });
         }
-        previous = Some(one.key());
+        previous = Some(new_item.key());
     }
 }
 
 /// A longest strictly increasing subsequence.
-fn longest_rising(numbers: &[usize]) -> Vec<usize> {
+fn longest_increasing_subsequence(numbers: &[usize]) -> Vec<usize> {
     // `tails[n]` is where the best run of length n + 1 ends; `before` links each end backwards.
     let mut tails: Vec<usize> = Vec::new();
     let mut before: Vec<Option<usize>> = Vec::with_capacity(numbers.len());
-    for (at, number) in numbers.iter().enumerate() {
+    for (index, number) in numbers.iter().enumerate() {
         let length = tails.partition_point(|tail| numbers[*tail] < *number);
         before.push(length.checked_sub(1).map(|shorter| tails[shorter]));
         if length == tails.len() {
-            tails.push(at);
+            tails.push(index);
         } else {
-            tails[length] = at;
+            tails[length] = index;
         }
     }
     let mut run = Vec::with_capacity(tails.len());
-    let mut at = tails.last().copied();
-    while let Some(here) = at {
-        run.push(numbers[here]);
-        at = before[here];
+    let mut index = tails.last().copied();
+    while let Some(current) = index {
+        run.push(numbers[current]);
+        index = before[current];
     }
     run.reverse();
     run
@@ -380,9 +392,9 @@ mod tests {
 
     #[test]
     fn longest_increasing_subsequence_is_found() {
-        assert_eq!(longest_rising(&[]), Vec::<usize>::new());
-        assert_eq!(longest_rising(&[3, 0, 1, 2]), vec![0, 1, 2]);
-        assert_eq!(longest_rising(&[2, 1, 0]).len(), 1);
-        assert_eq!(longest_rising(&[0, 4, 1, 5, 2, 3]), vec![0, 1, 2, 3]);
+        assert_eq!(longest_increasing_subsequence(&[]), Vec::<usize>::new());
+        assert_eq!(longest_increasing_subsequence(&[3, 0, 1, 2]), vec![0, 1, 2]);
+        assert_eq!(longest_increasing_subsequence(&[2, 1, 0]).len(), 1);
+        assert_eq!(longest_increasing_subsequence(&[0, 4, 1, 5, 2, 3]), vec![0, 1, 2, 3]);
     }
 }

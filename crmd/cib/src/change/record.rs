@@ -1,10 +1,10 @@
 //! Changes of the status: nodes, operations, tickets.
 
-use rota_ids::{OpKind, WallTime, leaf};
+use rota_ids::{OpKind, WallTime, strip_instance_suffix};
 use serde::{Deserialize, Serialize};
 
 use super::Rules;
-use super::texts::readable_reason;
+use super::text_validation::sanitize_exit_reason;
 use crate::failures;
 use crate::nvset::NvPair;
 use crate::status::{CANCELLED, DONE, NodeState, OperationRecord, ResourceHistory, TicketState};
@@ -33,13 +33,13 @@ pub struct NodeUpdate {
 /// An operation that began or ended.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Recorded {
+pub struct RecordedOperation {
     /// Identity of the node that ran it.
     pub node: Text,
     /// The resource or instance, with class, provider, agent and container.
     /// Its list of operations is ignored.
     pub resource: ResourceHistory,
-    /// The operation record. Its id is set from [`OperationRecord::slots`].
+    /// The operation record. Its id is set from [`OperationRecord::record_ids`].
     pub record: OperationRecord,
 }
 
@@ -85,10 +85,10 @@ pub enum TicketAction {
 }
 
 /// Finds or creates the state of a node.
-pub(super) fn node_state<'c>(cib: &'c mut Cib, node: &str) -> &'c mut NodeState {
+pub(super) fn ensure_node_state<'c>(cib: &'c mut Cib, node: &str) -> &'c mut NodeState {
     let (known, nodes) = (cib.status.position(node), &mut cib.status.nodes);
-    let at = match known {
-        Some(at) => at,
+    let index = match known {
+        Some(index) => index,
         None => {
             let configured = cib.config.nodes.iter().find(|n| n.id == node);
             let uname = configured.map_or_else(|| Text::from(node), |n| n.uname.clone());
@@ -96,11 +96,11 @@ pub(super) fn node_state<'c>(cib: &'c mut Cib, node: &str) -> &'c mut NodeState 
             nodes.len() - 1
         }
     };
-    &mut nodes[at]
+    &mut nodes[index]
 }
 
-fn existing<'c>(cib: &'c mut Cib, node: &str) -> Option<&'c mut NodeState> {
-    cib.status.position(node).map(|at| &mut cib.status.nodes[at])
+fn existing_node_state<'c>(cib: &'c mut Cib, node: &str) -> Option<&'c mut NodeState> {
+    cib.status.position(node).map(|index| &mut cib.status.nodes[index])
 }
 
 /// Sets a field and returns whether it changed.
@@ -111,9 +111,9 @@ pub(super) fn replace<T: PartialEq>(field: &mut T, value: T) -> bool {
 }
 
 /// Applies a node update. Like the other functions here, returns whether anything changed.
-pub(super) fn node_update(cib: &mut Cib, update: &NodeUpdate) -> bool {
+pub(super) fn update_node(cib: &mut Cib, update: &NodeUpdate) -> bool {
     let is_new = cib.status.node(&update.id).is_none();
-    let state = node_state(cib, &update.id);
+    let state = ensure_node_state(cib, &update.id);
     let mut changed = is_new;
     if let Some(uname) = &update.uname {
         changed |= replace(&mut state.uname, uname.clone());
@@ -129,22 +129,26 @@ pub(super) fn node_update(cib: &mut Cib, update: &NodeUpdate) -> bool {
         }
     }
     for (name, value) in &update.other {
-        changed |= set_other(&mut state.other, name, value.as_ref());
+        changed |= set_extra_attribute(&mut state.other, name, value.as_ref());
     }
     changed
 }
 
 /// Sets or removes an attribute kept as written.
-pub(super) fn set_other(other: &mut Vec<(Text, Text)>, name: &str, value: Option<&Text>) -> bool {
-    let at = other.iter().position(|(known, _)| known == name);
-    match (at, value) {
-        (Some(at), Some(value)) => replace(&mut other[at].1, value.clone()),
-        (Some(at), None) => {
-            other.remove(at);
+pub(super) fn set_extra_attribute(
+    attributes: &mut Vec<(Text, Text)>,
+    name: &str,
+    value: Option<&Text>,
+) -> bool {
+    let index = attributes.iter().position(|(known, _)| known == name);
+    match (index, value) {
+        (Some(index), Some(value)) => replace(&mut attributes[index].1, value.clone()),
+        (Some(index), None) => {
+            attributes.remove(index);
             true
         }
         (None, Some(value)) => {
-            other.push((name.into(), value.clone()));
+            attributes.push((name.into(), value.clone()));
             true
         }
         (None, None) => false,
@@ -152,21 +156,21 @@ pub(super) fn set_other(other: &mut Vec<(Text, Text)>, name: &str, value: Option
 }
 
 /// Deletes a node's state.
-pub(super) fn node_gone(cib: &mut Cib, node: &str) -> bool {
+pub(super) fn remove_node_state(cib: &mut Cib, node: &str) -> bool {
     let before = cib.status.nodes.len();
     cib.status.nodes.retain(|state| state.id != node);
     cib.status.nodes.len() != before
 }
 
 /// Deletes a node's transient attributes, its history, or both. Histories with a shutdown lock are kept.
-pub(super) fn clear(
+pub(super) fn clear_transient(
     cib: &mut Cib,
     node: &str,
     attributes: bool,
     history: bool,
     rules: Rules,
 ) -> bool {
-    let Some(state) = existing(cib, node) else { return false };
+    let Some(state) = existing_node_state(cib, node) else { return false };
     let mut changed = false;
     if attributes && state.attributes_id.is_some() {
         state.attributes_id = None;
@@ -189,13 +193,13 @@ pub(super) fn clear(
 }
 
 /// Records a pending or completed operation.
-pub(super) fn record(cib: &mut Cib, recorded: &Recorded, rules: Rules) -> bool {
-    let state = node_state(cib, &recorded.node);
+pub(super) fn record_operation(cib: &mut Cib, recorded: &RecordedOperation, rules: Rules) -> bool {
+    let state = ensure_node_state(cib, &recorded.node);
     let resource = &recorded.resource;
     if state.history_id.is_none() {
         state.history_id = Some(recorded.node.clone());
     }
-    if state.position_of(&resource.id).is_none() {
+    if state.history_index(&resource.id).is_none() {
         let operations = Vec::new();
         state.push_history(ResourceHistory { operations, ..resource.clone() });
     }
@@ -207,7 +211,7 @@ pub(super) fn record(cib: &mut Cib, recorded: &Recorded, rules: Rules) -> bool {
     history.shutdown_lock = resource.shutdown_lock;
     let mut record = recorded.record.clone();
     if rules != Rules::Unversioned {
-        record.exit_reason = record.exit_reason.as_deref().map(readable_reason);
+        record.exit_reason = record.exit_reason.as_deref().map(sanitize_exit_reason);
     }
     add_record(history, &record, rules);
     true
@@ -225,13 +229,13 @@ fn add_record(history: &mut ResourceHistory, record: &OperationRecord, rules: Ru
     if stopped {
         // A stop ends the recurring operations. Keep the last failure, unless it is a failed stop, which would get the
         // node fenced for a resource that has since stopped.
-        let is_over = |old: &OperationRecord| match old.kind() {
+        let is_obsolete = |old: &OperationRecord| match old.kind() {
             OpKind::Stop if rules != Rules::Unversioned => rules.has_failed(old),
             _ => old.interval_ms > 0 && !rules.has_failed(old),
         };
-        operations.retain(|old| !is_over(old));
+        operations.retain(|old| !is_obsolete(old));
     }
-    for slot in record.slots_if(&history.id, rules.has_failed(record)) {
+    for slot in record.record_ids_for_outcome(&history.id, rules.has_failed(record)) {
         let new = OperationRecord { id: slot, ..record.clone() };
         match operations.iter_mut().find(|old| old.id == new.id) {
             Some(old) => *old = new,
@@ -241,7 +245,7 @@ fn add_record(history: &mut ResourceHistory, record: &OperationRecord, rules: Ru
 }
 
 /// Deletes the matching operation records and fail counts.
-pub(super) fn forget(
+pub(super) fn delete_operations(
     cib: &mut Cib,
     resource: &str,
     node: Option<&str>,
@@ -251,50 +255,51 @@ pub(super) fn forget(
     let mut changed = false;
     for state in &mut cib.status.nodes {
         if node.is_none_or(|node| state.id == node) {
-            changed |= forgets(state, resource, filter, rules);
+            changed |= delete_node_operations(state, resource, filter, rules);
         }
     }
     changed
 }
 
 /// Deletes the matching records on one node and returns whether there were any.
-pub(super) fn forgets(
+pub(super) fn delete_node_operations(
     state: &mut NodeState,
     resource: &str,
     filter: &OperationFilter,
     rules: Rules,
 ) -> bool {
-    let is_meant = |id: &str| id == resource || leaf(id) == resource;
+    let matches_resource = |id: &str| id == resource || strip_instance_suffix(id) == resource;
     let mut changed = false;
     match filter {
         OperationFilter::All => {
             let before = state.history.len();
-            state.history.retain(|history| !is_meant(&history.id));
+            state.history.retain(|history| !matches_resource(&history.id));
             changed |= state.history.len() != before;
         }
         OperationFilter::Failed => {
             let has_failed = |history: &ResourceHistory| {
-                history.operations.iter().any(|record| is_forgotten(record, filter, rules))
+                history.operations.iter().any(|record| record_matches(record, filter, rules))
             };
             let before = state.history.len();
-            state.history.retain(|history| !(is_meant(&history.id) && has_failed(history)));
+            state.history.retain(|history| !(matches_resource(&history.id) && has_failed(history)));
             changed |= state.history.len() != before;
         }
         OperationFilter::Failures
         | OperationFilter::FailuresOf { .. }
         | OperationFilter::Repeated { .. } => {
-            for history in state.history.iter_mut().filter(|history| is_meant(&history.id)) {
-                changed |= forget_in(&mut history.operations, filter, rules);
+            for history in state.history.iter_mut().filter(|history| matches_resource(&history.id))
+            {
+                changed |= delete_records(&mut history.operations, filter, rules);
             }
             // An empty history would imply that the resource was probed.
             let before = state.history.len();
-            state.history.retain(|h| !(is_meant(&h.id) && h.operations.is_empty()));
+            state.history.retain(|h| !(matches_resource(&h.id) && h.operations.is_empty()));
             changed |= state.history.len() != before;
         }
     }
     for set in &mut state.attributes {
         let before = set.pairs.len();
-        set.pairs.retain(|pair| !is_forgotten_count(pair, resource, filter));
+        set.pairs.retain(|pair| !fail_count_matches(pair, resource, filter));
         changed |= set.pairs.len() != before;
     }
     changed
@@ -303,24 +308,28 @@ pub(super) fn forgets(
 /// Deletes the matching records of one history. If the newest was a failed action, the state is unknown, so all are
 /// deleted to force a probe (as for `--cleanup` in crm_resource(8)). After a failed monitor the earlier records stay,
 /// because a repeated failure will be reported.
-fn forget_in(records: &mut Vec<OperationRecord>, filter: &OperationFilter, rules: Rules) -> bool {
+fn delete_records(
+    records: &mut Vec<OperationRecord>,
+    filter: &OperationFilter,
+    rules: Rules,
+) -> bool {
     let before = records.len();
-    let mut unsure = None;
+    let mut last_failed_call = None;
     records.retain(|record| {
-        let is_gone = is_forgotten(record, filter, rules);
-        if is_gone && record.kind() != OpKind::Monitor && rules.has_failed(record) {
-            unsure = unsure.max(Some(record.call_id));
+        let is_deleted = record_matches(record, filter, rules);
+        if is_deleted && record.kind() != OpKind::Monitor && rules.has_failed(record) {
+            last_failed_call = last_failed_call.max(Some(record.call_id));
         }
-        !is_gone
+        !is_deleted
     });
     let newest = records.iter().map(|record| record.call_id).max();
-    if unsure > newest {
+    if last_failed_call > newest {
         records.clear();
     }
     records.len() != before
 }
 
-fn is_forgotten(record: &OperationRecord, filter: &OperationFilter, rules: Rules) -> bool {
+fn record_matches(record: &OperationRecord, filter: &OperationFilter, rules: Rules) -> bool {
     match filter {
         OperationFilter::All => true,
         // Older versions also stored successes as `last_failure`.
@@ -341,9 +350,9 @@ fn is_forgotten(record: &OperationRecord, filter: &OperationFilter, rules: Rules
     }
 }
 
-fn is_forgotten_count(pair: &NvPair, resource: &str, filter: &OperationFilter) -> bool {
+fn fail_count_matches(pair: &NvPair, resource: &str, filter: &OperationFilter) -> bool {
     let Some(name) = pair.name.as_deref().and_then(failures::parse_name) else { return false };
-    if name.resource != resource && name.resource != leaf(resource) {
+    if name.resource != resource && name.resource != strip_instance_suffix(resource) {
         return false;
     }
     match filter {
@@ -357,12 +366,12 @@ fn is_forgotten_count(pair: &NvPair, resource: &str, filter: &OperationFilter) -
     }
 }
 
-/// Applies a ticket action at time `at`.
-pub(super) fn ticket(
+/// Applies a ticket action at time `now`.
+pub(super) fn apply_ticket_action(
     cib: &mut Cib,
     id: &Text,
     action: &TicketAction,
-    at: WallTime,
+    now: WallTime,
     rules: Rules,
 ) -> bool {
     let tickets = &mut cib.status.tickets;
@@ -381,12 +390,12 @@ pub(super) fn ticket(
     match action {
         TicketAction::Grant => {
             ticket.granted = Some(true);
-            ticket.last_granted = Some(Text::from(at.0.to_string()));
+            ticket.last_granted = Some(Text::from(now.0.to_string()));
         }
         TicketAction::Revoke => ticket.granted = Some(false),
         TicketAction::Standby(standby) => ticket.standby = Some(*standby),
         TicketAction::Attribute(name, value) => {
-            set_other(&mut ticket.other, name, value.as_ref());
+            set_extra_attribute(&mut ticket.other, name, value.as_ref());
         }
         TicketAction::Forget => {}
     }

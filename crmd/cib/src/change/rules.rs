@@ -1,9 +1,9 @@
 //! Which checks a change has to pass, and which release's semantics apply to it.
 
-use super::{Change, Refused};
+use super::{Change, ChangeError};
 use crate::Config;
 use crate::status::{CANCELLED, DONE, OperationRecord, PENDING};
-use crate::validate::{Finding, closed::closed, errors, frozen};
+use crate::validate::{Finding, errors, frozen, unsupported::unsupported_features};
 
 /// The rules by which a change is applied.
 ///
@@ -35,24 +35,24 @@ impl Rules {
     }
 
     /// Refuses unsupported features that `after` introduces.
-    pub(super) fn check_support(self, before: &Config, after: &Config) -> Result<(), Refused> {
+    pub(super) fn check_support(self, before: &Config, after: &Config) -> Result<(), ChangeError> {
         let check = match self {
-            Self::Live => closed,
+            Self::Live => unsupported_features,
             Self::Level29 => frozen::unsupported_at_level_29,
             Self::File | Self::Validated | Self::Unversioned => return Ok(()),
         };
-        introduced(check, before, after).map_err(Refused::NotBuilt)
+        reject_new_findings(check, before, after).map_err(ChangeError::NotBuilt)
     }
 
     /// Refuses errors that `after` introduces.
-    pub(super) fn check_errors(self, before: &Config, after: &Config) -> Result<(), Refused> {
+    pub(super) fn check_errors(self, before: &Config, after: &Config) -> Result<(), ChangeError> {
         let check = match self {
             Self::File | Self::Live => errors,
             Self::Level29 => frozen::errors_at_level_29,
             Self::Unversioned => frozen::errors_unversioned,
             Self::Validated => return Ok(()),
         };
-        introduced(check, before, after).map_err(Refused::Invalid)
+        reject_new_findings(check, before, after).map_err(ChangeError::Invalid)
     }
 
     /// Whether an operation record counts as a failure.
@@ -66,7 +66,7 @@ impl Rules {
 }
 
 /// Existing problems must not block an unrelated change, so only new findings count.
-fn introduced(
+fn reject_new_findings(
     check: fn(&Config) -> Vec<Finding>,
     before: &Config,
     after: &Config,

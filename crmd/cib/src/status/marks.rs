@@ -1,15 +1,15 @@
 //! Attributes that clusters below feature level 31 add to operation records, and the roles that they
 //! infer from those records. Frozen: released log entries are applied with these rules.
 
-use rota_ids::leaf;
+use rota_ids::strip_instance_suffix;
 
-use super::{OperationRecord, ResourceHistory, state_of_exit};
+use super::{OperationRecord, ResourceHistory, normalize_degraded_rc};
 use crate::Config;
 use crate::resource::Resource;
 
 /// What a record can say by an attribute of Rota's own.
 #[derive(Clone, Copy, Debug)]
-pub enum Mark {
+pub enum RecordFlag {
     /// The failures on record had been got over before it, by an operation whose record it has replaced.
     Recovered,
     /// It is that of a reload, which stands for the start.
@@ -24,7 +24,7 @@ pub enum Mark {
     Doubted,
 }
 
-impl Mark {
+impl RecordFlag {
     const fn attribute(self) -> &'static str {
         match self {
             Self::Recovered => "rota-recovered",
@@ -39,20 +39,20 @@ impl Mark {
 
 impl OperationRecord {
     /// Whether it has this mark.
-    pub fn is_marked(&self, mark: Mark) -> bool {
+    pub fn is_marked(&self, mark: RecordFlag) -> bool {
         self.other.iter().any(|(name, _)| name == mark.attribute())
     }
 
     /// Gives it this mark.
-    pub fn mark(&mut self, mark: Mark) {
+    pub fn mark(&mut self, mark: RecordFlag) {
         if !self.is_marked(mark) {
             self.other.push((mark.attribute().into(), "true".into()));
         }
     }
 
     /// Whether it is a reload that was recorded as a start.
-    pub fn stands_for_reload(&self) -> bool {
-        self.is_marked(Mark::Reloaded)
+    pub fn is_reload_recorded_as_start(&self) -> bool {
+        self.is_marked(RecordFlag::Reloaded)
     }
 }
 
@@ -64,33 +64,34 @@ const FAILED_PROMOTED: i32 = 9;
 /// Whether a possibly active instance may be promoted: its latest records say so, or its role is unknown.
 pub fn may_be_promoted(config: &Config, history: &ResourceHistory) -> bool {
     let done = history.operations.iter().filter(|record| record.interval_ms == 0);
-    let is_by_deed =
+    let is_promoted_by_action =
         done.max_by_key(|record| record.call_id).and_then(is_promoted_after) == Some(true);
-    let may_have_roles = || matches!(config.resource_holding(leaf(&history.id)), Some(Resource::Clone(clone)) if config.is_promotable(clone));
-    let doubts = || history.operations.iter().filter(|record| record.is_marked(Mark::Doubted));
-    let stands = |(last, is_promoted): &(&OperationRecord, bool)| {
+    let may_have_roles = || matches!(config.top_level_resource(strip_instance_suffix(&history.id)), Some(Resource::Clone(clone)) if config.is_promotable(clone));
+    let doubts =
+        || history.operations.iter().filter(|record| record.is_marked(RecordFlag::Doubted));
+    let is_conclusive = |(last, is_promoted): &(&OperationRecord, bool)| {
         *is_promoted || doubts().all(|doubt| doubt.call_id < last.call_id)
     };
-    let told = last_role(history).filter(stands);
-    is_by_deed || told.map_or_else(may_have_roles, |(_, is_promoted)| is_promoted)
+    let known_role = last_role(history).filter(is_conclusive);
+    is_promoted_by_action || known_role.map_or_else(may_have_roles, |(_, is_promoted)| is_promoted)
 }
 
 /// The last operation that shows an instance's role, and whether the instance may be promoted.
 pub fn last_role(history: &ResourceHistory) -> Option<(&OperationRecord, bool)> {
-    let telling =
+    let roles =
         history.operations.iter().filter_map(|record| Some((record, is_promoted_after(record)?)));
-    telling.max_by_key(|(record, _)| record.call_id)
+    roles.max_by_key(|(record, _)| record.call_id)
 }
 
 /// Whether an instance may be promoted after this operation; none if it says nothing of that.
 fn is_promoted_after(record: &OperationRecord) -> Option<bool> {
     let has_failed = record.has_failed();
-    let rc = if record.is_marked(Mark::Over) { record.expected_rc() } else { record.rc };
+    let rc = if record.is_marked(RecordFlag::Over) { record.expected_rc() } else { record.rc };
     match record.operation.as_str() {
         "promote" => Some(true),
         "demote" => Some(has_failed),
         "start" | "stop" if !has_failed => Some(false),
-        "monitor" => match state_of_exit(rc) {
+        "monitor" => match normalize_degraded_rc(rc) {
             PROMOTED | FAILED_PROMOTED => Some(true),
             0 | 7 => Some(false),
             _ => None,

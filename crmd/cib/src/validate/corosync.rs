@@ -1,13 +1,15 @@
 //! Warns about agents that require Corosync, which users must know before they migrate a cluster.
 //!
-//! These are warnings rather than refusals ([`super::closed`]), because all members must refuse the same changes during
+//! These are warnings rather than refusals ([`super::unsupported`]), because all members must refuse the same changes during
 //! a rolling upgrade.
 
 use super::{Findings, Problem};
 use crate::Config;
 
+pub use crate::compat::validate_corosync_aliases::*;
+
 /// Describes an agent's dependency on Corosync and its consequences, if it has one.
-pub fn needed_by(provider: Option<&str>, agent: &str) -> Option<&'static str> {
+pub fn dependency_warning(provider: Option<&str>, agent: &str) -> Option<&'static str> {
     match (provider, agent) {
         (Some("pacemaker"), "controld" | "o2cb") => Some(
             "Corosync itself: it cannot start here, and the file systems and volumes that depend on it (GFS2, OCFS2, \
@@ -25,7 +27,7 @@ pub fn needed_by(provider: Option<&str>, agent: &str) -> Option<&'static str> {
 pub(super) fn check(config: &Config, findings: &mut Findings) {
     for primitive in config.all_primitives() {
         let Some(agent) = &primitive.agent else { continue };
-        if let Some(what) = needed_by(primitive.provider.as_deref(), agent) {
+        if let Some(what) = dependency_warning(primitive.provider.as_deref(), agent) {
             findings.warning(&primitive.id, Problem::Missing { what: what.into() });
         }
     }

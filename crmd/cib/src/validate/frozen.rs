@@ -2,7 +2,7 @@
 //!
 //! Old Raft logs replay through these functions, so neither they nor the checks that they call
 //! (`ids`, `references`, `patterns`) may accept or refuse anything else. New rules belong in
-//! [`super::errors`] and [`super::closed`]. The logs in `tests/releases` pin the verdicts.
+//! [`super::errors`] and [`super::unsupported`]. The logs in `tests/releases` pin the verdicts.
 
 use super::{Finding, Findings, Problem, Severity, ids, patterns, references};
 use crate::resource::{AgentClass, Resource};
@@ -11,15 +11,15 @@ use crate::{Config, Text};
 
 /// The errors that release bbe5289 refused.
 pub(crate) fn errors_unversioned(config: &Config) -> Vec<Finding> {
-    errors_of(config, &[ids::check, references::check])
+    collect_errors(config, &[ids::check, references::check])
 }
 
 /// The errors that release deba5c04 refused.
 pub(crate) fn errors_at_level_29(config: &Config) -> Vec<Finding> {
-    errors_of(config, &[ids::check, references::check, patterns::check])
+    collect_errors(config, &[ids::check, references::check, patterns::check])
 }
 
-fn errors_of(config: &Config, checks: &[fn(&Config, &mut Findings)]) -> Vec<Finding> {
+fn collect_errors(config: &Config, checks: &[fn(&Config, &mut Findings)]) -> Vec<Finding> {
     let mut findings = Findings::default();
     checks.iter().for_each(|check| check(config, &mut findings));
     findings.0.retain(|finding| finding.severity == Severity::Error);
@@ -30,8 +30,8 @@ fn errors_of(config: &Config, checks: &[fn(&Config, &mut Findings)]) -> Vec<Find
 pub(crate) fn unsupported_at_level_29(config: &Config) -> Vec<Finding> {
     const PAIR_BYTES_MAX: usize = 130_816;
     let mut findings = Findings::default();
-    let mut refuse = |id: &str, what: &str| {
-        findings.warning(id, Problem::NotBuilt { what: what.into() });
+    let mut refuse = |id: &str, feature: &str| {
+        findings.warning(id, Problem::NotBuilt { what: feature.into() });
     };
     for primitive in config.all_primitives() {
         let agent = (primitive.provider.as_deref(), primitive.agent.as_deref());
@@ -46,7 +46,7 @@ pub(crate) fn unsupported_at_level_29(config: &Config) -> Vec<Finding> {
         }
     }
     let length = |text: &Option<Text>| text.as_ref().map_or(0, |text| text.len());
-    config.all_sets(|kind, owner, set| {
+    config.for_each_set(|kind, owner, set| {
         if matches!(kind, SetKind::Meta | SetKind::ResourceDefaults)
             && set.get("remote-node").is_some_and(|name| !name.is_empty())
         {

@@ -15,20 +15,20 @@ pub(super) fn check(config: &Config, findings: &mut Findings) {
         {
             // A leading '!' inverts the match.
             let plain = pattern.strip_prefix('!').unwrap_or(pattern);
-            one(&location.id, "rsc-pattern", plain, findings);
+            check_pattern(&location.id, "rsc-pattern", plain, findings);
         }
     }
     for level in &config.fencing_topology {
         if let LevelTarget::Pattern(pattern) = &level.target {
-            one(&level.id, "target-pattern", pattern, findings);
+            check_pattern(&level.id, "target-pattern", pattern, findings);
         }
     }
 }
 
-fn one(owner: &str, name: &str, pattern: &str, findings: &mut Findings) {
-    if let Err(why) = Pattern::new(pattern) {
+fn check_pattern(owner: &str, name: &str, pattern: &str, findings: &mut Findings) {
+    if let Err(error) = Pattern::new(pattern) {
         let (name, value) = (name.into(), pattern.into());
-        let expected = Text::from(format!("an extended regular expression ({why})"));
+        let expected = Text::from(format!("an extended regular expression ({error})"));
         findings.error(owner, Problem::BadValue { name, value, expected });
     }
 }

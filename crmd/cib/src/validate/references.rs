@@ -8,149 +8,157 @@ use super::{Findings, Problem};
 use crate::acl::AclSubject;
 use crate::constraint::{Constraint, ResourceSet};
 use crate::index::Index;
-use crate::near::nearest;
 use crate::resource::{AgentClass, Primitive, Resource};
 use crate::rule::Rule;
+use crate::suggest::closest_match;
 use crate::{Config, Text};
 
 struct Checker<'a, 'f> {
     /// Resources at any depth, and tags, which constraints may name as well.
-    names: FxHashSet<&'a str>,
+    resource_and_tag_ids: FxHashSet<&'a str>,
     templates: FxHashSet<&'a str>,
     index: Index<'a>,
     findings: &'f mut Findings,
 }
 
 impl<'a> Checker<'a, '_> {
-    fn dangling(&mut self, id: &str, kind: &str, target: &str, near: Option<&str>) {
+    fn report_dangling(&mut self, id: &str, kind: &str, target: &str, suggestion: Option<&str>) {
         let problem = Problem::Dangling {
             kind: kind.into(),
             target: target.into(),
-            near: near.map(Text::from),
+            near: suggestion.map(Text::from),
         };
         self.findings.error(id, problem);
     }
 
-    fn resource(&mut self, id: &str, target: Option<&Text>) {
+    fn check_resource(&mut self, id: &str, target: Option<&Text>) {
         let Some(target) = target else { return };
-        if self.names.contains(target.as_str()) || self.templates.contains(target.as_str()) {
+        if self.resource_and_tag_ids.contains(target.as_str())
+            || self.templates.contains(target.as_str())
+        {
             return;
         }
-        let near = nearest_of(&self.names, target);
-        self.dangling(id, "resource", target, near);
+        let suggestion = closest_name(&self.resource_and_tag_ids, target);
+        self.report_dangling(id, "resource", target, suggestion);
     }
 
-    fn resource_sets(&mut self, id: &str, sets: &'a [ResourceSet]) {
+    fn check_resource_sets(&mut self, id: &str, sets: &'a [ResourceSet]) {
         for set in sets {
-            match self.index.resource_set(set) {
-                Some(set) => set.resources.iter().for_each(|r| self.resource(id, Some(r))),
+            match self.index.resolve_resource_set(set) {
+                Some(set) => set.resources.iter().for_each(|r| self.check_resource(id, Some(r))),
                 None => {
-                    self.dangling(id, "resource set", set.id_ref.as_deref().unwrap_or("?"), None);
+                    self.report_dangling(
+                        id,
+                        "resource set",
+                        set.id_ref.as_deref().unwrap_or("?"),
+                        None,
+                    );
                 }
             }
         }
     }
 
-    fn rules(&mut self, id: &str, rules: &'a [Rule]) {
+    fn check_rules(&mut self, id: &str, rules: &'a [Rule]) {
         for rule in rules {
-            if self.index.rule(rule).is_none() {
-                self.dangling(id, "rule", rule.id_ref.as_deref().unwrap_or("?"), None);
+            if self.index.resolve_rule(rule).is_none() {
+                self.report_dangling(id, "rule", rule.id_ref.as_deref().unwrap_or("?"), None);
             }
         }
     }
 
-    fn constraint(&mut self, constraint: &'a Constraint) {
+    fn check_constraint(&mut self, constraint: &'a Constraint) {
         let id = constraint.id();
         match constraint {
             Constraint::Location(c) => {
-                self.resource(id, c.rsc.as_ref());
-                self.resource_sets(id, &c.sets);
-                self.rules(id, &c.rules);
-                self.rules(id, &c.lifetime);
+                self.check_resource(id, c.rsc.as_ref());
+                self.check_resource_sets(id, &c.sets);
+                self.check_rules(id, &c.rules);
+                self.check_rules(id, &c.lifetime);
                 if c.rsc.is_none() && c.rsc_pattern.is_none() && c.sets.is_empty() {
-                    self.missing(id, "a resource");
+                    self.report_missing(id, "a resource");
                 }
                 if c.node.is_none() && c.rules.is_empty() {
-                    self.missing(id, "a node or a rule");
+                    self.report_missing(id, "a node or a rule");
                 }
             }
             Constraint::Colocation(c) => {
-                self.resource(id, c.rsc.as_ref());
-                self.resource(id, c.with_rsc.as_ref());
-                self.resource_sets(id, &c.sets);
+                self.check_resource(id, c.rsc.as_ref());
+                self.check_resource(id, c.with_rsc.as_ref());
+                self.check_resource_sets(id, &c.sets);
                 if c.sets.is_empty() && (c.rsc.is_none() || c.with_rsc.is_none()) {
-                    self.missing(id, "two resources or a resource set");
+                    self.report_missing(id, "two resources or a resource set");
                 }
             }
             Constraint::Order(c) => {
-                self.resource(id, c.first.as_ref());
-                self.resource(id, c.then.as_ref());
-                self.resource_sets(id, &c.sets);
+                self.check_resource(id, c.first.as_ref());
+                self.check_resource(id, c.then.as_ref());
+                self.check_resource_sets(id, &c.sets);
                 if c.sets.is_empty() && (c.first.is_none() || c.then.is_none()) {
-                    self.missing(id, "two resources or a resource set");
+                    self.report_missing(id, "two resources or a resource set");
                 }
             }
             Constraint::Ticket(c) => {
-                self.resource(id, c.rsc.as_ref());
-                self.resource_sets(id, &c.sets);
+                self.check_resource(id, c.rsc.as_ref());
+                self.check_resource_sets(id, &c.sets);
                 if c.sets.is_empty() && c.rsc.is_none() {
-                    self.missing(id, "a resource");
+                    self.report_missing(id, "a resource");
                 }
             }
         }
     }
 
-    fn missing(&mut self, id: &str, what: &str) {
-        self.findings.error(id, Problem::Missing { what: what.into() });
+    fn report_missing(&mut self, id: &str, requirement: &str) {
+        self.findings.error(id, Problem::Missing { what: requirement.into() });
     }
 
-    fn primitive(&mut self, primitive: &'a Primitive) {
+    fn check_primitive(&mut self, primitive: &'a Primitive) {
         let id = &primitive.id;
         if let Some(template) = &primitive.template
             && !self.templates.contains(template.as_str())
         {
-            let near = nearest_of(&self.templates, template);
-            self.dangling(id, "template", template, near);
+            let suggestion = closest_name(&self.templates, template);
+            self.report_dangling(id, "template", template, suggestion);
         }
-        if self.index.operations(&primitive.operations).is_none() {
+        if self.index.resolve_operations(&primitive.operations).is_none() {
             let target = primitive.operations.id_ref.as_deref().unwrap_or("?");
-            self.dangling(id, "set of operations", target, None);
+            self.report_dangling(id, "set of operations", target, None);
         }
         if primitive.class == Some(AgentClass::Ocf) && primitive.provider.is_none() {
-            self.missing(id, "a provider, since its class is ocf");
+            self.report_missing(id, "a provider, since its class is ocf");
         }
     }
 }
 
 /// The nearest name; of equally near ones the first in the alphabet, whatever order the set has.
-fn nearest_of<'a>(names: &FxHashSet<&'a str>, word: &str) -> Option<&'a str> {
+fn closest_name<'a>(names: &FxHashSet<&'a str>, misspelled: &str) -> Option<&'a str> {
     let mut sorted: Vec<&str> = names.iter().copied().collect();
     sorted.sort_unstable();
-    nearest(word, sorted)
+    closest_match(misspelled, sorted)
 }
 
 /// Checks all references of a configuration.
 pub(super) fn check(config: &Config, findings: &mut Findings) {
-    let mut names = FxHashSet::default();
-    names.reserve(config.resources.len());
-    names.extend(config.resources.iter().flat_map(Resource::each_id));
-    names.extend(config.tags.iter().map(|tag| tag.id.as_str()));
+    let mut resource_and_tag_ids = FxHashSet::default();
+    resource_and_tag_ids.reserve(config.resources.len());
+    resource_and_tag_ids.extend(config.resources.iter().flat_map(Resource::iter_ids));
+    resource_and_tag_ids.extend(config.tags.iter().map(|tag| tag.id.as_str()));
     let templates = config.templates.iter().map(|template| template.id.as_str()).collect();
-    let mut checker = Checker { names, templates, index: Index::new(config), findings };
-    config.all_primitives().for_each(|primitive| checker.primitive(primitive));
+    let mut checker =
+        Checker { resource_and_tag_ids, templates, index: Index::new(config), findings };
+    config.all_primitives().for_each(|primitive| checker.check_primitive(primitive));
     for resource in &config.resources {
         if resource.group().is_some_and(|group| group.members.is_empty()) {
-            checker.missing(resource.id(), "at least one member");
+            checker.report_missing(resource.id(), "at least one member");
         }
     }
-    config.constraints.iter().for_each(|constraint| checker.constraint(constraint));
+    config.constraints.iter().for_each(|constraint| checker.check_constraint(constraint));
     check_levels(config, &mut checker);
     check_sets(config, &mut checker);
     check_tags(config, &mut checker);
     let roles: FxHashSet<&str> = config.acls.roles.iter().map(|role| role.id.as_str()).collect();
     for AclSubject { id, roles: wanted, .. } in &config.acls.subjects {
         for role in wanted.iter().filter(|role| !roles.contains(role.as_str())) {
-            checker.dangling(id, "role", role, nearest_of(&roles, role));
+            checker.report_dangling(id, "role", role, closest_name(&roles, role));
         }
     }
 }
@@ -159,14 +167,15 @@ pub(super) fn check(config: &Config, findings: &mut Findings) {
 fn check_tags(config: &Config, checker: &mut Checker<'_, '_>) {
     for tag in &config.tags {
         for target in &tag.references {
-            let known = checker.names.contains(target.as_str())
+            let known = checker.resource_and_tag_ids.contains(target.as_str())
                 || checker.templates.contains(target.as_str())
                 || config.nodes.iter().any(|node| node.id == *target || node.uname == *target)
                 || config.constraints.iter().any(|constraint| constraint.id() == target);
             if !known {
-                let near = nearest_of(&checker.names, target).map(Text::from);
+                let suggestion =
+                    closest_name(&checker.resource_and_tag_ids, target).map(Text::from);
                 let kind = "object".into();
-                let problem = Problem::Dangling { kind, target: target.clone(), near };
+                let problem = Problem::Dangling { kind, target: target.clone(), near: suggestion };
                 checker.findings.warning(&tag.id, problem);
             }
         }
@@ -190,9 +199,11 @@ fn check_levels(config: &Config, checker: &mut Checker<'_, '_>) {
                 }
                 // Pacemaker accepts such levels, which fail when used, so only warn.
                 None => {
-                    let near = nearest_of(&checker.names, device).map(Text::from);
+                    let suggestion =
+                        closest_name(&checker.resource_and_tag_ids, device).map(Text::from);
                     let kind = "fence device".into();
-                    let problem = Problem::Dangling { kind, target: device.clone(), near };
+                    let problem =
+                        Problem::Dangling { kind, target: device.clone(), near: suggestion };
                     checker.findings.warning(&level.id, problem);
                 }
             }
@@ -201,15 +212,20 @@ fn check_levels(config: &Config, checker: &mut Checker<'_, '_>) {
 }
 
 fn check_sets<'a>(config: &'a Config, checker: &mut Checker<'a, '_>) {
-    config.all_sets(|_, owner, set| {
-        let Some(found) = checker.index.set(set) else {
-            return checker.dangling(owner, "set", set.id_ref.as_deref().unwrap_or("?"), None);
+    config.for_each_set(|_, owner, set| {
+        let Some(found) = checker.index.resolve_set(set) else {
+            return checker.report_dangling(
+                owner,
+                "set",
+                set.id_ref.as_deref().unwrap_or("?"),
+                None,
+            );
         };
         for pair in &found.pairs {
-            if checker.index.pair(pair).is_none() {
-                checker.dangling(owner, "pair", pair.id_ref.as_deref().unwrap_or("?"), None);
+            if checker.index.resolve_pair(pair).is_none() {
+                checker.report_dangling(owner, "pair", pair.id_ref.as_deref().unwrap_or("?"), None);
             }
         }
-        checker.rules(owner, set.rule.as_slice());
+        checker.check_rules(owner, set.rule.as_slice());
     });
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::{Findings, Problem};
 use crate::nvset::NvSet;
-use crate::options::{CLUSTER, FENCE_DEVICE, Known, META, OPERATION, find, suggest};
+use crate::options::{CLUSTER, FENCE_DEVICE, META, OPERATION, OptionSpec, find, suggest};
 use crate::resource::{AgentClass, Operation};
 use crate::value::{parse_duration, parse_score};
 use crate::walk::SetKind;
@@ -12,15 +12,15 @@ use crate::{Config, Text};
 
 /// Checks the values of all known options.
 pub(super) fn check(config: &Config, findings: &mut Findings) {
-    config.all_sets(|kind, owner, set| match kind {
+    config.for_each_set(|kind, owner, set| match kind {
         // Other sets hold third-party data, such as agents' replication state.
         SetKind::Properties if set.id.as_deref() != Some("cib-bootstrap-options") => {}
-        SetKind::Properties => set_of(CLUSTER, owner, set, findings),
-        SetKind::ResourceDefaults | SetKind::Meta => set_of(META, owner, set, findings),
+        SetKind::Properties => check_set(CLUSTER, owner, set, findings),
+        SetKind::ResourceDefaults | SetKind::Meta => check_set(META, owner, set, findings),
         SetKind::OperationDefaults | SetKind::Operation => {
-            set_of(OPERATION, owner, set, findings);
+            check_set(OPERATION, owner, set, findings);
         }
-        SetKind::Utilization => utilization(owner, set, findings),
+        SetKind::Utilization => check_utilization(owner, set, findings),
         SetKind::NodeAttributes | SetKind::Parameters | SetKind::Alert => {}
     });
     for primitive in config.all_primitives() {
@@ -30,36 +30,45 @@ pub(super) fn check(config: &Config, findings: &mut Findings) {
             findings.warning(&primitive.id, Problem::BadValue { name, value, expected });
         }
         if primitive.class == Some(AgentClass::Stonith) {
-            primitive.parameters.iter().for_each(|set| fence_device(&primitive.id, set, findings));
+            primitive
+                .parameters
+                .iter()
+                .for_each(|set| check_fence_device(&primitive.id, set, findings));
         }
         for op in &primitive.operations.ops {
             for (name, value) in &op.attributes {
-                option(OPERATION, &op.id, name, value, findings);
+                check_option(OPERATION, &op.id, name, value, findings);
             }
             if !op.interval.is_empty() && parse_duration(&op.interval).is_none() {
-                option(OPERATION, &op.id, "interval", &op.interval, findings);
+                check_option(OPERATION, &op.id, "interval", &op.interval, findings);
             }
         }
-        intervals(&primitive.id, primitive.operations.ops.iter(), findings);
+        check_intervals(&primitive.id, primitive.operations.ops.iter(), findings);
     }
-    levels(config, findings);
-    unparsed_attributes(config, findings);
+    check_levels(config, findings);
+    check_unparsed_attributes(config, findings);
 }
 
-fn set_of(table: &'static [Known], owner: &str, set: &NvSet, findings: &mut Findings) {
+fn check_set(table: &'static [OptionSpec], owner: &str, set: &NvSet, findings: &mut Findings) {
     for pair in &set.pairs {
         if let (Some(name), Some(value)) = (&pair.name, &pair.value) {
-            option(table, owner, name, value, findings);
+            check_option(table, owner, name, value, findings);
         }
     }
 }
 
-fn option(table: &'static [Known], owner: &str, name: &str, value: &str, findings: &mut Findings) {
+fn check_option(
+    table: &'static [OptionSpec],
+    owner: &str,
+    name: &str,
+    value: &str,
+    findings: &mut Findings,
+) {
     match find(table, name) {
-        Some(known) if known.kind.accepts(value) || value == "#default" => {}
-        Some(known) => {
+        Some(spec) if spec.kind.accepts(value) || value == "#default" => {}
+        Some(spec) => {
             let (name, value) = (name.into(), value.into());
-            let expected = known.kind.expected().into();
+            let expected = spec.kind.expected().into();
             findings.warning(owner, Problem::BadValue { name, value, expected });
         }
         None => {
@@ -69,17 +78,17 @@ fn option(table: &'static [Known], owner: &str, name: &str, value: &str, finding
     }
 }
 
-fn fence_device(owner: &str, set: &NvSet, findings: &mut Findings) {
+fn check_fence_device(owner: &str, set: &NvSet, findings: &mut Findings) {
     for pair in &set.pairs {
         let (Some(name), Some(value)) = (&pair.name, &pair.value) else { continue };
         // All other parameters are the agent's.
         if name.starts_with("pcmk_") && !name.ends_with("_cmd") {
-            option(FENCE_DEVICE, owner, name, value, findings);
+            check_option(FENCE_DEVICE, owner, name, value, findings);
         }
     }
 }
 
-fn utilization(owner: &str, set: &NvSet, findings: &mut Findings) {
+fn check_utilization(owner: &str, set: &NvSet, findings: &mut Findings) {
     for pair in &set.pairs {
         if let (Some(name), Some(value)) = (&pair.name, &pair.value)
             && value.trim().parse::<i64>().is_err()
@@ -92,7 +101,7 @@ fn utilization(owner: &str, set: &NvSet, findings: &mut Findings) {
 }
 
 /// Two operations of one name need different intervals: results are kept by name and interval.
-pub(super) fn intervals<'o>(
+pub(super) fn check_intervals<'o>(
     owner: &str,
     ops: impl Iterator<Item = &'o Operation>,
     findings: &mut Findings,
@@ -112,7 +121,7 @@ pub(super) fn intervals<'o>(
     }
 }
 
-fn levels(config: &Config, findings: &mut Findings) {
+fn check_levels(config: &Config, findings: &mut Findings) {
     for level in &config.fencing_topology {
         if !(1..=9).contains(&level.index) {
             let problem = Problem::BadValue {
@@ -126,7 +135,7 @@ fn levels(config: &Config, findings: &mut Findings) {
 }
 
 /// Attributes that the reader could not make sense of and kept as written.
-fn unparsed_attributes(config: &Config, findings: &mut Findings) {
+fn check_unparsed_attributes(config: &Config, findings: &mut Findings) {
     use crate::constraint::Constraint;
     for constraint in &config.constraints {
         let other = match constraint {
@@ -142,7 +151,7 @@ fn unparsed_attributes(config: &Config, findings: &mut Findings) {
         let kind = kind.map(|kind| (Text::from("kind"), kind.clone()));
         for (name, value) in other.iter().cloned().chain(kind) {
             let expected = match name.as_str() {
-                _ if crate::constraint::spelling::is_old_role_name(&name, &value) => continue,
+                _ if crate::constraint::old_role_names::is_old_role_name(&name, &value) => continue,
                 "score" if parse_score(&value).is_none() => "a whole number or INFINITY",
                 "role" | "rsc-role" | "with-rsc-role" => "Started, Stopped, Promoted or Unpromoted",
                 "kind" => "Optional, Mandatory or Serialize",

@@ -136,38 +136,38 @@ pub enum Problem {
 ///
 /// Boxed, so that results stay small on the good path.
 #[derive(Debug)]
-pub(super) struct Fault(Box<(usize, Problem)>);
+pub(super) struct OffsetError(Box<(usize, Problem)>);
 
-impl Fault {
-    /// A problem at byte offset `at`.
-    pub(super) fn new(at: usize, problem: Problem) -> Self {
-        Self(Box::new((at, problem)))
+impl OffsetError {
+    /// A problem at byte offset `offset`.
+    pub(super) fn new(offset: usize, problem: Problem) -> Self {
+        Self(Box::new((offset, problem)))
     }
 }
 
 /// Finds line and path of a fault by reading the document a second time up to there.
-pub(super) fn locate(document: &str, fault: Fault) -> Error {
-    let (at, problem) = *fault.0;
-    let line = document.as_bytes().iter().take(at).filter(|&&b| b == b'\n').count() + 1;
+pub(super) fn locate(document: &str, fault: OffsetError) -> Error {
+    let (offset, problem) = *fault.0;
+    let line = document.as_bytes().iter().take(offset).filter(|&&b| b == b'\n').count() + 1;
     let line = u32::try_from(line).unwrap_or(u32::MAX);
-    Error { line, path: path_at(document, at), problem }
+    Error { line, path: path_at(document, offset), problem }
 }
 
-/// The elements around byte `at`, including one that starts right there.
-fn path_at(document: &str, at: usize) -> String {
+/// The elements around byte `offset`, including one that starts right there.
+fn path_at(document: &str, offset: usize) -> String {
     let mut reader = Reader::from_str(document);
     reader.config_mut().allow_unmatched_ends = true;
     reader.config_mut().check_end_names = false;
     let mut path: Vec<String> = Vec::new();
     loop {
         let start = usize::try_from(reader.buffer_position()).unwrap_or(usize::MAX);
-        if start > at || path.len() > DEPTH_MAX {
+        if start > offset || path.len() > DEPTH_MAX {
             break;
         }
         match reader.read_event() {
-            Ok(Event::Start(element)) => path.push(label(&element)),
-            Ok(Event::Empty(element)) if start == at => path.push(label(&element)),
-            Ok(Event::End(_)) if start < at => drop(path.pop()),
+            Ok(Event::Start(element)) => path.push(element_label(&element)),
+            Ok(Event::Empty(element)) if start == offset => path.push(element_label(&element)),
+            Ok(Event::End(_)) if start < offset => drop(path.pop()),
             Ok(Event::Eof) | Err(_) => break,
             Ok(_) => {}
         }
@@ -176,7 +176,7 @@ fn path_at(document: &str, at: usize) -> String {
 }
 
 /// An element's name, with its id if it has one.
-fn label(element: &BytesStart<'_>) -> String {
+fn element_label(element: &BytesStart<'_>) -> String {
     let name = element.name().as_ref().to_owned();
     let id = element.attributes().flatten().find(|a| a.key.as_ref() == "id");
     match id {

@@ -1,17 +1,18 @@
 //! XML in and out. Nothing outside this module sees an element or an attribute.
 
+mod attribute_names;
 mod error;
 pub mod limits;
-mod names;
 mod read;
 mod upgrade;
 mod write;
 
+pub use crate::compat::xml_aliases::*;
 pub use error::{Error, Problem};
-pub use read::{read, read_known};
+pub use read::{read, read_allowing_duplicate_ids};
 pub use write::{
-    Unwritable, unwritable, unwritable_config, write, write_config, write_constraint,
-    write_resource,
+    UnwritableText, find_unwritable, find_unwritable_in_config, write, write_config,
+    write_constraint, write_resource,
 };
 
 /// Whether XML 1.0 §2.2 forbids a character.

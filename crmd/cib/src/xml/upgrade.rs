@@ -12,60 +12,60 @@ use crate::{Cib, Config, Text};
 
 /// Upgrades a CIB with a schema before 3.0, and leaves others unchanged.
 pub(super) fn upgrade(cib: &mut Cib) {
-    if !is_old(&cib.header.validate_with) {
+    if !is_old_schema(&cib.header.validate_with) {
         return;
     }
     cib.header.validate_with = "pacemaker-3.0".into();
     let config = &mut cib.config;
-    properties(config);
-    config.templates.iter_mut().for_each(primitive);
+    upgrade_properties(config);
+    config.templates.iter_mut().for_each(upgrade_primitive);
     for resource in &mut config.resources {
-        meta_names(resource.meta_mut());
+        upgrade_meta_names(resource.meta_mut());
         if let Resource::Clone(clone) = resource
             && let crate::resource::CloneChild::Group(group) = &mut clone.child
         {
-            meta_names(&mut group.meta);
+            upgrade_meta_names(&mut group.meta);
         }
-        resource.primitives_mut().into_iter().for_each(primitive);
+        resource.primitives_mut().into_iter().for_each(upgrade_primitive);
     }
-    meta_names(&mut config.rsc_defaults);
+    upgrade_meta_names(&mut config.rsc_defaults);
 }
 
 /// Whether a schema is one before 3.0. (`none` and unknown ones are not.)
-fn is_old(schema: &str) -> bool {
+fn is_old_schema(schema: &str) -> bool {
     let version = schema.strip_prefix("pacemaker-").and_then(|version| version.split('.').next());
     matches!(version, Some("0" | "1" | "2")) || schema == "transitional-0.6"
 }
 
 /// Properties that became defaults: old name, section, new name.
-const BECAME_DEFAULTS: [(&str, Defaults, &str); 4] = [
-    ("default-action-timeout", Defaults::Operations, "timeout"),
-    ("default-resource-stickiness", Defaults::Resources, "resource-stickiness"),
-    ("is-managed-default", Defaults::Resources, "is-managed"),
-    ("default-migration-threshold", Defaults::Resources, "migration-threshold"),
+const PROPERTIES_MOVED_TO_DEFAULTS: [(&str, DefaultsSection, &str); 4] = [
+    ("default-action-timeout", DefaultsSection::Operations, "timeout"),
+    ("default-resource-stickiness", DefaultsSection::Resources, "resource-stickiness"),
+    ("is-managed-default", DefaultsSection::Resources, "is-managed"),
+    ("default-migration-threshold", DefaultsSection::Resources, "migration-threshold"),
 ];
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Defaults {
+enum DefaultsSection {
     Resources,
     Operations,
 }
 
 /// Renamed properties: old name, new name.
-const RENAMED: [(&str, &str); 4] = [
+const RENAMED_PROPERTIES: [(&str, &str); 4] = [
     ("crmd-finalization-timeout", "join-finalization-timeout"),
     ("crmd-integration-timeout", "join-integration-timeout"),
     ("crmd-transition-delay", "transition-delay"),
     ("transition-idle-timeout", "cluster-delay"),
 ];
 
-fn properties(config: &mut Config) {
+fn upgrade_properties(config: &mut Config) {
     for (list, section) in
-        [(Defaults::Resources, "rsc_defaults"), (Defaults::Operations, "op_defaults")]
+        [(DefaultsSection::Resources, "rsc_defaults"), (DefaultsSection::Operations, "op_defaults")]
     {
         let mut moved = NvSet::default();
         for set in &mut config.properties {
-            set.pairs.retain(|pair| match default_of(pair) {
+            set.pairs.retain(|pair| match replacement_default(pair) {
                 Some((wanted, name)) if wanted == list => {
                     moved.pairs.push(NvPair { name: Some(name.into()), ..pair.clone() });
                     false
@@ -78,8 +78,8 @@ fn properties(config: &mut Config) {
         }
         moved.id = Some(xml_id(&["upgraded", section]));
         let sets = match list {
-            Defaults::Resources => &mut config.rsc_defaults,
-            Defaults::Operations => &mut config.op_defaults,
+            DefaultsSection::Resources => &mut config.rsc_defaults,
+            DefaultsSection::Operations => &mut config.op_defaults,
         };
         // In front, so that a default that was there already wins.
         sets.insert(0, moved);
@@ -87,11 +87,13 @@ fn properties(config: &mut Config) {
     for pair in config.properties.iter_mut().flat_map(|set| &mut set.pairs) {
         let Some(name) = pair.name.as_mut() else { continue };
         if name.contains('_')
-            && crate::options::find(crate::options::CLUSTER, &dashed(name)).is_some()
+            && crate::options::find(crate::options::CLUSTER, &underscores_to_dashes(name)).is_some()
         {
-            *name = dashed(name);
+            *name = underscores_to_dashes(name);
         }
-        if let Some((_, new)) = RENAMED.iter().find(|(old, _)| *old == dashed(name)) {
+        if let Some((_, new)) =
+            RENAMED_PROPERTIES.iter().find(|(old, _)| *old == underscores_to_dashes(name))
+        {
             *name = Text::new_static(new);
         }
         if *name == "stonith-action" && pair.value.as_deref() == Some("poweroff") {
@@ -100,28 +102,28 @@ fn properties(config: &mut Config) {
     }
 }
 
-fn default_of(pair: &NvPair) -> Option<(Defaults, &'static str)> {
-    let name = dashed(pair.name.as_ref()?);
-    let found = BECAME_DEFAULTS.iter().find(|(old, ..)| *old == name);
+fn replacement_default(pair: &NvPair) -> Option<(DefaultsSection, &'static str)> {
+    let name = underscores_to_dashes(pair.name.as_ref()?);
+    let found = PROPERTIES_MOVED_TO_DEFAULTS.iter().find(|(old, ..)| *old == name);
     found.map(|(_, list, new)| (*list, *new))
 }
 
-fn dashed(name: &str) -> Text {
+fn underscores_to_dashes(name: &str) -> Text {
     name.chars().map(|c| if c == '_' { '-' } else { c }).collect()
 }
 
 /// Replaces underscores with dashes in the names of known meta attributes.
-fn meta_names(sets: &mut [NvSet]) {
+fn upgrade_meta_names(sets: &mut [NvSet]) {
     for name in sets.iter_mut().flat_map(|set| &mut set.pairs).filter_map(|p| p.name.as_mut()) {
         let is_meta = |name: &str| crate::options::find(crate::options::META, name).is_some();
-        if name.contains('_') && is_meta(&dashed(name)) {
-            *name = dashed(name);
+        if name.contains('_') && is_meta(&underscores_to_dashes(name)) {
+            *name = underscores_to_dashes(name);
         }
     }
 }
 
-fn primitive(primitive: &mut Primitive) {
-    meta_names(&mut primitive.meta);
+fn upgrade_primitive(primitive: &mut Primitive) {
+    upgrade_meta_names(&mut primitive.meta);
     let requires = primitive.operations.ops.iter_mut().filter_map(take_requires).last();
     let has_requires = primitive.meta.iter().any(|set| set.get("requires").is_some());
     if let Some(value) = requires.filter(|_| !has_requires) {

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use rota_test_programs::skip;
 
-fn repository() -> PathBuf {
+fn repository_root() -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../..")
 }
 
@@ -19,15 +19,19 @@ fn xml_files(folder: &Path) -> Vec<PathBuf> {
 
 /// Documents written for this project.
 #[allow(dead_code, reason = "not every test file uses all helpers")]
-pub fn own_documents() -> Vec<PathBuf> {
-    let files = xml_files(&repository().join("tests/corpus/cib"));
+pub fn corpus_documents() -> Vec<PathBuf> {
+    let files = xml_files(&repository_root().join("tests/corpus/cib"));
     assert!(!files.is_empty(), "the project's own documents are missing");
     files
 }
 
 /// XML files of the scheduler cases and configurations beside the repository, if they are there.
 #[allow(dead_code, reason = "not every test file uses all helpers")]
-pub fn shared_documents() -> Vec<PathBuf> {
+pub fn external_documents() -> Vec<PathBuf> {
     let folders = ["sched-suite/xml", "sched-fuzz/xml", "reference/openstack"];
-    folders.into_iter().filter_map(skip::shared).flat_map(|folder| xml_files(&folder)).collect()
+    folders
+        .into_iter()
+        .filter_map(skip::reference_data)
+        .flat_map(|folder| xml_files(&folder))
+        .collect()
 }

@@ -10,10 +10,10 @@ use tonic::transport::server::UdsConnectInfo;
 use tonic::{Request, Status};
 
 /// Members of this group administer the cluster without being root, as with Pacemaker.
-pub const ADMINISTRATORS: &str = "haclient";
+pub const ADMIN_GROUP: &str = "haclient";
 
 /// The user and group id of an ACL user without a system account.
-const NO_ACCOUNT: u32 = u32::MAX - 1;
+const NO_ACCOUNT_ID: u32 = u32::MAX - 1;
 
 /// An authenticated local user.
 #[derive(Clone, Debug)]
@@ -26,11 +26,11 @@ pub struct User {
     /// Empty for root, to whom no ACL applies.
     groups: Vec<String>,
     /// The user named by the client's `CIB_user`.
-    acts_as: Option<String>,
+    impersonated_user: Option<String>,
 }
 
 /// Accepts root, the daemon's own user and members of the administrators' group.
-pub fn authenticate<T>(request: &Request<T>, administrators: Option<u32>) -> Result<User, Status> {
+pub fn authenticate<T>(request: &Request<T>, admin_gid: Option<u32>) -> Result<User, Status> {
     let peer =
         request.extensions().get::<UdsConnectInfo>().and_then(|info| info.peer_cred).ok_or_else(
             || Status::permission_denied("could not read the client's socket credentials"),
@@ -39,38 +39,43 @@ pub fn authenticate<T>(request: &Request<T>, administrators: Option<u32>) -> Res
     let is_in = |group| {
         gid == group || peer.pid().is_some_and(|pid| has_supplementary_group(pid, uid, group))
     };
-    if uid == 0 || uid == geteuid().as_raw() || administrators.is_some_and(is_in) {
+    if uid == 0 || uid == geteuid().as_raw() || admin_gid.is_some_and(is_in) {
         let (name, groups) = (uid.to_string(), Vec::new());
         let user =
             request.metadata().get_bin(ACTING_USER_KEY).and_then(|value| value.to_bytes().ok());
-        let acts_as = user.map(|name| String::from_utf8_lossy(&name).into_owned());
-        return Ok(User { uid, gid, pid: peer.pid(), name, groups, acts_as });
+        let impersonated_user = user.map(|name| String::from_utf8_lossy(&name).into_owned());
+        return Ok(User { uid, gid, pid: peer.pid(), name, groups, impersonated_user });
     }
     Err(Status::permission_denied(format!(
-        "only root and the group {ADMINISTRATORS} administer the cluster"
+        "only root and the group {ADMIN_GROUP} administer the cluster"
     )))
 }
 
 impl User {
     /// Resolves the user and group names on a blocking thread, because a directory service may be
     /// slow.
-    pub async fn named(self) -> Self {
-        if self.uid == 0 && self.acts_as.is_none() {
+    pub async fn resolve_names(self) -> Self {
+        if self.uid == 0 && self.impersonated_user.is_none() {
             return Self { name: "root".to_owned(), ..self };
         }
-        let unnamed =
-            Self { uid: self.acts_as.as_ref().map_or(self.uid, |_| NO_ACCOUNT), ..self.clone() };
+        let unnamed = Self {
+            uid: self.impersonated_user.as_ref().map_or(self.uid, |_| NO_ACCOUNT_ID),
+            ..self.clone()
+        };
         let resolve = move || {
-            Self { name: self.find_name(), groups: self.find_groups(), ..self }.impersonated()
+            Self { name: self.find_name(), groups: self.find_groups(), ..self }
+                .apply_impersonation()
         };
         tokio::task::spawn_blocking(resolve).await.unwrap_or(unnamed)
     }
 
     /// Applies `CIB_user`. As in Pacemaker, only unrestricted callers may use it, so it never adds rights.
-    fn impersonated(self) -> Self {
-        let may = self.is_root() || UNRESTRICTED_USERS.contains(&self.name.as_str());
-        let name =
-            self.acts_as.clone().filter(|name| may && !UNRESTRICTED_USERS.contains(&name.as_str()));
+    fn apply_impersonation(self) -> Self {
+        let may_impersonate = self.is_root() || UNRESTRICTED_USERS.contains(&self.name.as_str());
+        let name = self
+            .impersonated_user
+            .clone()
+            .filter(|name| may_impersonate && !UNRESTRICTED_USERS.contains(&name.as_str()));
         let Some(name) = name else { return self };
         let user = Account::from_name(&name)
             .ok()
@@ -84,8 +89,8 @@ impl User {
             .flatten()
             .filter_map(|id| Some(Group::from_gid(id).ok()??.name))
             .collect();
-        let (uid, gid) =
-            user.map_or((NO_ACCOUNT, NO_ACCOUNT), |user| (user.uid.as_raw(), user.gid.as_raw()));
+        let (uid, gid) = user
+            .map_or((NO_ACCOUNT_ID, NO_ACCOUNT_ID), |user| (user.uid.as_raw(), user.gid.as_raw()));
         Self { uid, gid, name, groups, ..self }
     }
 
@@ -100,7 +105,7 @@ impl User {
     }
 
     /// The uid and the primary gid.
-    pub const fn ids(&self) -> (u32, u32) {
+    pub const fn uid_and_gid(&self) -> (u32, u32) {
         (self.uid, self.gid)
     }
 
@@ -120,18 +125,22 @@ impl User {
     }
 
     fn find_groups(&self) -> Vec<String> {
-        let status = self.pid.map(|pid| std::fs::read_to_string(format!("/proc/{pid}/status")));
+        let proc_status =
+            self.pid.map(|pid| std::fs::read_to_string(format!("/proc/{pid}/status")));
         let mut numbers = vec![self.gid];
-        numbers.extend(groups_of(&status.and_then(Result::ok).unwrap_or_default(), self.uid));
+        numbers.extend(parse_process_groups(
+            &proc_status.and_then(Result::ok).unwrap_or_default(),
+            self.uid,
+        ));
         let name = |gid| Group::from_gid(Gid::from_raw(gid)).ok().flatten();
         numbers.into_iter().filter_map(name).map(|group| group.name).collect()
     }
 
     /// Records the user and the originating node in a change.
-    pub fn sign(&self, change: &mut Change, node: &str) {
+    pub fn set_change_author(&self, change: &mut Change, node: &str) {
         let author: &mut Author = match change {
-            Change::Configure(asked) => &mut asked.author,
-            Change::ReplaceConfig(asked) => &mut asked.author,
+            Change::Configure(request) => &mut request.author,
+            Change::ReplaceConfig(request) => &mut request.author,
             _ => return,
         };
         author.user = self.author();
@@ -141,17 +150,17 @@ impl User {
 
 fn has_supplementary_group(pid: i32, uid: u32, group: u32) -> bool {
     std::fs::read_to_string(format!("/proc/{pid}/status"))
-        .is_ok_and(|status| has_group(&status, uid, group))
+        .is_ok_and(|proc_status| has_group(&proc_status, uid, group))
 }
 
-fn has_group(status: &str, uid: u32, group: u32) -> bool {
-    groups_of(status, uid).contains(&group)
+fn has_group(proc_status: &str, uid: u32, group: u32) -> bool {
+    parse_process_groups(proc_status, uid).contains(&group)
 }
 
 /// Parses `/proc/PID/status`. The uid is compared because the pid may have been reused.
-fn groups_of(status: &str, uid: u32) -> Vec<u32> {
+fn parse_process_groups(proc_status: &str, uid: u32) -> Vec<u32> {
     let numbers = |name: &str| {
-        let line = status.lines().find_map(|line| line.strip_prefix(name));
+        let line = proc_status.lines().find_map(|line| line.strip_prefix(name));
         line.unwrap_or_default().split_whitespace().filter_map(|word| word.parse::<u32>().ok())
     };
     // Real, effective, saved, of the file system.
@@ -167,11 +176,11 @@ mod tests {
 
     #[test]
     fn a_supplementary_group_grants_access() {
-        let status = "Name:\trota\nUid:\t1000\t1001\t1000\t1000\nGid:\t100\t100\t100\t100\n\
+        let proc_status = "Name:\trota\nUid:\t1000\t1001\t1000\t1000\nGid:\t100\t100\t100\t100\n\
                       Groups:\t27 105 \nVmPeak:\t105 kB\n";
-        assert!(has_group(status, 1001, 105));
-        assert!(!has_group(status, 1001, 106), "not in it");
-        assert!(!has_group(status, 1000, 105), "another user has the number now");
+        assert!(has_group(proc_status, 1001, 105));
+        assert!(!has_group(proc_status, 1001, 106), "not in it");
+        assert!(!has_group(proc_status, 1000, 105), "another user has the number now");
         assert!(!has_group("", 1001, 105));
     }
 }

@@ -4,7 +4,7 @@ use rota_node::state::ClusterState;
 use rota_wire::admin::{PrivateAttribute, PrivateReply, WaitingAttribute};
 
 /// The private attributes of all nodes, and dampened values that are not yet written.
-pub fn reply(state: &ClusterState) -> PrivateReply {
+pub fn private_attributes_reply(state: &ClusterState) -> PrivateReply {
     let attributes = state.private.iter().flat_map(|(node, pairs)| {
         pairs.iter().map(|(name, value)| PrivateAttribute {
             node: node.to_string(),

@@ -2,30 +2,30 @@
 
 use std::sync::Arc;
 
-use rota_node::sight::Sight;
+use rota_node::status_snapshot::StatusSnapshot;
 use rota_wire::admin::{CibReply, CibRequest};
 use tonic::Status;
 
-use crate::access::Access;
+use crate::access::UserAccess;
 
-/// The requested part of the CIB, filtered by ACLs. `via` is this node. Blocks.
-pub fn reply(
-    sight: &Sight,
+/// The requested part of the CIB, filtered by ACLs. `local_node` is this node. Blocks.
+pub fn build_cib_reply(
+    snapshot: &StatusSnapshot,
     request: &CibRequest,
-    access: &Access,
-    via: String,
+    access: &UserAccess,
+    local_node: String,
 ) -> Result<CibReply, Status> {
     let mut cib = if request.without_history {
-        sight.state.cib.without_history()
+        snapshot.state.cib.without_history()
     } else {
-        Arc::unwrap_or_clone(sight.cib())
+        Arc::unwrap_or_clone(snapshot.cib())
     };
-    cib.header.have_quorum = Some(sight.quorum);
-    cib.header.dc_uuid = sight.leader.map(|id| id.to_string().into());
-    let mut visible = Arc::unwrap_or_clone(access.visible(Arc::new(cib))?);
-    let about: Vec<_> = request.about.iter().map(Into::into).collect();
-    if !about.is_empty()
-        && let Some(excerpt) = visible.config.excerpt(&about)
+    cib.header.have_quorum = Some(snapshot.quorum);
+    cib.header.dc_uuid = snapshot.leader.map(|id| id.to_string().into());
+    let mut visible = Arc::unwrap_or_clone(access.readable_cib(Arc::new(cib))?);
+    let element_ids: Vec<_> = request.about.iter().map(Into::into).collect();
+    if !element_ids.is_empty()
+        && let Some(excerpt) = visible.config.excerpt(&element_ids)
     {
         visible.config = excerpt;
     }
@@ -35,5 +35,9 @@ pub fn reply(
             .map_err(|error| Status::internal(error.to_string()))?,
         false => Vec::new(),
     };
-    Ok(CibReply { xml: rota_cib::xml::write(&visible).into(), via, status: status.into() })
+    Ok(CibReply {
+        xml: rota_cib::xml::write(&visible).into(),
+        via: local_node,
+        status: status.into(),
+    })
 }

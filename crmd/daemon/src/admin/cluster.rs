@@ -6,21 +6,21 @@ use std::time::Duration;
 
 use rota_cib::remote::Kind;
 use rota_ids::{NodeId, NodeName};
-use rota_node::common::{Common, LinkMode};
-use rota_node::level::{KEYS, LEVEL};
-use rota_node::links::{LinkOutcome, LinkWish, NO_LINK};
-use rota_node::sight::Sight;
-use rota_node::{Ask, Node};
+use rota_node::cluster_settings::{ClusterSetting, LinkMode};
+use rota_node::level::{KEY_ROTATION, LATEST};
+use rota_node::links::{LinkChangeRequest, LinkOutcome, NO_LINK};
+use rota_node::status_snapshot::StatusSnapshot;
+use rota_node::{ClientRequest, Node};
 use rota_store::BackgroundLog;
 use rota_wire::admin::alter_request::What;
 use rota_wire::admin::{AgreedReply, AlterRequest, NodeLevel};
 use tonic::Status;
 
-use crate::inputs::{Inputs, NodeReply};
+use crate::inputs::{InputSender, NodeReply};
 use crate::peer::keys;
 
 /// How long the members may take to validate a link change.
-const LINK_TRIAL_TIMEOUT: Duration = Duration::from_secs(10);
+const LINK_VALIDATION_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// How long a restarted daemon may take to rejoin and compare its state.
 const COMPARISON_TIMEOUT: Duration = Duration::from_secs(5);
@@ -31,30 +31,34 @@ const ENROLLMENT_TIMEOUT: Duration = Duration::from_secs(5);
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Translates a request for the node.
-pub fn parse(request: AlterRequest, cluster: &str) -> Result<Ask, Status> {
+pub fn parse_alter_request(request: AlterRequest, cluster: &str) -> Result<ClientRequest, Status> {
     match request.what {
-        Some(What::Keys(_)) => generate_keys(cluster).map(Ask::Rekey),
+        Some(What::Keys(_)) => generate_keys(cluster).map(ClientRequest::Rekey),
         Some(What::Link(change)) => {
             let link = change.link.map(u8::try_from).transpose();
             let link = link.map_err(|_| Status::invalid_argument("there is no such link"))?;
-            let addresses = addresses(change.addresses)?;
-            Ok(Ask::Links(match link {
-                None => LinkWish::Add(addresses),
-                Some(link) if addresses.is_empty() => LinkWish::Remove(link),
-                Some(link) => LinkWish::Update(link, addresses),
+            let addresses = parse_addresses(change.addresses)?;
+            Ok(ClientRequest::Links(match link {
+                None => LinkChangeRequest::Add(addresses),
+                Some(link) if addresses.is_empty() => LinkChangeRequest::Remove(link),
+                Some(link) => LinkChangeRequest::Update(link, addresses),
             }))
         }
-        Some(What::Timing(new)) => Ok(Ask::LostAfter(new.lost_after_ms.map(Duration::from_millis))),
-        Some(What::Finalize(_)) => Ok(Ask::Finalize),
-        Some(What::Name(name)) => Ok(Ask::Agree(Common::Name(name.into()))),
+        Some(What::Timing(new)) => {
+            Ok(ClientRequest::LostAfter(new.lost_after_ms.map(Duration::from_millis)))
+        }
+        Some(What::Finalize(_)) => Ok(ClientRequest::Finalize),
+        Some(What::Name(name)) => Ok(ClientRequest::Agree(ClusterSetting::Name(name.into()))),
         Some(What::Priority(new)) => match (u8::try_from(new.link), u8::try_from(new.priority)) {
-            (Ok(link), Ok(priority)) => Ok(Ask::Agree(Common::LinkPriority { link, priority })),
+            (Ok(link), Ok(priority)) => {
+                Ok(ClientRequest::Agree(ClusterSetting::LinkPriority { link, priority }))
+            }
             _ => Err(Status::invalid_argument(
                 "link numbers and link priorities must not exceed 255",
             )),
         },
-        Some(What::LinkMode(name)) => match LinkMode::named(&name) {
-            Some(mode) => Ok(Ask::Agree(Common::LinkMode(mode))),
+        Some(What::LinkMode(name)) => match LinkMode::from_name(&name) {
+            Some(mode) => Ok(ClientRequest::Agree(ClusterSetting::LinkMode(mode))),
             None => Err(Status::invalid_argument(format!("there is no link_mode {name:?}"))),
         },
         None => Err(Status::invalid_argument(
@@ -65,10 +69,10 @@ pub fn parse(request: AlterRequest, cluster: &str) -> Result<Ask, Status> {
 }
 
 /// Spells the node names in a link change as the cluster does.
-pub async fn resolve_nodes(inputs: &Inputs, request: &mut AlterRequest) -> Result<(), Status> {
+pub async fn resolve_nodes(inputs: &InputSender, request: &mut AlterRequest) -> Result<(), Status> {
     let Some(What::Link(change)) = &mut request.what else { return Ok(()) };
-    for (written, address) in std::mem::take(&mut change.addresses) {
-        let node = super::fence::target(inputs, written).await?;
+    for (raw_name, address) in std::mem::take(&mut change.addresses) {
+        let node = super::fence::resolve_node_name(inputs, raw_name).await?;
         if change.addresses.insert(node.to_string(), address).is_some() {
             return Err(Status::invalid_argument(format!("{node} is given two addresses")));
         }
@@ -77,17 +81,20 @@ pub async fn resolve_nodes(inputs: &Inputs, request: &mut AlterRequest) -> Resul
 }
 
 /// The current settings. `local_lost_after` is from this node's `rotad.toml`.
-pub fn settings(node: &Node<BackgroundLog>, local_lost_after: Option<Duration>) -> AgreedReply {
-    let (state, sight) = (node.state(), Sight::of(node));
+pub fn cluster_settings_reply(
+    node: &Node<BackgroundLog>,
+    local_lost_after: Option<Duration>,
+) -> AgreedReply {
+    let (state, snapshot) = (node.state(), StatusSnapshot::capture(node));
     let millis = |time: Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
-    let nodes = state.roster.values().map(|one| {
-        let member = state.view.members.contains_key(&one.id);
-        let level = sight.supported_level(one.id);
-        NodeLevel { name: one.name.to_string(), level, member }
+    let nodes = state.roster.values().map(|entry| {
+        let member = state.view.members.contains_key(&entry.id);
+        let level = snapshot.supported_level(entry.id);
+        NodeLevel { name: entry.name.to_string(), level, member }
     });
     let priorities = state.link_priorities.iter();
     let mode = Some(state.link_mode).filter(|mode| !mode.is_passive());
-    let versions = sight.replicas.iter().filter_map(|(node, status)| {
+    let versions = snapshot.replicas.iter().filter_map(|(node, status)| {
         Some((state.name_of(*node)?.to_string(), status.version.to_string()))
     });
     let mut remote_versions = HashMap::new();
@@ -98,20 +105,24 @@ pub fn settings(node: &Node<BackgroundLog>, local_lost_after: Option<Duration>) 
         remote_versions,
         versions: versions.collect(),
         link_mode: mode.map(LinkMode::name).unwrap_or_default().to_owned(),
-        link_priorities: priorities.map(|(link, high)| (link.0.into(), (*high).into())).collect(),
+        link_priorities: priorities
+            .map(|(link, priority)| (link.0.into(), (*priority).into()))
+            .collect(),
         lost_after_ms: state.lost_after.map(millis),
         own_lost_after_ms: millis(
             local_lost_after.unwrap_or(rota_membership::Timing::default().silence),
         ),
         watchdog_s: state.watchdogs.armed.values().map(|armed| armed.timeout_s).min(),
-        level: state.level(),
+        level: state.feature_level(),
         nodes: nodes.collect(),
         quorum: node.is_quorate(),
     }
 }
 
-fn addresses(given: HashMap<String, String>) -> Result<BTreeMap<NodeName, SocketAddr>, Status> {
-    given
+fn parse_addresses(
+    by_node: HashMap<String, String>,
+) -> Result<BTreeMap<NodeName, SocketAddr>, Status> {
+    by_node
         .into_iter()
         .map(|(node, address)| match address.parse::<SocketAddr>() {
             Ok(parsed) if parsed.port() != 0 && !parsed.ip().is_unspecified() => {
@@ -125,21 +136,21 @@ fn addresses(given: HashMap<String, String>) -> Result<BTreeMap<NodeName, Socket
 }
 
 /// Gives daemons that have just started time to report what the request depends on.
-pub async fn await_reports(inputs: &Inputs, ask: &Ask) {
-    if *ask != Ask::Finalize {
-        return drop(inputs.await_level(KEYS).await);
+pub async fn await_member_readiness(inputs: &InputSender, request: &ClientRequest) {
+    if *request != ClientRequest::Finalize {
+        return drop(inputs.await_feature_level(KEY_ROTATION).await);
     }
     let deadline = tokio::time::Instant::now() + COMPARISON_TIMEOUT;
     while tokio::time::Instant::now() < deadline
-        && inputs.query(|node| node.why_not_finalize(LEVEL)).await.flatten().is_some()
+        && inputs.query(|node| node.finalize_blocker(LATEST)).await.flatten().is_some()
     {
         tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 
 /// Explains that old members prevent a key rotation; empty if there are none.
-pub async fn key_rotation_warning(inputs: &Inputs) -> String {
-    let older = inputs.await_level(KEYS).await;
+pub async fn key_rotation_warning(inputs: &InputSender) -> String {
+    let older = inputs.await_feature_level(KEY_ROTATION).await;
     if older.is_empty() {
         return String::new();
     }
@@ -151,17 +162,17 @@ pub async fn key_rotation_warning(inputs: &Inputs) -> String {
 }
 
 /// Waits until all members have validated a link change.
-pub async fn await_link_trial(inputs: &Inputs) -> (bool, String) {
-    let deadline = tokio::time::Instant::now() + LINK_TRIAL_TIMEOUT;
+pub async fn await_link_validation(inputs: &InputSender) -> (bool, String) {
+    let deadline = tokio::time::Instant::now() + LINK_VALIDATION_TIMEOUT;
     loop {
         let trial = inputs.query(|node| node.state().links.clone()).await.flatten();
         match trial.and_then(|trial| trial.outcome) {
             Some(LinkOutcome::Done) => return (true, String::new()),
-            Some(LinkOutcome::Refused(why)) => return (false, why.to_string()),
+            Some(LinkOutcome::Refused(reason)) => return (false, reason.to_string()),
             None if tokio::time::Instant::now() > deadline => {
-                let why = "the nodes are still validating the change; 'rota cluster config' shows the \
+                let reason = "the nodes are still validating the change; 'rota cluster config' shows the \
                      result";
-                return (false, why.to_owned());
+                return (false, reason.to_owned());
             }
             None => tokio::time::sleep(POLL_INTERVAL).await,
         }
@@ -169,10 +180,10 @@ pub async fn await_link_trial(inputs: &Inputs) -> (bool, String) {
 }
 
 /// The id of a remote or guest node that needs a token. The DC enrolls a node just after its definition.
-pub async fn await_remote(inputs: &Inputs, name: String) -> Result<NodeId, Status> {
+pub async fn await_remote_enrollment(inputs: &InputSender, name: String) -> Result<NodeId, Status> {
     let deadline = tokio::time::Instant::now() + ENROLLMENT_TIMEOUT;
     loop {
-        let name = super::fence::target(inputs, name.clone()).await?;
+        let name = super::fence::resolve_node_name(inputs, name.clone()).await?;
         let wanted = name.clone();
         let found = inputs.query(move |node| {
             node.state().remote_named(&wanted).map(|it| (it.node.id, it.kind.clone()))
@@ -209,9 +220,9 @@ pub fn generate_keys(cluster: &str) -> Result<Box<rota_node::keys::KeySet>, Stat
 }
 
 /// Whether a request succeeded, and otherwise the reason.
-pub fn outcome(reply: NodeReply) -> (bool, String) {
+pub fn success_and_reason(reply: NodeReply) -> (bool, String) {
     match reply {
-        Err(why) => (false, why.to_string()),
+        Err(reason) => (false, reason.to_string()),
         Ok(_) => (true, String::new()),
     }
 }

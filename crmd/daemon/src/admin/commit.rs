@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use rota_node::{Ask, Node, Told};
+use rota_node::{ClientReply, ClientRequest, Node};
 use rota_protocol::refusal::RefusalKind;
 use rota_settings::AWAIT_FENCING_KEY;
 use rota_store::BackgroundLog;
@@ -11,8 +11,8 @@ use tonic::metadata::MetadataValue;
 use tonic::{Request, Response, Status};
 
 use crate::config::timing;
-use crate::inputs::{Inputs, NodeReply};
-use crate::rpc::shutting_down;
+use crate::inputs::{InputSender, NodeReply};
+use crate::rpc::shutting_down_error;
 
 /// The limit at the default detection time.
 const COMMIT_TIMEOUT: Duration = Duration::from_secs(30);
@@ -21,18 +21,18 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// When the client is told that there is no quorum.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Wait {
+pub enum CommitWait {
     /// After the commit timeout.
     Limited,
     /// The same, but the timeout does not run while this node has yet to fence its only peer.
     ThroughFencing,
 }
 
-impl Wait {
+impl CommitWait {
     /// What the client asked for.
-    pub fn of<T>(request: &Request<T>) -> Self {
-        let is_asked = request.metadata().contains_key(AWAIT_FENCING_KEY);
-        if is_asked { Self::ThroughFencing } else { Self::Limited }
+    pub fn from_request<T>(request: &Request<T>) -> Self {
+        let is_requested = request.metadata().contains_key(AWAIT_FENCING_KEY);
+        if is_requested { Self::ThroughFencing } else { Self::Limited }
     }
 }
 
@@ -57,7 +57,7 @@ impl ReplyFormat {
         let mut response = Response::new(ChangeReply::default());
         let body = response.get_mut();
         match reply {
-            Ok(Told::Done(version)) => {
+            Ok(ClientReply::Done(version)) => {
                 (body.admin_epoch, body.epoch, body.num_updates) =
                     (version.admin_epoch, version.epoch, version.num_updates);
             }
@@ -76,10 +76,14 @@ impl ReplyFormat {
 }
 
 /// Submits a request and waits for the node's reply.
-pub async fn submit(inputs: &Inputs, ask: Ask, wait: Wait) -> Result<NodeReply, Status> {
+pub async fn submit(
+    inputs: &InputSender,
+    request: ClientRequest,
+    wait: CommitWait,
+) -> Result<NodeReply, Status> {
     tokio::select! {
-        reply = inputs.ask(ask) => reply.ok_or_else(shutting_down),
-        (limit, cause) = expiry(inputs, wait) => Err(Status::unavailable(format!(
+        reply = inputs.submit(request) => reply.ok_or_else(shutting_down_error),
+        (limit, cause) = await_commit_timeout(inputs, wait) => Err(Status::unavailable(format!(
             "the change was not committed within {} s: {cause}; see 'rota status'. The change may \
              still be made later",
             limit.as_secs()
@@ -88,7 +92,7 @@ pub async fn submit(inputs: &Inputs, ask: Ask, wait: Wait) -> Result<NodeReply, 
 }
 
 /// Completes when the client has waited long enough, and returns the limit that applied and the cause.
-async fn expiry(inputs: &Inputs, wait: Wait) -> (Duration, String) {
+async fn await_commit_timeout(inputs: &InputSender, wait: CommitWait) -> (Duration, String) {
     let mut cause = None;
     let (mut since, mut limit) = (Instant::now(), COMMIT_TIMEOUT);
     while since.elapsed() < limit {
@@ -101,11 +105,13 @@ async fn expiry(inputs: &Inputs, wait: Wait) -> (Duration, String) {
             )
         });
         // The limit also applies if the event loop has stalled.
-        let left = limit.saturating_sub(since.elapsed());
-        if let Ok(Some((lost_after, is_fencing, stall))) = tokio::time::timeout(left, query).await {
+        let remaining = limit.saturating_sub(since.elapsed());
+        if let Ok(Some((lost_after, is_fencing, stall))) =
+            tokio::time::timeout(remaining, query).await
+        {
             cause = stall;
-            limit = COMMIT_TIMEOUT + timing::slack(lost_after);
-            if is_fencing && wait == Wait::ThroughFencing {
+            limit = COMMIT_TIMEOUT + timing::extra_detection_time(lost_after);
+            if is_fencing && wait == CommitWait::ThroughFencing {
                 since = Instant::now();
             }
         }
@@ -115,5 +121,7 @@ async fn expiry(inputs: &Inputs, wait: Wait) -> (Duration, String) {
 
 /// Whether this node is one of two voters, and regains quorum once its peer is fenced.
 fn awaits_fencing(node: &Node<BackgroundLog>) -> bool {
-    !node.is_quorate() && node.members().voters.len() == 2 && !node.doings().fencing.is_empty()
+    !node.is_quorate()
+        && node.members().voters.len() == 2
+        && !node.pending_actions().fencing.is_empty()
 }

@@ -2,76 +2,86 @@
 
 use std::time::Duration;
 
-use rota_fencing::{History, HistoryEntry, Outcome, Recorded, Wish};
+use rota_fencing::{FenceGoal, History, HistoryEntry, Outcome, TimestampedEntry};
 use rota_ids::{NodeName, Text};
 use rota_node::report::{self, FencingReport, NodeCondition, StatusReport};
-use rota_node::sight::Sight;
+use rota_node::status_snapshot::StatusSnapshot;
 use rota_wire::admin::FenceReply;
 use tonic::Status;
 
-use crate::inputs::Inputs;
-use crate::rpc::{run_blocking, shutting_down};
+use crate::inputs::InputSender;
+use crate::rpc::{run_blocking, shutting_down_error};
 use rota_host::clock::now;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Resolves a node name as the client spelled it.
-pub async fn target(inputs: &Inputs, name: String) -> Result<NodeName, Status> {
+pub async fn resolve_node_name(inputs: &InputSender, name: String) -> Result<NodeName, Status> {
     let resolved = inputs.query(move |node| {
         NodeName::canonical(&name, node.state().all_nodes().map(|member| member.name.as_str()))
     });
-    resolved.await.ok_or_else(shutting_down)
+    resolved.await.ok_or_else(shutting_down_error)
 }
 
 /// A client's wait for one request.
-pub struct Waiter {
+pub struct FenceWaiter {
     target: NodeName,
-    wish: Wish,
+    goal: FenceGoal,
     /// The target's fencing history before the request.
-    before: Vec<Recorded>,
+    prior_history: Vec<TimestampedEntry>,
 }
 
-impl Waiter {
+impl FenceWaiter {
     /// Call this before submitting the request, so that earlier failures are not taken for its
     /// result.
-    pub async fn new(inputs: &Inputs, target: &NodeName, wish: Wish) -> Result<Self, Status> {
+    pub async fn new(
+        inputs: &InputSender,
+        target: &NodeName,
+        goal: FenceGoal,
+    ) -> Result<Self, Status> {
         let target = target.clone();
-        let about = target.clone();
-        let query = inputs.query(move |node| recorded(&node.state().fencing, &about));
-        let before = query.await.ok_or_else(shutting_down)?;
-        Ok(Self { target, wish, before })
+        let name = target.clone();
+        let query = inputs.query(move |node| target_history(&node.state().fencing, &name));
+        let prior_history = query.await.ok_or_else(shutting_down_error)?;
+        Ok(Self { target, goal, prior_history })
     }
 
-    /// Waits until the result is committed. `via` is this node.
+    /// Waits until the result is committed. `local_node` is this node.
     pub async fn wait(
         &self,
-        inputs: &Inputs,
-        via: &str,
+        inputs: &InputSender,
+        local_node: &str,
         timeout: Duration,
     ) -> Result<FenceReply, Status> {
         let deadline = tokio::time::Instant::now() + timeout;
-        let via = NodeName::from(via);
+        let local_node = NodeName::from(local_node);
         loop {
-            let sight = inputs.query(Sight::of).await.ok_or_else(shutting_down)?;
-            let is_pending = sight.state.fence_request(&self.target).is_some();
-            let entries = self.entries(&sight.state.fencing);
-            let done = self.is_done(&entries);
+            let snapshot =
+                inputs.query(StatusSnapshot::capture).await.ok_or_else(shutting_down_error)?;
+            let is_pending = snapshot.state.fence_request(&self.target).is_some();
+            let entries = self.new_entries(&snapshot.state.fencing);
+            let done = self.has_succeeded(&entries);
             // Return after the first failed round instead of waiting through retries.
-            let has_failed = entries.last().and_then(|entry| match &entry.outcome {
+            let failure = entries.last().and_then(|entry| match &entry.outcome {
                 Outcome::Exhausted { why } => Some(why),
                 _ => None,
             });
-            let has_failed = has_failed.filter(|_| sight.state.watchdog_of(&self.target).is_none());
-            let via = via.clone();
-            let report = run_blocking(move || Ok(report::status(&sight, &via, now().wall))).await?;
+            let failure = failure.filter(|_| snapshot.state.watchdog_of(&self.target).is_none());
+            let local_node = local_node.clone();
+            let report =
+                run_blocking(move || Ok(report::status(&snapshot, &local_node, now().wall)))
+                    .await?;
             if !is_pending {
                 return Ok(FenceReply {
                     done,
-                    message: self.summary(&report.fencing_history, &entries),
+                    message: self.describe_outcome(&report.fencing_history, &entries),
                 });
             }
-            if has_failed.is_some() || tokio::time::Instant::now() >= deadline {
-                return Ok(FenceReply { done: false, message: self.progress(&report, has_failed) });
+            if failure.is_some() || tokio::time::Instant::now() >= deadline {
+                return Ok(FenceReply {
+                    done: false,
+                    message: self.describe_progress(&report, failure),
+                });
             }
             tokio::time::sleep(POLL_INTERVAL).await;
         }
@@ -79,17 +89,17 @@ impl Waiter {
 
     /// Whether a finished request succeeded. Off and reboot finish only by success or cancellation;
     /// a power-on can also fail.
-    fn is_done(&self, entries: &[HistoryEntry]) -> bool {
+    fn has_succeeded(&self, entries: &[HistoryEntry]) -> bool {
         let has_failed = |last: &HistoryEntry| {
             matches!(last.outcome, Outcome::OnFailed { .. } | Outcome::Withdrawn)
         };
         // A round in flight may record its failure after the cancellation.
-        !entries.iter().any(HistoryEntry::is_taken_back)
-            && (self.wish != Wish::On || !entries.last().is_some_and(has_failed))
+        !entries.iter().any(HistoryEntry::is_cancelled)
+            && (self.goal != FenceGoal::On || !entries.last().is_some_and(has_failed))
     }
 
     /// The outcomes from the confirmation on. For a reboot the last one is only the power-on.
-    fn summary(&self, history: &[FencingReport], entries: &[HistoryEntry]) -> String {
+    fn describe_outcome(&self, history: &[FencingReport], entries: &[HistoryEntry]) -> String {
         let proof =
             entries.iter().rev().position(|entry| matches!(entry.outcome, Outcome::Proven(_)));
         let events = history.iter().rev().filter(|event| event.target == self.target);
@@ -100,24 +110,24 @@ impl Waiter {
     }
 
     /// The target's history entries since the request, oldest first.
-    fn entries(&self, history: &History) -> Vec<HistoryEntry> {
-        let mut entries = recorded(history, &self.target);
+    fn new_entries(&self, history: &History) -> Vec<HistoryEntry> {
+        let mut entries = target_history(history, &self.target);
         // Remove one match each: identical entries can occur within a second.
-        for old in &self.before {
-            if let Some(place) = entries.iter().position(|recorded| recorded == old) {
-                entries.remove(place);
+        for old in &self.prior_history {
+            if let Some(index) = entries.iter().position(|recorded| recorded == old) {
+                entries.remove(index);
             }
         }
         entries.into_iter().map(|recorded| recorded.entry).collect()
     }
 
-    fn progress(&self, report: &StatusReport, has_failed: Option<&Text>) -> String {
+    fn describe_progress(&self, report: &StatusReport, failure: Option<&Text>) -> String {
         let stuck = report.fencing_now.iter().find(|job| job.target == self.target);
-        let mut nodes = report.each_node();
+        let mut nodes = report.all_nodes();
         let unclean =
             nodes.any(|node| node.name == self.target && node.state == NodeCondition::Unclean);
         let phase = stuck.map_or_else(|| "no result yet".to_owned(), |job| job.phase.to_string());
-        let progress = has_failed.map_or(phase, |why| format!("all fence devices failed: {why}"));
+        let progress = failure.map_or(phase, |why| format!("all fence devices failed: {why}"));
         match unclean {
             true => format!("{progress}; the node stays unclean, and fencing will be retried"),
             false => format!(
@@ -130,7 +140,7 @@ impl Waiter {
 }
 
 /// The target's fencing history, oldest first.
-fn recorded(history: &History, target: &NodeName) -> Vec<Recorded> {
+fn target_history(history: &History, target: &NodeName) -> Vec<TimestampedEntry> {
     history.iter().filter(|recorded| recorded.entry.target == *target).cloned().collect()
 }
 
@@ -140,41 +150,45 @@ mod tests {
 
     use super::*;
 
-    fn ended(wish: Wish, outcome: Outcome) -> HistoryEntry {
-        HistoryEntry { why: "by hand".into(), wish, outcome, ..taken_back() }
+    fn history_entry(goal: FenceGoal, outcome: Outcome) -> HistoryEntry {
+        HistoryEntry { why: "by hand".into(), wish: goal, outcome, ..cancelled_entry() }
     }
 
-    fn taken_back() -> HistoryEntry {
-        HistoryEntry::taken_back("n3".into(), None, Wish::Off, "root".into())
+    fn cancelled_entry() -> HistoryEntry {
+        HistoryEntry::cancelled("n3".into(), None, FenceGoal::Off, "root".into())
     }
 
     /// Whether a request succeeds, given the history before and after it, all within one second.
-    fn succeeds(wish: Wish, before: &[HistoryEntry], after: &[HistoryEntry]) -> bool {
+    fn request_succeeds(goal: FenceGoal, before: &[HistoryEntry], after: &[HistoryEntry]) -> bool {
         let (mut history, target) = (History::default(), NodeName::from("n3"));
         before.iter().for_each(|entry| history.push(WallTime(5), entry.clone()));
-        let awaited = Waiter { before: recorded(&history, &target), target, wish };
+        let waiter = FenceWaiter { prior_history: target_history(&history, &target), target, goal };
         after.iter().for_each(|entry| history.push(WallTime(5), entry.clone()));
-        awaited.is_done(&awaited.entries(&history))
+        waiter.has_succeeded(&waiter.new_entries(&history))
     }
 
     #[test]
     fn a_failed_power_on_is_a_failure() {
-        let failed = [ended(Wish::On, Outcome::OnFailed { why: "refused".into() })];
-        assert!(!succeeds(Wish::On, &failed, &failed));
-        assert!(succeeds(Wish::On, &failed, &[ended(Wish::On, Outcome::TurnedOn)]));
+        let failed = [history_entry(FenceGoal::On, Outcome::OnFailed { why: "refused".into() })];
+        assert!(!request_succeeds(FenceGoal::On, &failed, &failed));
+        assert!(request_succeeds(
+            FenceGoal::On,
+            &failed,
+            &[history_entry(FenceGoal::On, Outcome::TurnedOn)]
+        ));
         // The node came up by itself; the old failure does not count.
-        assert!(succeeds(Wish::On, &failed, &[]));
+        assert!(request_succeeds(FenceGoal::On, &failed, &[]));
         // The node was fenced, as requested.
-        assert!(succeeds(Wish::Reboot, &[], &failed));
+        assert!(request_succeeds(FenceGoal::Reboot, &[], &failed));
     }
 
     #[test]
     fn a_cancelled_request_is_a_failure_whatever_follows() {
-        let late = ended(Wish::Off, Outcome::Exhausted { why: "refused".into() });
-        assert!(!succeeds(Wish::Off, &[], &[taken_back()]));
-        assert!(!succeeds(Wish::Off, &[], &[taken_back(), late]));
-        assert!(!succeeds(Wish::Off, &[taken_back()], &[taken_back()]));
+        let late = history_entry(FenceGoal::Off, Outcome::Exhausted { why: "refused".into() });
+        assert!(!request_succeeds(FenceGoal::Off, &[], &[cancelled_entry()]));
+        assert!(!request_succeeds(FenceGoal::Off, &[], &[cancelled_entry(), late]));
+        assert!(!request_succeeds(FenceGoal::Off, &[cancelled_entry()], &[cancelled_entry()]));
         // An earlier request was cancelled.
-        assert!(succeeds(Wish::Off, &[taken_back()], &[]));
+        assert!(request_succeeds(FenceGoal::Off, &[cancelled_entry()], &[]));
     }
 }

@@ -3,19 +3,19 @@
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
-use rota_access::veil;
-use rota_eyes::history::{Place, Record, What};
-use rota_lookout::{Past, Wanted};
+use rota_access::redaction;
+use rota_events::history::{HistoryEvent, Record, RecordPosition};
+use rota_monitoring::{HistoryQuery, HistoryStore};
 use rota_wire::admin::{HistoryRecord, HistoryRequest};
 use tokio::sync::broadcast::error::RecvError;
 use tokio::sync::mpsc::{Sender, channel};
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::Status;
 
-use crate::access::Access;
+use crate::access::UserAccess;
 
 /// The response stream.
-pub type Records = ReceiverStream<Result<HistoryRecord, Status>>;
+pub type RecordStream = ReceiverStream<Result<HistoryRecord, Status>>;
 
 /// Records that are read ahead of a slow client.
 const READ_AHEAD: usize = 64;
@@ -24,11 +24,11 @@ const READ_AHEAD: usize = 64;
 const OPEN_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Streams the requested records, and new ones if the client follows.
-pub async fn read(
-    history: &OnceLock<Past>,
+pub async fn stream_history(
+    history: &OnceLock<HistoryStore>,
     request: HistoryRequest,
-    access: &Access,
-) -> Result<Records, Status> {
+    access: &UserAccess,
+) -> Result<RecordStream, Status> {
     let deadline = Instant::now() + OPEN_TIMEOUT;
     while history.get().is_none() && Instant::now() < deadline {
         tokio::time::sleep(Duration::from_millis(20)).await;
@@ -37,31 +37,31 @@ pub async fn read(
     let history = history.ok_or_else(|| {
         Status::unavailable("the history database is still being opened; try again")
     })?;
-    let wanted = Wanted {
-        from: Place { entry: request.from_entry, part: request.from_part },
+    let query = HistoryQuery {
+        from: RecordPosition { entry: request.from_entry, part: request.from_part },
         newest: request.newest.and_then(|newest| usize::try_from(newest).ok()),
     };
     // Subscribe first, so that no record is missed.
-    let live = request.follow.then(|| history.follow());
-    let read = tokio::task::spawn_blocking(move || history.read(wanted)).await;
+    let live = request.follow.then(|| history.subscribe());
+    let read = tokio::task::spawn_blocking(move || history.read(query)).await;
     let found =
         read.map_err(|error| Status::internal(error.to_string()))?.map_err(Status::unavailable)?;
     let (records, reader) = channel(READ_AHEAD);
-    let records = Client { records, sees_passwords: access.sees_passwords() };
+    let records = HistorySubscriber { records, may_read_passwords: access.may_read_passwords() };
     tokio::spawn(async move {
         let mut last = None;
-        for (place, record) in found {
-            last = Some(place);
-            if !records.send(place, record).await {
+        for (position, record) in found {
+            last = Some(position);
+            if !records.send(position, record).await {
                 return;
             }
         }
         let Some(mut live) = live else { return };
         loop {
             match live.recv().await {
-                Ok((place, _)) if last.is_some_and(|last| place <= last) => {}
-                Ok((place, record)) => {
-                    if !records.send(place, Arc::as_ref(&record).to_vec()).await {
+                Ok((position, _)) if last.is_some_and(|last| position <= last) => {}
+                Ok((position, record)) => {
+                    if !records.send(position, Arc::as_ref(&record).to_vec()).await {
                         return;
                     }
                 }
@@ -74,16 +74,16 @@ pub async fn read(
     Ok(ReceiverStream::new(reader))
 }
 
-struct Client {
+struct HistorySubscriber {
     records: Sender<Result<HistoryRecord, Status>>,
-    sees_passwords: bool,
+    may_read_passwords: bool,
 }
 
-impl Client {
+impl HistorySubscriber {
     /// Returns false if the client has disconnected.
-    async fn send(&self, at: Place, record: Vec<u8>) -> bool {
-        let Place { entry, part } = at;
-        let record = if self.sees_passwords { Some(record) } else { redact(&record) };
+    async fn send(&self, position: RecordPosition, record: Vec<u8>) -> bool {
+        let RecordPosition { entry, part } = position;
+        let record = if self.may_read_passwords { Some(record) } else { redact(&record) };
         // An undecodable record may contain a password.
         let Some(record) = record else { return true };
         self.records.send(Ok(HistoryRecord { entry, part, record })).await.is_ok()
@@ -93,9 +93,9 @@ impl Client {
 /// The record without passwords of fence devices.
 fn redact(record: &[u8]) -> Option<Vec<u8>> {
     let mut record = Record::decode(record)?;
-    if let What::Configured(configured) = &mut record.what {
-        veil::hide_in_edits(&mut configured.edits);
-        veil::hide_in_edits(&mut configured.back);
+    if let HistoryEvent::Configured(configured) = &mut record.what {
+        redaction::redact_edits(&mut configured.edits);
+        redaction::redact_edits(&mut configured.back);
     }
     record.encode()
 }

@@ -7,16 +7,16 @@ use std::time::Duration;
 use anyhow::{Context, Result, anyhow};
 use rota_host::clock::now;
 use rota_node::state::ClusterState;
-use rota_settings::Directory;
+use rota_settings::ConfigDir;
 use rota_wire::storage::storage_client::StorageClient;
 use rota_wire::storage::storage_server::Storage;
 use rota_wire::storage::{RestoreReply, RestoreRequest};
 use tonic::{Request, Response, Status};
 
 use crate::access::user;
-use crate::inputs::Inputs;
-use crate::rpc::{self, run_blocking, shutting_down};
-use crate::storage::saved::SavedConfigurations;
+use crate::inputs::InputSender;
+use crate::rpc::{self, run_blocking, shutting_down_error};
+use crate::storage::saved_configs::SavedConfigurations;
 
 /// How long the other nodes may take to copy the new log.
 const JOIN_TIMEOUT: Duration = Duration::from_secs(60);
@@ -25,7 +25,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Asks this host's daemon to restore the newest saved configuration.
 pub fn run(config: &Path) -> Result<ExitCode> {
-    let socket = Directory::at(config).settings()?.run_dir.join("rota.sock");
+    let socket = ConfigDir::new(config).settings()?.run_dir.join("rota.sock");
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let reply = runtime.block_on(async {
         let channel = rpc::connect_local(&socket).await.context(
@@ -47,9 +47,9 @@ pub fn run(config: &Path) -> Result<ExitCode> {
 /// The daemon's side.
 pub struct RestoreService {
     /// For reaching the node.
-    pub inputs: Inputs,
+    pub inputs: InputSender,
     /// This host's copies.
-    pub saved: SavedConfigurations,
+    pub saved_configs: SavedConfigurations,
 }
 
 #[tonic::async_trait]
@@ -58,23 +58,24 @@ impl Storage for RestoreService {
         &self,
         request: Request<RestoreRequest>,
     ) -> Result<Response<RestoreReply>, Status> {
-        if !user::authenticate(&request, None)?.named().await.is_root() {
+        if !user::authenticate(&request, None)?.resolve_names().await.is_root() {
             return Err(Status::permission_denied("only root can restore a saved configuration"));
         }
-        let saved = self.saved.clone();
+        let saved = self.saved_configs.clone();
         let (copy, state) = run_blocking(move || {
             let none = "this node has no intact saved configuration; 'rota status' names a node that has one";
             let copy = saved.newest().ok_or_else(|| Status::failed_precondition(none))?;
-            let state = ClusterState::decode(&copy.state).map_err(|it| Status::data_loss(it.to_string()))?;
+            let state = ClusterState::decode(&copy.encoded_state).map_err(|it| Status::data_loss(it.to_string()))?;
             Ok((copy, state))
         })
         .await?;
         let (path, maintenance) = (copy.path.display().to_string(), state.remotes().len() > 0);
-        let restored =
-            self.inputs.update(move |node| node.restore_configuration(now(), state, copy.at));
+        let restored = self
+            .inputs
+            .update(move |node| node.restore_configuration(now(), state, copy.log_position));
         restored
             .await
-            .ok_or_else(shutting_down)?
+            .ok_or_else(shutting_down_error)?
             .map_err(|it| Status::failed_precondition(it.to_string()))?;
         tracing::warn!("started a new Raft log from {path}");
         tokio::time::timeout(JOIN_TIMEOUT, self.await_voters()).await.map_err(|_| {

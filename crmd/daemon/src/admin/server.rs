@@ -9,13 +9,13 @@ use std::time::Duration;
 use anyhow::Result;
 use rota_cib::change::{Change, NewValue};
 use rota_cib::codec::DecodeError;
-use rota_fencing::Wish;
+use rota_fencing::FenceGoal;
 use rota_ids::{NodeName, WallTime};
-use rota_node::Ask;
-use rota_node::entry::Dampening;
+use rota_node::ClientRequest;
+use rota_node::entry::DampenedWrite;
 use rota_node::remotes::RemoteEvent;
-use rota_node::sight::Sight;
-use rota_settings::{JoinLine, Settings, secret_digest};
+use rota_node::status_snapshot::StatusSnapshot;
+use rota_settings::{JoinToken, Settings, secret_digest};
 use rota_wire::admin::admin_server::{Admin, AdminServer};
 use rota_wire::admin::disks_server::DisksServer;
 use rota_wire::admin::instances_server::InstancesServer;
@@ -32,20 +32,20 @@ use tokio_stream::wrappers::UnixListenerStream;
 use tonic::transport::Server;
 use tonic::{Request, Response, Status};
 
-use crate::access::user::{self, ADMINISTRATORS, User};
-use crate::access::{Access, Need};
-use crate::admin::commit::{self, ReplyFormat, Wait};
-use crate::admin::fence::{self, Waiter};
+use crate::access::user::{self, ADMIN_GROUP, User};
+use crate::access::{RequiredPermission, UserAccess};
+use crate::admin::commit::{self, CommitWait, ReplyFormat};
+use crate::admin::fence::{self, FenceWaiter};
 use crate::admin::restore::RestoreService;
-use crate::admin::status::{self, Reporter};
+use crate::admin::status::{self, StatusReporter};
 use crate::admin::web::WebServer;
 use crate::admin::{attributes, cib, cluster, history};
 use crate::fencing::reachability::DeviceChecker;
-use crate::inputs::{Inputs, NodeReply};
-use crate::peer::keys::Keys;
-use crate::plan_inputs::PlanInputs;
-use crate::rpc::{RequestGate, run_blocking, shutting_down};
-use crate::storage::saved::SavedConfigurations;
+use crate::inputs::{InputSender, NodeReply};
+use crate::peer::keys::KeyManager;
+use crate::rpc::{RequestGate, run_blocking, shutting_down_error};
+use crate::scheduler_inputs::SchedulerInputStore;
+use crate::storage::saved_configs::SavedConfigurations;
 use rota_host::clock::now;
 use rota_host::socket;
 
@@ -56,33 +56,38 @@ const MESSAGE_MAX: usize = 256 << 20;
 const PENDING_MAX: usize = 512;
 
 /// The components that serve admin requests.
-pub struct Handlers {
+pub struct AdminHandlers {
     /// Receives changes and queries.
-    pub inputs: Inputs,
+    pub inputs: InputSender,
     /// Provides the CA certificates for join tokens.
-    pub keys: Arc<Keys>,
+    pub keys: Arc<KeyManager>,
     /// Builds status reports.
-    pub reporter: Arc<Reporter>,
+    pub reporter: Arc<StatusReporter>,
     /// Issues sign-in links.
     pub web: Arc<WebServer>,
     /// Checks fence devices.
     pub checker: DeviceChecker,
     /// Holds the saved scheduler inputs.
-    pub plans: PlanInputs,
+    pub scheduler_inputs: SchedulerInputStore,
     /// Holds back requests around a reload.
     pub gate: Arc<RequestGate>,
 }
 
 /// Listens on `rota.sock` in the run directory.
-pub fn serve(settings: &Settings, handlers: Handlers, saved: SavedConfigurations) -> Result<()> {
-    let storage = StorageServer::new(RestoreService { inputs: handlers.inputs.clone(), saved });
-    let group = nix::unistd::Group::from_name(ADMINISTRATORS).ok().flatten();
+pub fn serve(
+    settings: &Settings,
+    handlers: AdminHandlers,
+    saved_configs: SavedConfigurations,
+) -> Result<()> {
+    let storage =
+        StorageServer::new(RestoreService { inputs: handlers.inputs.clone(), saved_configs });
+    let group = nix::unistd::Group::from_name(ADMIN_GROUP).ok().flatten();
     let listener = socket::listen(&settings.run_dir.join("rota.sock"), group.as_ref())?;
     let service = AdminService {
         handlers,
         settings: settings.clone(),
-        group: group.map(|group| group.gid.as_raw()),
-        pending: tokio::sync::Semaphore::new(PENDING_MAX),
+        admin_gid: group.map(|group| group.gid.as_raw()),
+        request_permits: tokio::sync::Semaphore::new(PENDING_MAX),
     };
     let service = Arc::new(service);
     let disks = DisksServer::from_arc(Arc::clone(&service));
@@ -104,14 +109,14 @@ pub fn serve(settings: &Settings, handlers: Handlers, saved: SavedConfigurations
 }
 
 struct AdminService {
-    handlers: Handlers,
+    handlers: AdminHandlers,
     settings: Settings,
-    group: Option<u32>,
-    pending: tokio::sync::Semaphore,
+    admin_gid: Option<u32>,
+    request_permits: tokio::sync::Semaphore,
 }
 
 impl AdminService {
-    fn inputs(&self) -> &Inputs {
+    fn inputs(&self) -> &InputSender {
         &self.handlers.inputs
     }
 
@@ -119,45 +124,55 @@ impl AdminService {
     async fn authorize<T: Sync>(
         &self,
         request: &Request<T>,
-        need: Need,
-    ) -> Result<(User, Access), Status> {
-        let user = user::authenticate(request, self.group)?.named().await;
-        self.handlers.gate.opened().await;
-        let access = Access::of(self.inputs(), &user).await.ok_or_else(shutting_down)?;
-        access.require(self.inputs(), need).await?;
+        permission: RequiredPermission,
+    ) -> Result<(User, UserAccess), Status> {
+        let user = user::authenticate(request, self.admin_gid)?.resolve_names().await;
+        self.handlers.gate.wait_until_open().await;
+        let access =
+            UserAccess::for_user(self.inputs(), &user).await.ok_or_else(shutting_down_error)?;
+        access.require(self.inputs(), permission).await?;
         Ok((user, access))
     }
 
-    async fn ask(&self, ask: Ask) -> Result<NodeReply, Status> {
-        self.submit(ask, Wait::Limited).await
+    async fn submit_with_timeout(
+        &self,
+        client_request: ClientRequest,
+    ) -> Result<NodeReply, Status> {
+        self.submit(client_request, CommitWait::Limited).await
     }
 
     async fn issue_token(
         &self,
-        ask: impl FnOnce([u8; 32]) -> Ask,
+        build_request: impl FnOnce([u8; 32]) -> ClientRequest,
     ) -> Result<Response<TokenReply>, Status> {
         let internal = |error: rota_settings::Error| Status::internal(error.to_string());
-        let mut line =
-            JoinLine::new(Vec::new(), self.handlers.keys.authorities()).map_err(internal)?;
-        if let (false, why) = cluster::outcome(self.ask(ask(secret_digest(&line.secret))).await?) {
-            return Err(Status::failed_precondition(why));
+        let mut token =
+            JoinToken::new(Vec::new(), self.handlers.keys.ca_certificates()).map_err(internal)?;
+        if let (false, reason) = cluster::success_and_reason(
+            self.submit_with_timeout(build_request(secret_digest(&token.secret))).await?,
+        ) {
+            return Err(Status::failed_precondition(reason));
         }
         // Read after the commit: a new cluster has no node list until then.
         let me = self.settings.node_id;
         let addresses = self.inputs().query(move |node| cluster::join_addresses(node, me));
-        line.addresses = addresses.await.ok_or_else(shutting_down)?;
-        Ok(Response::new(TokenReply { join_line: line.encode().map_err(internal)? }))
+        token.addresses = addresses.await.ok_or_else(shutting_down_error)?;
+        Ok(Response::new(TokenReply { join_line: token.encode().map_err(internal)? }))
     }
 
-    async fn submit(&self, ask: Ask, wait: Wait) -> Result<NodeReply, Status> {
+    async fn submit(
+        &self,
+        client_request: ClientRequest,
+        wait: CommitWait,
+    ) -> Result<NodeReply, Status> {
         let _no_reload = self.handlers.gate.begin_write()?;
         // Without quorum, requests would accumulate without limit.
-        let Ok(_permit) = self.pending.try_acquire() else {
+        let Ok(_permit) = self.request_permits.try_acquire() else {
             return Err(Status::resource_exhausted(format!(
                 "{PENDING_MAX} requests are already waiting for the cluster; see 'rota status'"
             )));
         };
-        commit::submit(self.inputs(), ask, wait).await
+        commit::submit(self.inputs(), client_request, wait).await
     }
 }
 
@@ -173,16 +188,19 @@ impl Admin for AdminService {
         &self,
         request: Request<StatusRequest>,
     ) -> Result<Response<StatusReply>, Status> {
-        let (_, access) = self.authorize(&request, Need::Part).await?;
+        let (_, access) = self.authorize(&request, RequiredPermission::PerElement).await?;
         let all_links = request.into_inner().all_links;
         self.handlers.reporter.render(access, all_links, status::encode_reply).await
     }
 
     async fn cib(&self, request: Request<CibRequest>) -> Result<Response<CibReply>, Status> {
-        let (_, access) = self.authorize(&request, Need::Part).await?;
-        let (request, via) = (request.into_inner(), self.settings.node.clone());
-        let sight = self.inputs().query(Sight::of).await.ok_or_else(shutting_down)?;
-        run_blocking(move || cib::reply(&sight, &request, &access, via)).await.map(Response::new)
+        let (_, access) = self.authorize(&request, RequiredPermission::PerElement).await?;
+        let (request, local_node) = (request.into_inner(), self.settings.node.clone());
+        let snapshot =
+            self.inputs().query(StatusSnapshot::capture).await.ok_or_else(shutting_down_error)?;
+        run_blocking(move || cib::build_cib_reply(&snapshot, &request, &access, local_node))
+            .await
+            .map(Response::new)
     }
 
     async fn change(
@@ -190,12 +208,12 @@ impl Admin for AdminService {
         request: Request<ChangeRequest>,
     ) -> Result<Response<ChangeReply>, Status> {
         let format = ReplyFormat::for_request(&request);
-        let (user, access) = self.authorize(&request, Need::Part).await?;
-        let wait = Wait::of(&request);
+        let (user, access) = self.authorize(&request, RequiredPermission::PerElement).await?;
+        let wait = CommitWait::from_request(&request);
         let mut change = Change::decode(&request.into_inner().change).map_err(decode_error)?;
-        user.sign(&mut change, &self.settings.node);
-        access.change(self.inputs(), &mut change).await?;
-        Ok(format.encode(self.submit(Ask::Change(change), wait).await?))
+        user.set_change_author(&mut change, &self.settings.node);
+        access.authorize_change(self.inputs(), &mut change).await?;
+        Ok(format.encode(self.submit(ClientRequest::Change(change), wait).await?))
     }
 
     async fn set_private(
@@ -203,12 +221,12 @@ impl Admin for AdminService {
         request: Request<SetPrivateRequest>,
     ) -> Result<Response<ChangeReply>, Status> {
         let format = ReplyFormat::for_request(&request);
-        self.authorize(&request, Need::Administer).await?;
+        self.authorize(&request, RequiredPermission::Administer).await?;
         let SetPrivateRequest { node, name, value } = request.into_inner();
         let value = NewValue::decode(&value).map_err(decode_error)?;
         let node = NodeName::from(node.as_str());
-        let ask = Ask::Private { node, name: name.into(), value };
-        Ok(format.encode(self.ask(ask).await?))
+        let client_request = ClientRequest::Private { node, name: name.into(), value };
+        Ok(format.encode(self.submit_with_timeout(client_request).await?))
     }
 
     async fn set_delayed(
@@ -216,48 +234,59 @@ impl Admin for AdminService {
         request: Request<SetDelayedRequest>,
     ) -> Result<Response<ChangeReply>, Status> {
         let format = ReplyFormat::for_request(&request);
-        self.authorize(&request, Need::Administer).await?;
+        self.authorize(&request, RequiredPermission::Administer).await?;
         let request = request.into_inner();
         let write = match request.node.as_str() {
             "" => None,
             node => Some((node.into(), NewValue::decode(&request.value).map_err(decode_error)?)),
         };
-        let ask = Ask::Dampened(Dampening {
+        let client_request = ClientRequest::Dampened(DampenedWrite {
             name: request.name.into(),
             delay: Duration::from_millis(request.delay_ms),
             sets_delay: request.sets_delay,
             write,
         });
-        Ok(format.encode(self.ask(ask).await?))
+        Ok(format.encode(self.submit_with_timeout(client_request).await?))
     }
 
     async fn private(
         &self,
         request: Request<PrivateRequest>,
     ) -> Result<Response<PrivateReply>, Status> {
-        self.authorize(&request, Need::SeeAll).await?;
-        let state =
-            self.inputs().query(|node| node.state().clone()).await.ok_or_else(shutting_down)?;
-        Ok(Response::new(attributes::reply(&state)))
+        self.authorize(&request, RequiredPermission::ReadAll).await?;
+        let state = self
+            .inputs()
+            .query(|node| node.state().clone())
+            .await
+            .ok_or_else(shutting_down_error)?;
+        Ok(Response::new(attributes::private_attributes_reply(&state)))
     }
 
     async fn wait_idle(
         &self,
         request: Request<WaitRequest>,
     ) -> Result<Response<WaitReply>, Status> {
-        self.authorize(&request, Need::Part).await?;
+        self.authorize(&request, RequiredPermission::PerElement).await?;
         let timeout = Duration::from_millis(request.into_inner().timeout_ms);
-        let reply = match tokio::time::timeout(timeout, self.inputs().ask(Ask::WaitIdle)).await {
+        let reply = match tokio::time::timeout(
+            timeout,
+            self.inputs().submit(ClientRequest::WaitIdle),
+        )
+        .await
+        {
             // The node did not wait. A client told "idle" would remove its temporary constraints
             // too early.
-            Ok(Some(Err(why))) => {
-                return Err(Status::resource_exhausted(why.to_string()));
+            Ok(Some(Err(reason))) => {
+                return Err(Status::resource_exhausted(reason.to_string()));
             }
             Ok(Some(_)) => WaitReply { idle: true, pending: String::new() },
-            Ok(None) => return Err(shutting_down()),
+            Ok(None) => return Err(shutting_down_error()),
             Err(_) => {
-                let pending =
-                    self.inputs().query(|node| node.pending()).await.ok_or_else(shutting_down)?;
+                let pending = self
+                    .inputs()
+                    .query(|node| node.pending_action_lines())
+                    .await
+                    .ok_or_else(shutting_down_error)?;
                 WaitReply { idle: false, pending: pending.join(", ") }
             }
         };
@@ -265,31 +294,34 @@ impl Admin for AdminService {
     }
 
     async fn fence(&self, request: Request<FenceRequest>) -> Result<Response<FenceReply>, Status> {
-        let by = self.authorize(&request, Need::Administer).await?.0.author();
+        let requester = self.authorize(&request, RequiredPermission::Administer).await?.0.author();
         let FenceRequest { node, action, timeout_ms } = request.into_inner();
-        let node = fence::target(self.inputs(), node).await?;
+        let node = fence::resolve_node_name(self.inputs(), node).await?;
         let target = node.clone();
-        let ask = match action.as_str() {
-            "confirm" => Ask::Confirm { target, by },
-            "cancel" => Ask::TakeBack { target, by },
-            "off" => Ask::Fence { target, wish: Wish::Off, by },
-            "on" => Ask::Fence { target, wish: Wish::On, by },
-            "" | "reboot" => Ask::Fence { target, wish: Wish::Reboot, by },
+        let client_request = match action.as_str() {
+            "confirm" => ClientRequest::Confirm { target, by: requester },
+            "cancel" => ClientRequest::TakeBack { target, by: requester },
+            "off" => ClientRequest::Fence { target, wish: FenceGoal::Off, by: requester },
+            "on" => ClientRequest::Fence { target, wish: FenceGoal::On, by: requester },
+            "" | "reboot" => {
+                ClientRequest::Fence { target, wish: FenceGoal::Reboot, by: requester }
+            }
             other => {
                 return Err(Status::invalid_argument(format!(
                     "'{other}' is not one of off, reboot, on, cancel, confirm"
                 )));
             }
         };
-        let wish = match &ask {
-            Ask::Fence { wish, .. } => Some(*wish),
+        let goal = match &client_request {
+            ClientRequest::Fence { wish: goal, .. } => Some(*goal),
             _ => None,
         };
-        let waiter = match wish {
-            Some(wish) => Some(Waiter::new(self.inputs(), &node, wish).await?),
+        let waiter = match goal {
+            Some(goal) => Some(FenceWaiter::new(self.inputs(), &node, goal).await?),
             None => None,
         };
-        let (done, message) = cluster::outcome(self.ask(ask).await?);
+        let (done, message) =
+            cluster::success_and_reason(self.submit_with_timeout(client_request).await?);
         let reply = match waiter.filter(|_| done) {
             Some(waiter) => {
                 let timeout = Duration::from_millis(timeout_ms);
@@ -304,31 +336,34 @@ impl Admin for AdminService {
         &self,
         request: Request<TryDevicesRequest>,
     ) -> Result<Response<TryDevicesReply>, Status> {
-        self.authorize(&request, Need::Administer).await?;
-        self.handlers.checker.reply(request.into_inner()).await.map(Response::new)
+        self.authorize(&request, RequiredPermission::Administer).await?;
+        self.handlers.checker.handle_request(request.into_inner()).await.map(Response::new)
     }
 
     async fn token(&self, request: Request<TokenRequest>) -> Result<Response<TokenReply>, Status> {
-        self.authorize(&request, Need::Administer).await?;
+        self.authorize(&request, RequiredPermission::Administer).await?;
         let valid = i64::try_from(request.into_inner().valid_seconds).unwrap_or(i64::MAX);
         let expires = WallTime(now().wall.0.saturating_add(valid));
-        self.issue_token(|digest| Ask::Token { digest, expires }).await
+        self.issue_token(|digest| ClientRequest::Token { digest, expires }).await
     }
 
     async fn remote_token(
         &self,
         request: Request<RemoteTokenRequest>,
     ) -> Result<Response<TokenReply>, Status> {
-        self.authorize(&request, Need::Administer).await?;
+        self.authorize(&request, RequiredPermission::Administer).await?;
         let RemoteTokenRequest { valid_seconds: seconds, node } = request.into_inner();
-        let node = cluster::await_remote(self.inputs(), node).await?;
-        self.issue_token(|digest| Ask::Remote(RemoteEvent::TokenMade { node, digest, seconds }))
-            .await
+        let node = cluster::await_remote_enrollment(self.inputs(), node).await?;
+        self.issue_token(|digest| {
+            ClientRequest::Remote(RemoteEvent::TokenMade { node, digest, seconds })
+        })
+        .await
     }
 
     async fn stop(&self, request: Request<StopRequest>) -> Result<Response<StopReply>, Status> {
-        self.authorize(&request, Need::Administer).await?;
-        let (stopped, message) = cluster::outcome(self.ask(Ask::Leave).await?);
+        self.authorize(&request, RequiredPermission::Administer).await?;
+        let (stopped, message) =
+            cluster::success_and_reason(self.submit_with_timeout(ClientRequest::Leave).await?);
         Ok(Response::new(StopReply { stopped, message }))
     }
 
@@ -336,30 +371,32 @@ impl Admin for AdminService {
         &self,
         request: Request<RemoveNodeRequest>,
     ) -> Result<Response<RemoveNodeReply>, Status> {
-        self.authorize(&request, Need::Administer).await?;
-        let name = fence::target(self.inputs(), request.into_inner().node).await?;
+        self.authorize(&request, RequiredPermission::Administer).await?;
+        let name = fence::resolve_node_name(self.inputs(), request.into_inner().node).await?;
         // The removed node still holds the keys, so they are rotated.
         let keys = Some(cluster::generate_keys(&self.settings.cluster)?);
         let older = cluster::key_rotation_warning(self.inputs()).await;
-        let (done, message) =
-            match cluster::outcome(self.ask(Ask::Remove { node: name, keys }).await?) {
-                (true, _) => (true, older),
-                refused => refused,
-            };
+        let (done, message) = match cluster::success_and_reason(
+            self.submit_with_timeout(ClientRequest::Remove { node: name, keys }).await?,
+        ) {
+            (true, _) => (true, older),
+            refused => refused,
+        };
         Ok(Response::new(RemoveNodeReply { done, message }))
     }
 
     async fn alter(&self, request: Request<AlterRequest>) -> Result<Response<AlterReply>, Status> {
-        self.authorize(&request, Need::Administer).await?;
+        self.authorize(&request, RequiredPermission::Administer).await?;
         let mut request = request.into_inner();
         cluster::resolve_nodes(self.inputs(), &mut request).await?;
-        let ask = cluster::parse(request, &self.settings.cluster)?;
-        cluster::await_reports(self.inputs(), &ask).await;
-        let needs_trial = matches!(ask, Ask::Links(_));
-        let (done, message) = match cluster::outcome(self.ask(ask).await?) {
-            (true, _) if needs_trial => cluster::await_link_trial(self.inputs()).await,
-            reply => reply,
-        };
+        let client_request = cluster::parse_alter_request(request, &self.settings.cluster)?;
+        cluster::await_member_readiness(self.inputs(), &client_request).await;
+        let needs_trial = matches!(client_request, ClientRequest::Links(_));
+        let (done, message) =
+            match cluster::success_and_reason(self.submit_with_timeout(client_request).await?) {
+                (true, _) if needs_trial => cluster::await_link_validation(self.inputs()).await,
+                reply => reply,
+            };
         Ok(Response::new(AlterReply { done, message }))
     }
 
@@ -367,20 +404,20 @@ impl Admin for AdminService {
         &self,
         request: Request<AgreedRequest>,
     ) -> Result<Response<AgreedReply>, Status> {
-        self.authorize(&request, Need::SeeAll).await?;
+        self.authorize(&request, RequiredPermission::ReadAll).await?;
         let local = self.settings.timing.lost_after();
-        let reply = self.inputs().query(move |node| cluster::settings(node, local));
-        reply.await.map(Response::new).ok_or_else(shutting_down)
+        let reply = self.inputs().query(move |node| cluster::cluster_settings_reply(node, local));
+        reply.await.map(Response::new).ok_or_else(shutting_down_error)
     }
 
-    type HistoryStream = history::Records;
+    type HistoryStream = history::RecordStream;
 
     async fn history(
         &self,
         request: Request<HistoryRequest>,
     ) -> Result<Response<Self::HistoryStream>, Status> {
-        let (_, access) = self.authorize(&request, Need::SeeAll).await?;
-        history::read(&self.handlers.web.history(), request.into_inner(), &access)
+        let (_, access) = self.authorize(&request, RequiredPermission::ReadAll).await?;
+        history::stream_history(&self.handlers.web.history(), request.into_inner(), &access)
             .await
             .map(Response::new)
     }
@@ -389,15 +426,20 @@ impl Admin for AdminService {
         &self,
         request: Request<PlanInputRequest>,
     ) -> Result<Response<PlanInputReply>, Status> {
-        let (_, access) = self.authorize(&request, Need::SeeAll).await?;
-        self.handlers.plans.clone().answer(request.into_inner(), access).await.map(Response::new)
+        let (_, access) = self.authorize(&request, RequiredPermission::ReadAll).await?;
+        self.handlers
+            .scheduler_inputs
+            .clone()
+            .handle_request(request.into_inner(), access)
+            .await
+            .map(Response::new)
     }
 
     async fn web_link(
         &self,
         request: Request<WebLinkRequest>,
     ) -> Result<Response<WebLinkReply>, Status> {
-        let (user, _) = self.authorize(&request, Need::Part).await?;
-        self.handlers.web.link(user).map(Response::new)
+        let (user, _) = self.authorize(&request, RequiredPermission::PerElement).await?;
+        self.handlers.web.create_login_link(user).map(Response::new)
     }
 }

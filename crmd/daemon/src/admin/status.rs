@@ -7,54 +7,54 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
 use rota_cib::Version;
 use rota_cib::zone::Zone;
 use rota_ids::{NodeId, Term, Text, WallTime};
-use rota_lookout::Past;
 use rota_membership_net::Handle;
-use rota_node::PlanJob;
-use rota_node::planner::{Lately, Ticket};
+use rota_monitoring::HistoryStore;
+use rota_node::SchedulerJob;
+use rota_node::planner::{SchedulerHistory, SchedulerRunId};
 use rota_node::report::StatusDraft;
-use rota_node::sight::Sight;
 use rota_node::state::ClusterState;
-use rota_settings::{Directory, Settings};
-use rota_status::{Conditions, ResourceReport, Restraint, StatusReport, trouble};
+use rota_node::status_snapshot::StatusSnapshot;
+use rota_settings::{ConfigDir, Settings};
+use rota_status::{Conditions, ResourceReport, SchedulerContext, StatusReport, problems};
 use rota_wire::admin::StatusReply;
 use tonic::metadata::MetadataValue;
 use tonic::{Response, Status};
 
-use crate::access::Access;
+use crate::access::UserAccess;
 use crate::config;
 use crate::fencing::reachability::{self, DeviceChecker};
-use crate::inputs::Inputs;
-use crate::peer::connections::Peers;
-use crate::peer::exclusion::Exclusion;
-use crate::peer::server::Listener;
+use crate::inputs::InputSender;
+use crate::peer::connections::PeerConnections;
+use crate::peer::exclusion::ExclusionTracker;
+use crate::peer::server::PeerListener;
 use crate::peer::{heartbeat, link_status, links};
-use crate::rpc::{run_blocking, shutting_down};
+use crate::rpc::{run_blocking, shutting_down_error};
 use crate::storage::disk_space::DiskSpace;
 use crate::warning::HostWarning;
 use rota_host::clock::now;
 
 /// Why resources are stopped or unmanaged, by id.
-type Reasons = BTreeMap<Text, Text>;
+type StopReasons = BTreeMap<Text, Text>;
 
 /// The reasons for the latest CIB version. Every open web UI and monitor requests a report each second.
-pub type ReasonCache = Mutex<Option<(Version, Reasons)>>;
+pub type ReasonCache = Mutex<Option<(Version, StopReasons)>>;
 
 /// Combines the node's state with what the other components know.
-pub struct Reporter {
+pub struct StatusReporter {
     /// The settings that the daemon started with.
     pub settings: Settings,
     /// For validating the current `rotad.toml`.
-    pub directory: Directory,
+    pub directory: ConfigDir,
     /// For the node's state.
-    pub inputs: Inputs,
+    pub inputs: InputSender,
     /// For this node's links.
     pub heartbeat: Weak<Handle>,
     /// For the other nodes' links.
-    pub peers: Arc<Peers>,
+    pub peers: Arc<PeerConnections>,
     /// For addresses that cannot be used.
-    pub listener: Listener,
+    pub listener: PeerListener,
     /// For removed nodes and TLS problems.
-    pub exclusion: Exclusion,
+    pub exclusion: ExclusionTracker,
     /// For nodes that could not be fenced.
     pub checker: DeviceChecker,
     /// For low disk space.
@@ -62,61 +62,62 @@ pub struct Reporter {
     /// Initially empty.
     pub reasons: ReasonCache,
     /// For a history that cannot be read or written.
-    pub history: Arc<OnceLock<Past>>,
+    pub history: Arc<OnceLock<HistoryStore>>,
 }
 
-impl Reporter {
+impl StatusReporter {
     /// Encodes the report that a user may see. With `all_links` it includes the links of the other members.
     pub async fn render<T: Send + 'static>(
         self: &Arc<Self>,
-        access: Access,
+        access: UserAccess,
         all_links: bool,
         encode: fn(&StatusReport, &Conditions) -> serde_json::Result<T>,
     ) -> Result<T, Status> {
-        let sight = self.inputs.query(Sight::of).await.ok_or_else(shutting_down)?;
-        let members = sight.state.view.members.keys().copied();
+        let snapshot =
+            self.inputs.query(StatusSnapshot::capture).await.ok_or_else(shutting_down_error)?;
+        let members = snapshot.state.view.members.keys().copied();
         let others: Vec<_> =
             members.filter(|node| all_links && *node != self.settings.node_id).collect();
-        let links = link_status::of_peers(&self.peers, others.into_iter()).await;
+        let links = link_status::query_peer_links(&self.peers, others.into_iter()).await;
         let reporter = Arc::clone(self);
         run_blocking(move || {
-            let (mut report, conditions) = reporter.visible(sight, &access)?;
+            let (mut report, conditions) = reporter.filtered_report(snapshot, &access)?;
             report.links.extend(links);
             encode(&report, &conditions).map_err(|error| Status::internal(error.to_string()))
         })
         .await
     }
 
-    fn visible(
+    fn filtered_report(
         &self,
-        mut sight: Sight,
-        access: &Access,
+        mut snapshot: StatusSnapshot,
+        access: &UserAccess,
     ) -> Result<(StatusReport, Conditions), Status> {
-        let whole = Arc::clone(&sight.state.cib);
-        sight.state.cib = access.visible(Arc::clone(&whole))?;
-        let (mut report, conditions) = self.report(&sight);
-        if lacks_reasons(&report) {
+        let full_cib = Arc::clone(&snapshot.state.cib);
+        snapshot.state.cib = access.readable_cib(Arc::clone(&full_cib))?;
+        let (mut report, conditions) = self.build_report(&snapshot);
+        if lacks_stop_reasons(&report) {
             // The DC schedules with the whole CIB.
-            sight.state.cib = whole;
-            let Sight { state, leader, zone, .. } = &sight;
-            let restraint = report.restraint.clone();
-            explain(
+            snapshot.state.cib = full_cib;
+            let StatusSnapshot { state, leader, zone, .. } = &snapshot;
+            let context = report.restraint.clone();
+            add_stop_reasons(
                 &self.reasons,
                 &mut report,
                 &conditions,
                 zone,
                 state.cib.header.version,
-                || reasons(state, restraint, *leader, zone),
+                || compute_stop_reasons(state, context, *leader, zone),
             );
         }
         Ok((report, conditions))
     }
 
     /// Builds a report without applying ACLs. Blocks.
-    pub fn report(&self, sight: &Sight) -> (StatusReport, Conditions) {
+    pub fn build_report(&self, snapshot: &StatusSnapshot) -> (StatusReport, Conditions) {
         let now = now().wall;
-        let mut draft = StatusDraft::new(sight, &self.settings.node.as_str().into(), now);
-        let mut warnings = self.inspect_host(&mut draft.report, sight, now);
+        let mut draft = StatusDraft::new(snapshot, &self.settings.node.as_str().into(), now);
+        let mut warnings = self.inspect_host(&mut draft.report, snapshot, now);
         if warnings.iter().any(HostWarning::makes_recovery_unsafe) {
             draft.withdraw_recovery_advice();
         }
@@ -131,9 +132,9 @@ impl Reporter {
         let phases = report.fencing_now.iter_mut().map(|now| &mut now.phase);
         let outcomes = report.fencing_history.iter_mut().map(|past| &mut past.outcome);
         for text in phases.chain(outcomes).chain(&mut report.warnings) {
-            *text = rota_eyes::with_node_names(text, &sight.state);
+            *text = rota_events::with_node_names(text, &snapshot.state);
         }
-        report.troubles = trouble::list(&report, &conditions, &sight.zone);
+        report.troubles = problems::list_problems(&report, &conditions, &snapshot.zone);
         (report, conditions)
     }
 
@@ -141,17 +142,17 @@ impl Reporter {
     fn inspect_host(
         &self,
         report: &mut StatusReport,
-        sight: &Sight,
+        snapshot: &StatusSnapshot,
         now: WallTime,
     ) -> Vec<HostWarning> {
         let mut warnings = Vec::new();
         if let Some(net) = heartbeat::status(&self.heartbeat) {
-            warnings = link_status::add(report, &sight.state, &net);
+            warnings = link_status::add_link_status(report, &snapshot.state, &net);
         }
         let via = &report.via;
-        self.exclusion.findings().add_to(&mut warnings, report, &sight.state);
-        self.disk.add_to(&mut warnings, via);
-        config::add_to(&mut warnings, via, &self.directory);
+        self.exclusion.findings().add_warnings(&mut warnings, report, &snapshot.state);
+        self.disk.warn_if_low(&mut warnings, via);
+        config::warn_if_invalid(&mut warnings, via, &self.directory);
         // With `bind`, the link addresses are not local ones.
         if self.settings.bind.is_empty() {
             links::warn_of_missing(&mut warnings, via, &self.listener.addresses());
@@ -159,15 +160,15 @@ impl Reporter {
         if let Some(heartbeat) = self.heartbeat.upgrade() {
             links::warn_of_unbound(&mut warnings, via, &heartbeat);
         }
-        links::warn_of_ports_in_use(&mut warnings, via, &self.listener.in_use());
-        if let Some(cause) = self.history.get().and_then(Past::failure) {
+        links::warn_of_ports_in_use(&mut warnings, via, &self.listener.addresses_in_use());
+        if let Some(cause) = self.history.get().and_then(HistoryStore::failure) {
             let path = self.settings.state_dir.join("history");
             warnings.push(HostWarning::HistoryUnavailable { node: via.clone(), cause, path });
         }
-        let exposed = rota_access::veil::exposed(&sight.state.cib.config);
+        let exposed = rota_access::redaction::exposed_secrets(&snapshot.state.cib.config);
         warnings.extend(exposed.into_iter().map(HostWarning::ExposedPassword));
         if report.fencing {
-            warnings.extend(reachability::warnings(sight, self.checker.results(), now));
+            warnings.extend(reachability::coverage_warnings(snapshot, self.checker.results(), now));
         }
         warnings
     }
@@ -185,61 +186,68 @@ pub fn encode_reply(
 }
 
 /// Only the DC has the scheduler's reasons. Without quorum, that alone is the reason.
-fn lacks_reasons(report: &StatusReport) -> bool {
-    let needs_reason = |one: &ResourceReport| one.role == "Stopped" || !one.managed || one.blocked;
+fn lacks_stop_reasons(report: &StatusReport) -> bool {
+    let needs_reason =
+        |item: &ResourceReport| item.role == "Stopped" || !item.managed || item.blocked;
     let is_dc = report.dc.as_ref() == Some(&report.via);
     report.quorum && !is_dc && report.resources.iter().any(needs_reason)
 }
 
 /// Adds the reasons for this CIB version, from the cache if possible.
-fn explain(
+fn add_stop_reasons(
     cache: &ReasonCache,
     report: &mut StatusReport,
     conditions: &Conditions,
     zone: &Zone,
     version: Version,
-    compute: impl FnOnce() -> Reasons,
+    compute: impl FnOnce() -> StopReasons,
 ) {
     // Held during the computation, so that concurrent requests share it.
     let mut latest = cache.lock().unwrap_or_else(PoisonError::into_inner);
     let reasons = match latest.take() {
-        Some((of, reasons)) if of == version => reasons,
+        Some((cached_version, reasons)) if cached_version == version => reasons,
         _ => compute(),
     };
     for resource in &mut report.resources {
         resource.why = resource.why.take().or_else(|| reasons.get(&resource.id).cloned());
     }
     *latest = Some((version, reasons));
-    report.troubles = trouble::list(report, conditions, zone);
+    report.troubles = problems::list_problems(report, conditions, zone);
 }
 
 /// Runs the scheduler as the DC would with no action in flight.
-fn reasons(state: &ClusterState, restraint: Restraint, dc: Option<NodeId>, zone: &Zone) -> Reasons {
+fn compute_stop_reasons(
+    state: &ClusterState,
+    context: SchedulerContext,
+    dc: Option<NodeId>,
+    zone: &Zone,
+) -> StopReasons {
     let members = state.lost_nodes().filter_map(|(node, _)| state.name_of(node));
-    let given_up = state.lost_remotes().filter(|(remote, _)| remote.is_given_up());
+    let given_up = state.lost_remotes().filter(|(remote, _)| remote.is_being_recovered());
     let lost = members.chain(given_up.map(|(remote, _)| &remote.node.name));
-    let job = PlanJob {
-        ticket: Ticket { term: Term(0), number: 0 },
+    let job = SchedulerJob {
+        ticket: SchedulerRunId { term: Term(0), number: 0 },
         cib: Arc::clone(&state.cib),
         dc: dc.unwrap_or(NodeId(0)),
         expected: Vec::new(),
         lost: lost.cloned().collect(),
-        left_behind: state.left_running(),
-        doubted: restraint.doubted,
-        spared: restraint.spared,
-        needed: restraint.needed,
+        left_behind: state.resources_left_running(),
+        doubted: context.doubted,
+        spared: context.spared,
+        needed: context.needed,
         now: now().wall,
         zone: zone.clone(),
-        lately: Lately::default(),
+        lately: SchedulerHistory::default(),
     };
     // A scheduler panic must not fail the report.
-    catch_unwind(AssertUnwindSafe(|| job.run().reasons.stuck().clone())).unwrap_or_default()
+    catch_unwind(AssertUnwindSafe(|| job.run().reasons.blocked_resources().clone()))
+        .unwrap_or_default()
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::fixtures::report;
+    use crate::fixtures::status_report;
 
     const CIB: &str = "
         <cib validate-with='pacemaker-3.9' have-quorum='true'><configuration>
@@ -256,21 +264,22 @@ mod tests {
 
     #[test]
     fn every_node_explains_a_stopped_resource() {
-        assert!(lacks_reasons(&report("n2", "Stopped")));
-        assert!(!lacks_reasons(&report("n2", "Started")), "a plan for nothing");
-        assert!(!lacks_reasons(&report("n1", "Stopped")), "the DC knows its own plan");
+        assert!(lacks_stop_reasons(&status_report("n2", "Stopped")));
+        assert!(!lacks_stop_reasons(&status_report("n2", "Started")), "a plan for nothing");
+        assert!(!lacks_stop_reasons(&status_report("n1", "Stopped")), "the DC knows its own plan");
 
         let cib = rota_cib::xml::read(CIB.as_bytes()).expect("a good document");
         let mut state = ClusterState::default();
         state.cib = Arc::new(cib);
         let (zone, version) = (Zone::default(), Version { epoch: 7, ..Version::default() });
-        let (mut first, mut second) = (report("n2", "Stopped"), report("n2", "Stopped"));
+        let (mut first, mut second) =
+            (status_report("n2", "Stopped"), status_report("n2", "Stopped"));
         let cache = ReasonCache::default();
-        explain(&cache, &mut first, &Conditions::default(), &zone, version, || {
-            reasons(&state, Restraint::default(), Some(NodeId(1)), &zone)
+        add_stop_reasons(&cache, &mut first, &Conditions::default(), &zone, version, || {
+            compute_stop_reasons(&state, SchedulerContext::default(), Some(NodeId(1)), &zone)
         });
         assert!(first.troubles[0].what.starts_with("vip is not running: "), "{:?}", first.troubles);
-        explain(&cache, &mut second, &Conditions::default(), &zone, version, || {
+        add_stop_reasons(&cache, &mut second, &Conditions::default(), &zone, version, || {
             panic!("it was worked out already")
         });
         assert_eq!(first.troubles, second.troubles);

@@ -10,37 +10,40 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
 use nix::unistd::{Gid, Group, Uid, User as Account, geteuid, getgrouplist, gethostname};
-use rota_lookout::Past;
-use rota_lookout::metrics::{self, Counters};
-use rota_lookout::web::commands::Runner;
-use rota_lookout::web::{self, Document, Door, FullNames, Guest, Guests, Refused, Source};
-use rota_node::sight::Sight;
-use rota_settings::{Directory, Settings};
+use rota_monitoring::HistoryStore;
+use rota_monitoring::metrics::{self, Counters};
+use rota_monitoring::web::commands::CliRunner;
+use rota_monitoring::web::{
+    self, AccessPolicy, Document, DocumentError, DocumentSource, FqdnPolicy, SessionStore,
+    SessionUser,
+};
+use rota_node::status_snapshot::StatusSnapshot;
+use rota_settings::{ConfigDir, Settings};
 use rota_wire::admin::WebLinkReply;
 use sha2::{Digest, Sha256};
 use tokio::net::TcpListener;
 use tokio_rustls::TlsAcceptor;
 use tonic::{Code, Status};
 
-use crate::access::user::{ADMINISTRATORS, User};
-use crate::access::{Access, Need};
-use crate::admin::status::Reporter;
+use crate::access::user::{ADMIN_GROUP, User};
+use crate::access::{RequiredPermission, UserAccess};
+use crate::admin::status::StatusReporter;
 use crate::config;
-use crate::rpc::{run_blocking, shutting_down};
+use crate::rpc::{run_blocking, shutting_down_error};
 
 const BIND_RETRY: Duration = Duration::from_secs(3);
 
 /// The web server of this node.
 pub struct WebServer {
-    documents: Arc<Documents>,
-    guests: Arc<Guests>,
+    documents: Arc<DocumentRenderer>,
+    sessions: Arc<SessionStore>,
     /// `None` if no endpoint allows signing in.
-    login: Option<Login>,
-    rota: Runner,
+    login: Option<LoginEndpoint>,
+    cli_runner: CliRunner,
 }
 
 /// The endpoint for signing in.
-struct Login {
+struct LoginEndpoint {
     address: String,
     /// The fingerprint of its certificate.
     fingerprint: String,
@@ -48,48 +51,55 @@ struct Login {
     is_listening: Arc<AtomicBool>,
 }
 
-impl Login {
+impl LoginEndpoint {
     fn new(address: String, fingerprint: String) -> Self {
         Self { address, fingerprint, is_listening: Arc::default() }
     }
 }
 
 /// An address, its TLS acceptor, its routes, and whether it is bound.
-type Endpoint = (SocketAddr, Option<TlsAcceptor>, Door, Arc<AtomicBool>);
+type Endpoint = (SocketAddr, Option<TlsAcceptor>, AccessPolicy, Arc<AtomicBool>);
 
 impl WebServer {
     /// Starts serving on the configured addresses.
     pub fn open(
-        directory: &Directory,
+        directory: &ConfigDir,
         settings: &Settings,
-        reporter: Arc<Reporter>,
+        reporter: Arc<StatusReporter>,
         counters: Arc<Counters>,
-        history: Arc<OnceLock<Past>>,
+        history: Arc<OnceLock<HistoryStore>>,
     ) -> Result<Arc<Self>> {
-        let documents = Arc::new(Documents { reporter, counters, history });
-        let guests = Arc::<Guests>::default();
+        let documents = Arc::new(DocumentRenderer { reporter, counters, history });
+        let sessions = Arc::<SessionStore>::default();
         let (mut endpoints, mut login) = (Vec::new(), None);
         if let Some(address) = settings.metrics {
             // Signing in without TLS is safe only on loopback.
             let is_loopback = address.ip().is_loopback();
-            let door = Door {
-                open: Some(documents.source(None)),
-                guests: is_loopback.then(|| Arc::clone(&guests)),
-                full_names: if is_loopback { FullNames::Nowhere } else { FullNames::Metrics },
+            let routes = AccessPolicy {
+                open: Some(documents.source_for(None)),
+                guests: is_loopback.then(|| Arc::clone(&sessions)),
+                full_names: if is_loopback { FqdnPolicy::Nowhere } else { FqdnPolicy::Metrics },
             };
-            login = is_loopback.then(|| Login::new(format!("http://{address}/"), String::new()));
+            login = is_loopback
+                .then(|| LoginEndpoint::new(format!("http://{address}/"), String::new()));
             let is_listening = login.as_ref().map(|login| Arc::clone(&login.is_listening));
-            endpoints.push((address, None, door, is_listening.unwrap_or_default()));
+            endpoints.push((address, None, routes, is_listening.unwrap_or_default()));
         }
         let secure =
             settings.web.map(|address| (address, tls_acceptor(directory, settings, address)));
         match secure {
             Some((address, Ok((tls, fingerprint)))) => {
-                let guests = Some(Arc::clone(&guests));
-                let secure =
-                    Login::new(format!("https://{}/", public_address(address)), fingerprint);
-                let door = Door { open: None, guests, full_names: FullNames::Everywhere };
-                endpoints.push((address, Some(tls), door, Arc::clone(&secure.is_listening)));
+                let sessions = Some(Arc::clone(&sessions));
+                let secure = LoginEndpoint::new(
+                    format!("https://{}/", public_address(address)),
+                    fingerprint,
+                );
+                let routes = AccessPolicy {
+                    open: None,
+                    guests: sessions,
+                    full_names: FqdnPolicy::Everywhere,
+                };
+                endpoints.push((address, Some(tls), routes, Arc::clone(&secure.is_listening)));
                 login = Some(secure);
             }
             // A bad web certificate must not keep the node out of the cluster.
@@ -102,23 +112,23 @@ impl WebServer {
             thread::Builder::new().name("page".to_owned()).spawn(move || serve(endpoints))?;
         }
         let program = std::env::current_exe().context("could not locate rotad")?;
-        let mut environment = config::environment(settings);
+        let mut environment = config::command_environment(settings);
         // The forms must describe the agents that this daemon runs.
         let ocf_root = settings.ocf_root.as_ref().map(|root| root.to_string_lossy().into_owned());
         environment.extend(ocf_root.map(|root| ("OCF_ROOT".to_owned(), root)));
         let program = vec![program.with_file_name("rota").to_string_lossy().into_owned()];
-        let rota = Runner { program, environment };
-        Ok(Arc::new(Self { documents, guests, login, rota }))
+        let cli_runner = CliRunner { program, environment };
+        Ok(Arc::new(Self { documents, sessions, login, cli_runner }))
     }
 
     /// The event history, once it is open.
-    pub fn history(&self) -> Arc<OnceLock<Past>> {
+    pub fn history(&self) -> Arc<OnceLock<HistoryStore>> {
         Arc::clone(&self.documents.history)
     }
 
     /// Creates a link that signs a browser in as `user`.
-    pub fn link(&self, user: User) -> Result<WebLinkReply, Status> {
-        let Some(Login { address, fingerprint, is_listening }) = &self.login else {
+    pub fn create_login_link(&self, user: User) -> Result<WebLinkReply, Status> {
+        let Some(LoginEndpoint { address, fingerprint, is_listening }) = &self.login else {
             return Err(Status::failed_precondition(
                 "the web UI is not enabled. Set in /etc/rota/rotad.toml.d/web.toml: web = \
                  \"ADDRESS:9612\" (remote access over TLS) or metrics = \"127.0.0.1:9611\" \
@@ -132,32 +142,33 @@ impl WebServer {
                 BIND_RETRY.as_secs()
             )));
         }
-        let guest = Guest {
+        let session_user = SessionUser {
             name: user.name().to_owned(),
-            rota: run_as(&user, &self.rota)?,
-            documents: self.documents.source(Some(user)),
+            rota: run_as(&user, &self.cli_runner)?,
+            documents: self.documents.source_for(Some(user)),
         };
-        let ticket = self.guests.invite(guest, Instant::now());
+        let ticket = self.sessions.issue_ticket(session_user, Instant::now());
         let ticket = ticket.map_err(|error| Status::internal(error.to_string()))?;
         Ok(WebLinkReply { link: format!("{address}#{ticket}"), fingerprint: fingerprint.clone() })
     }
 }
 
-/// Runs `rota` as the user, so that the admin socket applies their ACLs.
-fn run_as(user: &User, rota: &Runner) -> Result<Runner, Status> {
+/// Runs `cli_runner` as the user, so that the admin socket applies their ACLs.
+fn run_as(user: &User, cli_runner: &CliRunner) -> Result<CliRunner, Status> {
     if user.is_root() {
-        return Ok(rota.clone());
+        return Ok(cli_runner.clone());
     }
     if !geteuid().is_root() {
         return Err(Status::permission_denied(
             "rotad is not running as root, so it cannot run commands as your user",
         ));
     }
-    let (uid, gid) = user.ids();
+    let (uid, gid) = user.uid_and_gid();
     let user = [format!("--reuid={uid}"), format!("--regid={gid}")];
     let first = ["setpriv".to_owned()].into_iter().chain(user);
-    let program = first.chain(["--init-groups".to_owned()]).chain(rota.program.clone()).collect();
-    Ok(Runner { program, environment: rota.environment.clone() })
+    let program =
+        first.chain(["--init-groups".to_owned()]).chain(cli_runner.program.clone()).collect();
+    Ok(CliRunner { program, environment: cli_runner.environment.clone() })
 }
 
 /// Replaces a wildcard address with the host name.
@@ -175,7 +186,7 @@ fn host_name() -> String {
 
 /// The TLS acceptor, and the certificate's fingerprint as browsers show it.
 fn tls_acceptor(
-    directory: &Directory,
+    directory: &ConfigDir,
     settings: &Settings,
     address: SocketAddr,
 ) -> Result<(TlsAcceptor, String)> {
@@ -183,8 +194,8 @@ fn tls_acceptor(
     names.extend(settings.links.iter().chain([&address]).map(|known| known.ip().to_string()));
     names.sort();
     names.dedup();
-    let identity = directory.browser_identity(names)?;
-    let (tls, certificate) = web::seal(&identity.certificate, &identity.key).context(
+    let identity = directory.web_identity(names)?;
+    let (tls, certificate) = web::tls_acceptor(&identity.certificate, &identity.key).context(
         "could not use the web UI's TLS certificate and key (web.pem and web.key, in the \
              directory of rotad.toml)",
     )?;
@@ -200,15 +211,15 @@ fn serve(endpoints: Vec<Endpoint>) {
         Err(error) => return tracing::error!(%error, "could not start the web server"),
     };
     runtime.block_on(async {
-        let all: Vec<_> = endpoints
+        let tasks: Vec<_> = endpoints
             .into_iter()
-            .map(|(address, tls, door, is_listening)| {
-                tokio::spawn(listen(address, tls, door, is_listening))
+            .map(|(address, tls, routes, is_listening)| {
+                tokio::spawn(listen(address, tls, routes, is_listening))
             })
             .collect();
-        for one in all {
+        for task in tasks {
             // The listeners never return.
-            let _ = one.await;
+            let _ = task.await;
         }
     });
 }
@@ -217,7 +228,7 @@ fn serve(endpoints: Vec<Endpoint>) {
 async fn listen(
     address: SocketAddr,
     tls: Option<TlsAcceptor>,
-    door: Door,
+    routes: AccessPolicy,
     is_listening: Arc<AtomicBool>,
 ) {
     let mut was_logged = false;
@@ -235,28 +246,28 @@ async fn listen(
     is_listening.store(true, Ordering::Relaxed);
     let kind = if tls.is_some() { "https" } else { "http" };
     tracing::info!("web UI listening on {kind}://{}/", public_address(address));
-    web::serve(listener, tls, door).await;
+    web::serve(listener, tls, routes).await;
 }
 
 /// The sources of the served documents.
-struct Documents {
-    reporter: Arc<Reporter>,
+struct DocumentRenderer {
+    reporter: Arc<StatusReporter>,
     counters: Arc<Counters>,
-    history: Arc<OnceLock<Past>>,
+    history: Arc<OnceLock<HistoryStore>>,
 }
 
-impl Documents {
+impl DocumentRenderer {
     /// Renders documents for a user, or for anonymous clients.
-    fn source(self: &Arc<Self>, user: Option<User>) -> Source {
+    fn source_for(self: &Arc<Self>, user: Option<User>) -> DocumentSource {
         let documents = Arc::clone(self);
         let session = user.map(|user| Arc::new(Session { user, groups: LoginGroups::default() }));
         Arc::new(move |document| {
             let (documents, session) = (Arc::clone(&documents), session.clone());
             Box::pin(async move {
-                documents.render(document, session).await.map_err(|why| match why.code() {
-                    Code::PermissionDenied => Refused::Forbidden(why.message().to_owned()),
-                    Code::Unauthenticated => Refused::Stranger(why.message().to_owned()),
-                    _ => Refused::Ending,
+                documents.render(document, session).await.map_err(|status| match status.code() {
+                    Code::PermissionDenied => DocumentError::Forbidden(status.message().to_owned()),
+                    Code::Unauthenticated => DocumentError::Stranger(status.message().to_owned()),
+                    _ => DocumentError::Ending,
                 })
             })
         })
@@ -269,26 +280,31 @@ impl Documents {
     ) -> Result<String, Status> {
         let access = match session {
             Some(session) => {
-                let access = Access::of(&self.reporter.inputs, &session.user)
+                let access = UserAccess::for_user(&self.reporter.inputs, &session.user)
                     .await
-                    .ok_or_else(shutting_down)?;
+                    .ok_or_else(shutting_down_error)?;
                 run_blocking(move || session.revalidate()).await?;
                 access
             }
-            None => Access::ANONYMOUS,
+            None => UserAccess::ANONYMOUS,
         };
         let (reporter, history, counters) =
             (Arc::clone(&self.reporter), Arc::clone(&self.history), Arc::clone(&self.counters));
         if document == Document::Status {
             return reporter.render(access, false, web::render_status).await;
         }
-        access.require(&reporter.inputs, Need::SeeAll).await?;
+        access.require(&reporter.inputs, RequiredPermission::ReadAll).await?;
         if document == Document::Events {
-            return run_blocking(move || Ok(web::events(history.get()))).await;
+            return run_blocking(move || Ok(web::events_json(history.get()))).await;
         }
-        let sight = reporter.inputs.query(Sight::of).await.ok_or_else(shutting_down)?;
+        let snapshot =
+            reporter.inputs.query(StatusSnapshot::capture).await.ok_or_else(shutting_down_error)?;
         run_blocking(move || {
-            Ok(metrics::page_with_replicas(&reporter.report(&sight).0, &sight, &counters))
+            Ok(metrics::render_with_replicas(
+                &reporter.build_report(&snapshot).0,
+                &snapshot,
+                &counters,
+            ))
         })
         .await
     }
@@ -304,14 +320,14 @@ impl Session {
     /// Fails if the user's groups have changed. May block on a directory service.
     fn revalidate(&self) -> Result<(), Status> {
         let is_same = self.user.is_root()
-            || match groups_of(self.user.ids().0) {
+            || match admin_user_groups(self.user.uid_and_gid().0) {
                 Ok(groups) => self.groups.are_unchanged(groups),
                 // An unreachable directory service revokes nothing.
                 Err(_) => true,
             };
         is_same.then_some(()).ok_or_else(|| {
             Status::unauthenticated(format!(
-                "your groups have changed, or no longer include {ADMINISTRATORS}; sign in again \
+                "your groups have changed, or no longer include {ADMIN_GROUP}; sign in again \
                  with 'rota web' on that host"
             ))
         })
@@ -330,11 +346,10 @@ impl LoginGroups {
 }
 
 /// The current groups of a user; `None` if the user is deleted or not an administrator.
-fn groups_of(uid: u32) -> nix::Result<Option<Vec<u32>>> {
+fn admin_user_groups(uid: u32) -> nix::Result<Option<Vec<u32>>> {
     let user = Account::from_uid(Uid::from_raw(uid))?;
     let named = user.and_then(|user| Some((CString::new(user.name).ok()?, user.gid)));
-    let (Some((name, own)), Some(administrators)) = (named, Group::from_name(ADMINISTRATORS)?)
-    else {
+    let (Some((name, own)), Some(administrators)) = (named, Group::from_name(ADMIN_GROUP)?) else {
         return Ok(None);
     };
     let mut groups: Vec<u32> = getgrouplist(&name, own)?.into_iter().map(Gid::as_raw).collect();

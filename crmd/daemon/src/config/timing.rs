@@ -13,11 +13,11 @@ const INTERVAL_MAX: Duration = Duration::from_millis(100);
 const LOST_AFTER_LOCAL_MIN: Duration = Duration::from_millis(400);
 
 /// An unresponsive node counts as lost after this time anyway.
-const LOST_AFTER_LOCAL_MAX: Duration = rota_node::limits::STANDS_STILL;
+const LOST_AFTER_LOCAL_MAX: Duration = rota_node::limits::PEER_RESPONSE_TIMEOUT;
 
 /// Validates the local timing, and converts it to heartbeat options.
-pub fn options(local: &rota_settings::Timing) -> Result<Options> {
-    let defaults = defaults();
+pub fn local_options(local: &rota_settings::Timing) -> Result<Options> {
+    let defaults = default_timing();
     let interval = local.heartbeat().unwrap_or(defaults.interval);
     let silence = local.lost_after().unwrap_or(defaults.silence);
     if interval > INTERVAL_MAX || !(LOST_AFTER_LOCAL_MIN..=LOST_AFTER_LOCAL_MAX).contains(&silence)
@@ -35,21 +35,24 @@ pub fn options(local: &rota_settings::Timing) -> Result<Options> {
         .context("invalid value in the section [timing] in rotad.toml or rotad.toml.d")
 }
 
-/// Like [`options`], but a cluster-wide detection time takes precedence.
-pub fn effective(lost_after: Option<Duration>, local: &rota_settings::Timing) -> Result<Options> {
+/// Like [`local_options`], but a cluster-wide detection time takes precedence.
+pub fn effective_options(
+    lost_after: Option<Duration>,
+    local: &rota_settings::Timing,
+) -> Result<Options> {
     match lost_after {
-        Some(silence) => Ok(Options::new(defaults().lost_after(silence))?),
-        None => options(local),
+        Some(silence) => Ok(Options::new(default_timing().with_detection_time(silence))?),
+        None => local_options(local),
     }
 }
 
 /// By how much the cluster-wide detection time exceeds the default. Timeouts that would give up on a slow node
 /// sooner grow by this much.
-pub fn slack(lost_after: Option<Duration>) -> Duration {
-    lost_after.unwrap_or_default().saturating_sub(defaults().silence)
+pub fn extra_detection_time(lost_after: Option<Duration>) -> Duration {
+    lost_after.unwrap_or_default().saturating_sub(default_timing().silence)
 }
 
-fn defaults() -> Timing {
+fn default_timing() -> Timing {
     Timing { absent: COLD_START_TIMEOUT, ..Timing::default() }
 }
 
@@ -63,8 +66,8 @@ mod tests {
     fn every_valid_cluster_setting_gives_valid_options() {
         let slow = rota_settings::Timing { heartbeat_ms: Some(100), lost_after_ms: Some(3_000) };
         for time in [LOST_AFTER_MIN, LOST_AFTER_MAX] {
-            assert_eq!(effective(Some(time), &slow).unwrap().timing().silence, time);
+            assert_eq!(effective_options(Some(time), &slow).unwrap().timing().silence, time);
         }
-        assert_eq!(effective(None, &slow).unwrap().timing().silence, LOST_AFTER_LOCAL_MAX);
+        assert_eq!(effective_options(None, &slow).unwrap().timing().silence, LOST_AFTER_LOCAL_MAX);
     }
 }

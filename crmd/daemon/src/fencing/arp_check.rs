@@ -1,4 +1,4 @@
-//! The ARP reachability check that decides a two-node fence race ([`rota_fencing::roll_call`]), and
+//! The ARP reachability check that decides a two-node fence race ([`rota_fencing::arp_check`]), and
 //! its periodic dry run.
 
 use std::collections::BTreeSet;
@@ -6,18 +6,18 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
+use rota_arp::NetworkSegment;
 use rota_fencing::AttemptId;
-use rota_fencing::roll_call::{ROUNDS, addresses, cut_off};
+use rota_fencing::arp_check::{ROUNDS, device_addresses, find_isolated_host};
 use rota_ids::{NodeId, Text};
-use rota_node::sight::Sight;
+use rota_node::status_snapshot::StatusSnapshot;
 use rota_node::{Event, fences};
-use rota_segment::Segment;
 use rota_wire::peer::{NeighbourReply, NeighbourRequest};
 use tokio::task::spawn_blocking;
 use tokio::time::{sleep, timeout};
 
-use crate::inputs::{Input, Inputs};
-use crate::peer::connections::Peers;
+use crate::inputs::{InputSender, LoopInput};
+use crate::peer::connections::PeerConnections;
 use rota_host::clock::now;
 
 /// Why the ARP reachability check is unavailable.
@@ -42,13 +42,13 @@ const DRY_RUN_INTERVAL: Duration = Duration::from_secs(5);
 
 /// The addresses to check.
 #[derive(Clone)]
-struct Targets {
+struct ArpTargets {
     peer: NodeId,
     /// The devices as the configuration names them.
-    named: BTreeSet<Text>,
-    devices: BTreeSet<Ipv4Addr>,
+    device_names: BTreeSet<Text>,
+    device_addresses: BTreeSet<Ipv4Addr>,
     /// The devices and the peer.
-    all: Vec<Ipv4Addr>,
+    all_addresses: Vec<Ipv4Addr>,
     /// When all replied, unless a dry run has failed since.
     all_replied_at: Option<Instant>,
 }
@@ -56,19 +56,21 @@ struct Targets {
 /// Holds the result of the last dry run. Clones share state.
 #[derive(Clone)]
 pub struct ArpCheck {
-    inputs: Inputs,
-    targets: Arc<Mutex<Option<Targets>>>,
+    inputs: InputSender,
+    targets: Arc<Mutex<Option<ArpTargets>>>,
 }
 
 /// This node's address on the network of the fence devices.
 pub fn own_address(request: &NeighbourRequest) -> NeighbourReply {
     let devices: Vec<Ipv4Addr> = request.of.iter().copied().map(Into::into).collect();
-    NeighbourReply { address: Segment::of(&devices).map(|segment| segment.own_address().into()) }
+    NeighbourReply {
+        address: NetworkSegment::containing(&devices).map(|segment| segment.own_address().into()),
+    }
 }
 
 impl ArpCheck {
     /// Starts the dry runs, which take place while the check is enabled and there are exactly two voters.
-    pub fn start(inputs: Inputs, peers: Arc<Peers>, me: NodeId) -> Self {
+    pub fn start(inputs: InputSender, peers: Arc<PeerConnections>, me: NodeId) -> Self {
         let new = Self { inputs, targets: Arc::default() };
         tokio::spawn(new.clone().run_dry_runs(peers, me));
         new
@@ -77,44 +79,47 @@ impl ArpCheck {
     /// Runs the check if a dry run covered the same peer and devices. The result arrives as an
     /// event.
     pub fn run(&self, race: AttemptId, peer: NodeId, devices: &BTreeSet<Text>) {
-        let fits = |targets: &Targets| targets.peer == peer && targets.named == *devices;
+        let fits = |targets: &ArpTargets| targets.peer == peer && targets.device_names == *devices;
         let Some(targets) = self.targets().clone().filter(fits) else { return };
         let inputs = self.inputs.clone();
         spawn_blocking(move || {
             // A missing or failed interface counts as no replies.
-            let mut segment = Segment::of(&targets.all);
-            let mut round = || segment.as_mut()?.call(&targets.all).ok();
+            let mut segment = NetworkSegment::containing(&targets.all_addresses);
+            let mut round = || segment.as_mut()?.arp_ping(&targets.all_addresses).ok();
             let rounds = std::array::from_fn(|_| round().unwrap_or_default());
-            let who =
-                cut_off(&rounds, &targets.devices, targets.all_replied_at.map(|at| at.elapsed()));
-            tracing::info!(answered = ?rounds, cut_off = ?who, "ARP reachability check finished");
-            if let Some(who) = who {
-                inputs.send(Input::Event(Event::CutOff { race, who }));
+            let isolated = find_isolated_host(
+                &rounds,
+                &targets.device_addresses,
+                targets.all_replied_at.map(|at| at.elapsed()),
+            );
+            tracing::info!(answered = ?rounds, cut_off = ?isolated, "ARP reachability check finished");
+            if let Some(isolated) = isolated {
+                inputs.send(LoopInput::Event(Event::CutOff { race, who: isolated }));
             }
         });
     }
 
-    fn targets(&self) -> MutexGuard<'_, Option<Targets>> {
+    fn targets(&self) -> MutexGuard<'_, Option<ArpTargets>> {
         self.targets.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    async fn run_dry_runs(self, peers: Arc<Peers>, me: NodeId) {
+    async fn run_dry_runs(self, peers: Arc<PeerConnections>, me: NodeId) {
         let mut logged = None;
         loop {
             sleep(DRY_RUN_INTERVAL).await;
             let pair = self.inputs.query(move |node| {
                 let mut others = node.members().voters;
                 let are_two = others.remove(&me) && others.len() == 1 && node.is_quorate();
-                Some((others.pop_first().filter(|_| are_two)?, Sight::of(node)))
+                Some((others.pop_first().filter(|_| are_two)?, StatusSnapshot::capture(node)))
             });
-            let is_enabled = |(_, sight): &(NodeId, Sight)| {
-                fences::uses_arp_check(&sight.state.cib, now().wall, &sight.zone)
+            let is_enabled = |(_, snapshot): &(NodeId, StatusSnapshot)| {
+                fences::uses_arp_check(&snapshot.state.cib, now().wall, &snapshot.zone)
             };
-            let Some((peer, sight)) = pair.await.flatten().filter(is_enabled) else { continue };
-            let Ok(found) = timeout(DRY_RUN_INTERVAL, dry_run(&peers, peer, sight)).await else {
+            let Some((peer, snapshot)) = pair.await.flatten().filter(is_enabled) else { continue };
+            let Ok(found) = timeout(DRY_RUN_INTERVAL, dry_run(&peers, peer, snapshot)).await else {
                 continue;
             };
-            let result = found.as_ref().map_err(|why| *why).and_then(|targets| {
+            let result = found.as_ref().map_err(|reason| *reason).and_then(|targets| {
                 targets.all_replied_at.map(drop).ok_or(ArpCheckError::NoArpReply)
             });
             match result {
@@ -125,41 +130,52 @@ impl ArpCheck {
                          node can test its own network with ARP before it fences the other"
                     )
                 }
-                Err(why) => tracing::info!(
+                Err(reason) => tracing::info!(
                     "the ARP reachability check is unavailable, so this node cannot test its own \
-                     network before it fences the other node: {why}"
+                     network before it fences the other node: {reason}"
                 ),
             }
             let mut targets = self.targets();
             *targets = found
                 .ok()
-                .or_else(|| targets.take().map(|old| Targets { all_replied_at: None, ..old }));
+                .or_else(|| targets.take().map(|old| ArpTargets { all_replied_at: None, ..old }));
         }
     }
 }
 
-async fn dry_run(peers: &Peers, peer: NodeId, sight: Sight) -> Result<Targets, ArpCheckError> {
-    let named = move || addresses(&fences::devices(&sight.state, now().wall, &sight.zone));
-    let named = spawn_blocking(named).await.ok().flatten().filter(|named| !named.is_empty());
-    let named = named.ok_or(ArpCheckError::NoDeviceAddress)?;
-    let mut devices = BTreeSet::new();
-    for name in &named {
-        devices.insert(resolve(name).await.ok_or(ArpCheckError::UnresolvedDevice)?);
+async fn dry_run(
+    peers: &PeerConnections,
+    peer: NodeId,
+    snapshot: StatusSnapshot,
+) -> Result<ArpTargets, ArpCheckError> {
+    let device_names =
+        move || device_addresses(&fences::devices(&snapshot.state, now().wall, &snapshot.zone));
+    let device_names = spawn_blocking(device_names)
+        .await
+        .ok()
+        .flatten()
+        .filter(|device_names| !device_names.is_empty());
+    let device_names = device_names.ok_or(ArpCheckError::NoDeviceAddress)?;
+    let mut device_addresses = BTreeSet::new();
+    for name in &device_names {
+        device_addresses.insert(resolve(name).await.ok_or(ArpCheckError::UnresolvedDevice)?);
     }
-    let request = NeighbourRequest { of: devices.iter().copied().map(Into::into).collect() };
+    let request =
+        NeighbourRequest { of: device_addresses.iter().copied().map(Into::into).collect() };
     let reply = async { peers.connect(peer).await?.neighbour(request).await };
     let reply = reply.await.map_err(|_| ArpCheckError::PeerUnreachable)?.into_inner();
     let not_adjacent = ArpCheckError::DifferentSegments;
-    let other = reply.address.map(Ipv4Addr::from).filter(|other| !devices.contains(other));
-    let all: Vec<Ipv4Addr> = devices.iter().copied().chain([other.ok_or(not_adjacent)?]).collect();
-    let called = spawn_blocking(move || {
-        let mut segment = Segment::of(&all).ok_or(not_adjacent)?;
-        let counts = (0..ROUNDS).filter_map(|_| Some(segment.call(&all).ok()?.len()));
+    let other = reply.address.map(Ipv4Addr::from).filter(|other| !device_addresses.contains(other));
+    let all_addresses: Vec<Ipv4Addr> =
+        device_addresses.iter().copied().chain([other.ok_or(not_adjacent)?]).collect();
+    let probe_task = spawn_blocking(move || {
+        let mut segment = NetworkSegment::containing(&all_addresses).ok_or(not_adjacent)?;
+        let counts = (0..ROUNDS).filter_map(|_| Some(segment.arp_ping(&all_addresses).ok()?.len()));
         let most = counts.max().filter(|most| *most > 0).ok_or(ArpCheckError::NoArpReply)?;
-        let all_replied_at = (most == all.len()).then(Instant::now);
-        Ok(Targets { peer, named, devices, all, all_replied_at })
+        let all_replied_at = (most == all_addresses.len()).then(Instant::now);
+        Ok(ArpTargets { peer, device_names, device_addresses, all_addresses, all_replied_at })
     });
-    called.await.map_err(|_| ArpCheckError::ShuttingDown)?
+    probe_task.await.map_err(|_| ArpCheckError::ShuttingDown)?
 }
 
 /// A device with several addresses might be reachable by one that is not checked.

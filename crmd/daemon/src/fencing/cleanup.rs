@@ -4,18 +4,18 @@
 use rota_cib::Cib;
 use rota_cib::change::{Change, OperationFilter};
 use rota_cib::failures::parse_name;
-use rota_fencing::reach::Look;
+use rota_fencing::coverage::DeviceCheck;
 
 /// The cleanups that these device checks justify.
-pub fn cleanups(cib: &Cib, checks: &[Look]) -> Vec<Change> {
+pub fn failure_cleanups(cib: &Cib, checks: &[DeviceCheck]) -> Vec<Change> {
     let mut changes = Vec::new();
     for state in &cib.status.nodes {
         let names =
             state.attributes.iter().flat_map(|set| &set.pairs).filter_map(|p| p.name.as_ref());
         let failed: Vec<&str> =
             names.filter_map(|name| parse_name(name)).map(|failure| failure.resource).collect();
-        let works = checks.iter().filter(|check| check.node.0 == state.uname && check.is_good());
-        let mut devices: Vec<_> = works.map(|check| check.device.0.clone()).collect();
+        let passed = checks.iter().filter(|check| check.node.0 == state.uname && check.succeeded());
+        let mut devices: Vec<_> = passed.map(|check| check.device.0.clone()).collect();
         devices.dedup();
         devices.retain(|device| failed.contains(&device.as_str()));
         changes.extend(devices.into_iter().map(|resource| Change::ForgetOperations {
@@ -34,8 +34,8 @@ mod tests {
 
     use super::*;
 
-    fn check(node: &str, device: &str, reply: Reply) -> Look {
-        Look {
+    fn device_check(node: &str, device: &str, reply: Reply) -> DeviceCheck {
+        DeviceCheck {
             misleads: false,
             node: node.into(),
             device: device.into(),
@@ -60,16 +60,16 @@ mod tests {
         let cib = rota_cib::xml::read(text.as_bytes()).expect("a good document");
         let silent = Reply::Unreachable { why: "no answer".into() };
         let checks = [
-            check("n1", "bmc", Reply::On),
-            check("n1", "bmc2", silent),
-            check("n2", "bmc", Reply::On),
-            check("n1", "other", Reply::On),
+            device_check("n1", "bmc", Reply::On),
+            device_check("n1", "bmc2", silent),
+            device_check("n2", "bmc", Reply::On),
+            device_check("n1", "other", Reply::On),
         ];
         let expected = Change::ForgetOperations {
             resource: "bmc".into(),
             node: Some("1".into()),
             filter: OperationFilter::Failed,
         };
-        assert_eq!(cleanups(&cib, &checks), [expected]);
+        assert_eq!(failure_cleanups(&cib, &checks), [expected]);
     }
 }

@@ -7,40 +7,40 @@ use std::time::Duration;
 use rota_fencing::AttemptId;
 use rota_fencing_devices::{DeviceCall, Params, Registry};
 use rota_node::Event;
-use rota_node::message::DeviceOrder;
+use rota_node::message::FenceDeviceRequest;
 use tokio::task::AbortHandle;
 
-use crate::inputs::{Input, Inputs};
+use crate::inputs::{InputSender, LoopInput};
 
 /// The device actions in flight on this node.
-pub struct Devices {
+pub struct FenceDeviceRunner {
     registry: Registry,
-    inputs: Inputs,
+    inputs: InputSender,
     running: Arc<Mutex<BTreeMap<AttemptId, AbortHandle>>>,
 }
 
-impl Devices {
+impl FenceDeviceRunner {
     /// Starts with no action in flight.
-    pub fn new(inputs: Inputs, registry: Registry) -> Self {
+    pub fn new(inputs: InputSender, registry: Registry) -> Self {
         Self { registry, inputs, running: Arc::default() }
     }
 
     /// Runs an action. The reply arrives as an event.
-    pub fn run(&self, order: DeviceOrder) {
-        let attempt = order.attempt;
+    pub fn run(&self, request: FenceDeviceRequest) {
+        let attempt = request.attempt;
         let (registry, inputs) = (self.registry.clone(), self.inputs.clone());
         let running = Arc::clone(&self.running);
         let task = tokio::spawn(async move {
-            let call = call(&order);
-            let deadline = Duration::from_millis(order.timeout_ms);
+            let call = to_device_call(&request);
+            let deadline = Duration::from_millis(request.timeout_ms);
             tracing::info!(
-                device = %order.device, target = %order.target, action = order.action.as_str(),
+                device = %request.device, target = %request.target, action = request.action.as_str(),
                 "calling fence device"
             );
-            let reply = registry.run(&call, order.action, deadline).await;
-            tracing::info!(device = %order.device, target = %order.target, %reply, "fence device replied");
+            let reply = registry.run(&call, request.action, deadline).await;
+            tracing::info!(device = %request.device, target = %request.target, %reply, "fence device replied");
             running.lock().unwrap_or_else(PoisonError::into_inner).remove(&attempt);
-            inputs.send(Input::Event(Event::DeviceEnded { attempt, reply }));
+            inputs.send(LoopInput::Event(Event::DeviceEnded { attempt, reply }));
         });
         self.running
             .lock()
@@ -57,11 +57,11 @@ impl Devices {
     }
 }
 
-fn call(order: &DeviceOrder) -> DeviceCall {
+fn to_device_call(request: &FenceDeviceRequest) -> DeviceCall {
     DeviceCall {
-        agent: order.agent.clone(),
-        params: Params::from(order.params.clone()),
-        target: Some(order.target.clone()),
-        plug: order.plug.clone(),
+        agent: request.agent.clone(),
+        params: Params::from(request.params.clone()),
+        target: Some(request.target.clone()),
+        plug: request.plug.clone(),
     }
 }

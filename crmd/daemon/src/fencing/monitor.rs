@@ -14,9 +14,9 @@ use rota_host::clock::now;
 /// Runs the operation. `nodes` are the cluster's node names.
 pub async fn run(registry: &Registry, op: &ResourceOp, nodes: &[NodeName]) -> AgentOutcome {
     let started = now();
-    let mut device = device(op, nodes);
-    device.is_for(nodes);
-    let lists = matches!(device.targets, Targets::Listed(_));
+    let mut device = device_from_op(op, nodes);
+    device.mark_multi_host(nodes);
+    let needs_listing = matches!(device.targets, Targets::Listed(_));
     let call = DeviceCall {
         agent: op.agent.clone(),
         params: device.params.into(),
@@ -24,23 +24,23 @@ pub async fn run(registry: &Registry, op: &ResourceOp, nodes: &[NodeName]) -> Ag
         plug: Text::default(),
     };
     let timeout = Duration::from_millis(u64::from(op.timeout_ms));
-    let took = || now().moment.since(started.moment);
+    let elapsed = || now().moment.since(started.moment);
     let reply = registry.run(&call, Action::Monitor, timeout).await;
-    let works = matches!(reply, Reply::Works | Reply::On | Reply::Off);
-    let mut reason = if works { Text::default() } else { reply.to_string().into() };
-    if !works {
+    let succeeded = matches!(reply, Reply::Works | Reply::On | Reply::Off);
+    let mut reason = if succeeded { Text::default() } else { reply.to_string().into() };
+    if !succeeded {
         tracing::warn!("{} of {} failed: {reply}", op.operation, op.resource);
     }
     let mut listed = None;
     // Every time, because outlets can be rewired.
-    if works && lists {
-        match registry.list_targets(&call, timeout.saturating_sub(took())).await {
+    if succeeded && needs_listing {
+        match registry.list_targets(&call, timeout.saturating_sub(elapsed())).await {
             Ok(found) => {
-                if let Some(concern) = found.concern() {
+                if let Some(warning) = found.duplicate_warning() {
                     if op.operation == "start" {
-                        tracing::warn!(device = %op.resource, "{concern}");
+                        tracing::warn!(device = %op.resource, "{warning}");
                     }
-                    reason = concern.into();
+                    reason = warning.into();
                 }
                 listed = Some(found.hosts);
             }
@@ -50,11 +50,11 @@ pub async fn run(registry: &Registry, op: &ResourceOp, nodes: &[NodeName]) -> Ag
         }
     }
     AgentOutcome {
-        rc: i32::from(!works),
+        rc: i32::from(!succeeded),
         status: ExecStatus::Done,
         reason,
         started: started.wall,
-        exec_ms: i64::try_from(took().as_millis()).unwrap_or(i64::MAX),
+        exec_ms: i64::try_from(elapsed().as_millis()).unwrap_or(i64::MAX),
         queue_ms: 0,
         agent: None,
         listed,
@@ -62,7 +62,7 @@ pub async fn run(registry: &Registry, op: &ResourceOp, nodes: &[NodeName]) -> Ag
 }
 
 /// The device, without the parameters that only the fencer uses.
-fn device(op: &ResourceOp, nodes: &[NodeName]) -> Device {
+fn device_from_op(op: &ResourceOp, nodes: &[NodeName]) -> Device {
     let pairs = op.params.iter().map(|(name, value)| (name.as_str(), value.as_str()));
     let nodes: Vec<&str> = nodes.iter().map(NodeName::as_str).collect();
     Device::for_nodes(op.resource.as_str().into(), op.agent.clone(), pairs, &nodes).0
@@ -75,7 +75,11 @@ mod tests {
     use super::*;
 
     /// Runs an operation on a PDU agent that lists these outlets.
-    async fn monitor(operation: &str, list: &str, params: &[(&str, &str)]) -> AgentOutcome {
+    async fn run_pdu_operation(
+        operation: &str,
+        list: &str,
+        params: &[(&str, &str)],
+    ) -> AgentOutcome {
         let directory = tempfile::tempdir().unwrap();
         let agent = format!(
             "#!/bin/sh\nif [ \"$2\" = metadata ]; then echo '<resource-agent name=\"fence_strip\">\
@@ -100,17 +104,17 @@ mod tests {
     #[tokio::test]
     async fn every_start_and_monitor_lists_the_targets() {
         for operation in ["start", "monitor"] {
-            let outcome = monitor(operation, "1,n2\\n2,n1\\n", &[]).await;
+            let outcome = run_pdu_operation(operation, "1,n2\\n2,n1\\n", &[]).await;
             let hosts = outcome.listed.unwrap_or_default();
             assert_eq!(hosts.get(&"n1".into()), Some(&"2".into()), "{operation}: {hosts:?}");
         }
-        let configured = monitor("monitor", "1,n2\\n", &[("pcmk_host_list", "n1")]).await;
+        let configured = run_pdu_operation("monitor", "1,n2\\n", &[("pcmk_host_list", "n1")]).await;
         assert_eq!(configured.listed, None, "it was told");
     }
 
     #[tokio::test]
     async fn a_host_on_two_outlets_is_fenced_by_none_of_them() {
-        let outcome = monitor("start", "1,n1\\n2,n2\\n3,n1\\n", &[]).await;
+        let outcome = run_pdu_operation("start", "1,n1\\n2,n2\\n3,n1\\n", &[]).await;
         let hosts = outcome.listed.unwrap_or_default();
         assert!(hosts.keys().eq([&"n2".into()]), "{hosts:?}");
         assert!(outcome.reason.ends_with("pcmk_host_map=n1:1,3"), "{}", outcome.reason);
@@ -119,8 +123,8 @@ mod tests {
     #[tokio::test]
     async fn one_outlet_is_not_for_two_hosts() {
         let both = ("pcmk_host_list", "n1 n2");
-        assert_eq!(monitor("start", "", &[both]).await.rc, 0);
-        let outcome = monitor("start", "", &[both, ("port", "3")]).await;
+        assert_eq!(run_pdu_operation("start", "", &[both]).await.rc, 0);
+        let outcome = run_pdu_operation("start", "", &[both, ("port", "3")]).await;
         assert_eq!(outcome.rc, 1);
         assert!(outcome.reason.contains("create one device for each"), "{}", outcome.reason);
     }

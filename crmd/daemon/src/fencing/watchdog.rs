@@ -63,7 +63,7 @@ const TIMEOUT_MIN: i32 = 3;
 /// `struct watchdog_info`.
 #[repr(C)]
 #[derive(Default)]
-struct Info {
+struct WatchdogInfo {
     options: u32,
     firmware_version: u32,
     identity: [u8; 32],
@@ -72,30 +72,30 @@ struct Info {
 /// The device, open while it is armed.
 pub struct Watchdog {
     path: Option<PathBuf>,
-    open: Option<Open>,
+    device: Option<OpenWatchdog>,
     /// The state last reported to the node.
-    reported: Option<Result<u32, Text>>,
+    last_reported: Option<Result<u32, Text>>,
 }
 
-struct Open {
+struct OpenWatchdog {
     file: File,
     /// The requested and the actual timeout, in seconds.
-    timeout: Option<(u32, u32)>,
+    requested_and_actual_s: Option<(u32, u32)>,
 }
 
 impl Watchdog {
     /// Does not open the device, because that arms it.
-    pub fn of(settings: &Settings) -> Self {
-        Self { path: settings.watchdog_device(), open: None, reported: None }
+    pub fn from_settings(settings: &Settings) -> Self {
+        Self { path: settings.watchdog_device(), device: None, last_reported: None }
     }
 
-    /// Feeds the watchdog unless `until` has passed. Returns its state if that has changed.
-    pub fn feed(&mut self, timeout_s: u32, until: Moment) -> Option<Result<u32, Text>> {
-        if now().moment > until {
+    /// Feeds the watchdog unless `deadline` has passed. Returns its state if that has changed.
+    pub fn feed(&mut self, timeout_s: u32, deadline: Moment) -> Option<Result<u32, Text>> {
+        if now().moment > deadline {
             return None;
         }
         let fed = self.arm(timeout_s).map_err(|error| Text::from(error.to_string()));
-        if self.reported.as_ref() == Some(&fed) {
+        if self.last_reported.as_ref() == Some(&fed) {
             return None;
         }
         match &fed {
@@ -104,15 +104,15 @@ impl Watchdog {
                  support {timeout_s} s; resources have less time to stop after a loss of quorum"
             ),
             Ok(timeout_s) => tracing::info!(timeout_s, "the watchdog is armed"),
-            Err(why) => tracing::error!("the watchdog cannot be used: {why}"),
+            Err(reason) => tracing::error!("the watchdog cannot be used: {reason}"),
         }
-        Some(self.reported.insert(fed).clone())
+        Some(self.last_reported.insert(fed).clone())
     }
 
     /// Disarms the watchdog with the magic close character.
     pub fn stop(&mut self) {
-        self.reported = None;
-        match self.open.take().map(|mut open| open.file.write_all(b"V")) {
+        self.last_reported = None;
+        match self.device.take().map(|mut open| open.file.write_all(b"V")) {
             Some(Ok(())) => tracing::info!("the watchdog is stopped"),
             Some(Err(error)) => {
                 tracing::error!(%error, "could not stop the watchdog, so it may reset this host")
@@ -121,27 +121,30 @@ impl Watchdog {
         }
     }
 
-    fn arm(&mut self, wanted: u32) -> Result<u32, ArmError> {
+    fn arm(&mut self, requested_s: u32) -> Result<u32, ArmError> {
         let path = self.path.as_deref().ok_or(ArmError::NotConfigured)?;
         let explain = |error: DeviceError| ArmError::Device(path.to_owned(), error);
-        let open = match &mut self.open {
+        let open = match &mut self.device {
             Some(open) => open,
-            None => self.open.insert(open(path).map_err(explain)?),
+            None => self.device.insert(open_device(path).map_err(explain)?),
         };
         // Feed it first: it is armed even if its timeout cannot be set.
         open.file.write_all(b"\0").map_err(|error| explain(error.into()))?;
-        if let Some((_, actual)) = open.timeout.filter(|(requested, _)| *requested == wanted) {
+        if let Some((_, actual)) =
+            open.requested_and_actual_s.filter(|(requested, _)| *requested == requested_s)
+        {
             return Ok(actual);
         }
-        let actual =
-            set_timeout(&open.file, wanted).map_err(DeviceError::SetTimeout).map_err(explain)?;
-        open.timeout = Some((wanted, actual));
+        let actual = set_timeout(&open.file, requested_s)
+            .map_err(DeviceError::SetTimeout)
+            .map_err(explain)?;
+        open.requested_and_actual_s = Some((requested_s, actual));
         Ok(actual)
     }
 }
 
-fn open(path: &Path) -> Result<Open, DeviceError> {
-    if cannot_be_stopped(path) {
+fn open_device(path: &Path) -> Result<OpenWatchdog, DeviceError> {
+    if has_nowayout(path) {
         return Err(DeviceError::NoWayOut);
     }
     let mut file =
@@ -150,11 +153,11 @@ fn open(path: &Path) -> Result<Open, DeviceError> {
             io::ErrorKind::ResourceBusy => DeviceError::Busy,
             _ => error.into(),
         })?;
-    let info = info(&file).map_err(DeviceError::NotAWatchdog)?;
-    if let Err(why) = check_driver(&info, Path::new(IPMI_PARAMETERS)) {
+    let info = read_watchdog_info(&file).map_err(DeviceError::NotAWatchdog)?;
+    if let Err(reason) = check_driver(&info, Path::new(IPMI_PARAMETERS)) {
         // Opening it has armed it.
         let _ = file.write_all(b"V");
-        return Err(why);
+        return Err(reason);
     }
     if let Some(seconds) = clear_pretimeout(&file) {
         tracing::warn!(
@@ -162,17 +165,17 @@ fn open(path: &Path) -> Result<Open, DeviceError> {
              expires. Increase stonith-watchdog-timeout by 2 x {seconds} s"
         );
     }
-    Ok(Open { file, timeout: None })
+    Ok(OpenWatchdog { file, requested_and_actual_s: None })
 }
 
 /// Checks that the driver resets the host, also after the daemon has died.
-fn check_driver(info: &Info, ipmi_parameters: &Path) -> Result<(), DeviceError> {
+fn check_driver(info: &WatchdogInfo, ipmi_parameters: &Path) -> Result<(), DeviceError> {
     // ipmi_watchdog implements magic close without reporting it, and can be configured to do nothing.
     if info.identity.starts_with(b"IPMI\0") {
         let action = std::fs::read_to_string(ipmi_parameters.join("action"))
             .map_err(DeviceError::UnreadableIpmiAction)?;
-        // `cannot_be_stopped` misses it beside a second watchdog driver.
-        if is_set(&ipmi_parameters.join("nowayout")) {
+        // `has_nowayout` misses it beside a second watchdog driver.
+        if is_flag_set(&ipmi_parameters.join("nowayout")) {
             tracing::warn!("ipmi_watchdog has nowayout set: stopping rotad will reset the host");
         }
         return match action.trim() {
@@ -202,7 +205,7 @@ fn clear_pretimeout(file: &File) -> Option<i32> {
     ioctl(get)
 }
 
-fn cannot_be_stopped(device: &Path) -> bool {
+fn has_nowayout(device: &Path) -> bool {
     let device = device.canonicalize().unwrap_or_else(|_| device.to_owned());
     let name = device.file_name().unwrap_or_default();
     // /dev/watchdog is an alias of the first device.
@@ -210,17 +213,17 @@ fn cannot_be_stopped(device: &Path) -> bool {
     let known = Path::new("/sys/class/watchdog").join(name);
     // ipmi_watchdog does not appear in that class.
     let flag = if known.exists() { known } else { IPMI_PARAMETERS.into() };
-    is_set(&flag.join("nowayout"))
+    is_flag_set(&flag.join("nowayout"))
 }
 
-fn is_set(flag: &Path) -> bool {
+fn is_flag_set(flag: &Path) -> bool {
     std::fs::read_to_string(flag).is_ok_and(|flag| matches!(flag.trim(), "1" | "Y"))
 }
 
 #[expect(unsafe_code, reason = "the watchdog API uses ioctl")]
-fn info(file: &File) -> nix::Result<Info> {
-    nix::ioctl_read!(get_support, b'W', 0, Info);
-    let mut info = Info::default();
+fn read_watchdog_info(file: &File) -> nix::Result<WatchdogInfo> {
+    nix::ioctl_read!(get_support, b'W', 0, WatchdogInfo);
+    let mut info = WatchdogInfo::default();
     // SAFETY: the file is open, and the kernel writes one `struct watchdog_info`, which `info` is.
     unsafe { get_support(file.as_raw_fd(), &raw mut info) }?;
     Ok(info)
@@ -246,7 +249,7 @@ fn set_timeout(file: &File, seconds: u32) -> nix::Result<u32> {
 
 /// Resets the host immediately, unless this daemon shares it with others.
 pub fn reset_host(settings: &Settings) {
-    if settings.is_the_hosts_own() {
+    if settings.is_system_daemon() {
         tracing::error!("resetting this host (fence-reaction=panic)");
         let Err(error) = nix::sys::reboot::reboot(nix::sys::reboot::RebootMode::RB_AUTOBOOT);
         tracing::error!(%error, "could not reset this host");
@@ -278,7 +281,8 @@ int ioctl(int fd, unsigned long request, int *value) {
     #[test]
     fn the_pretimeout_is_disabled() {
         if let Some(path) = std::env::var_os("ROTA_TEST_WATCHDOG") {
-            let mut watchdog = Watchdog { path: Some(path.into()), open: None, reported: None };
+            let mut watchdog =
+                Watchdog { path: Some(path.into()), device: None, last_reported: None };
             return assert_eq!(watchdog.arm(12).unwrap(), 12);
         }
         let dir = tempfile::tempdir().unwrap();
@@ -305,13 +309,13 @@ int ioctl(int fd, unsigned long request, int *value) {
 
     #[test]
     fn ipmi_watchdog_is_accepted_if_its_action_stops_the_host() {
-        let (dir, mut info) = (tempfile::tempdir().unwrap(), Info::default());
+        let (dir, mut info) = (tempfile::tempdir().unwrap(), WatchdogInfo::default());
         info.identity[..4].copy_from_slice(b"IPMI");
         assert!(check_driver(&info, dir.path()).is_err());
         for (action, is_accepted) in [("none\n", false), ("reset\n", true), ("power_cycle", true)] {
             std::fs::write(dir.path().join("action"), action).unwrap();
             assert_eq!(check_driver(&info, dir.path()).is_ok(), is_accepted, "{action}");
         }
-        assert!(check_driver(&Info::default(), dir.path()).is_err());
+        assert!(check_driver(&WatchdogInfo::default(), dir.path()).is_err());
     }
 }

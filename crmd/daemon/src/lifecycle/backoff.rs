@@ -15,19 +15,19 @@ pub const DELAY_MIN: Duration = Duration::from_millis(100);
 pub const DELAY_MAX: Duration = Duration::from_secs(5);
 
 /// The file that counts consecutive failed starts.
-const FAILED: &str = "failed-starts";
+const FAILED_STARTS_FILE: &str = "failed-starts";
 
 /// The delay before the next start. `was_idle`: no resources run here, so a restart is not urgent.
-pub fn after_failure(run_dir: &Path, uptime: Duration, was_idle: bool) -> Duration {
-    let path = run_dir.join(FAILED);
+pub fn restart_delay(run_dir: &Path, uptime: Duration, was_idle: bool) -> Duration {
+    let path = run_dir.join(FAILED_STARTS_FILE);
     if uptime >= STABLE_UPTIME {
         // Usually the file does not exist.
         let _ = std::fs::remove_file(path);
         return Duration::ZERO;
     }
-    let before = std::fs::read_to_string(&path).ok().and_then(|count| count.parse().ok());
-    let before: u32 = before.unwrap_or(0);
-    if let Err(error) = files::replace(&path, before.saturating_add(1).to_string().as_bytes()) {
+    let failures = std::fs::read_to_string(&path).ok().and_then(|count| count.parse().ok());
+    let failures: u32 = failures.unwrap_or(0);
+    if let Err(error) = files::replace(&path, failures.saturating_add(1).to_string().as_bytes()) {
         tracing::warn!(
             "could not save the count of failed starts, so rotad uses the longest restart delay: {error:#}"
         );
@@ -36,7 +36,7 @@ pub fn after_failure(run_dir: &Path, uptime: Duration, was_idle: bool) -> Durati
     if was_idle {
         DELAY_MAX
     } else {
-        (DELAY_MIN * 2_u32.saturating_pow(before.min(16))).min(DELAY_MAX)
+        (DELAY_MIN * 2_u32.saturating_pow(failures.min(16))).min(DELAY_MAX)
     }
 }
 
@@ -49,10 +49,10 @@ mod tests {
         let run = tempfile::tempdir().unwrap();
         let brief = Duration::from_millis(10);
         let waits: Vec<u128> =
-            (0..8).map(|_| after_failure(run.path(), brief, false).as_millis()).collect();
+            (0..8).map(|_| restart_delay(run.path(), brief, false).as_millis()).collect();
         assert_eq!(waits, [100, 200, 400, 800, 1600, 3200, 5000, 5000]);
-        assert_eq!(after_failure(run.path(), STABLE_UPTIME, false), Duration::ZERO);
-        assert_eq!(after_failure(run.path(), brief, false), DELAY_MIN, "it died of something new");
-        assert_eq!(after_failure(run.path(), brief, true), DELAY_MAX, "nobody misses it");
+        assert_eq!(restart_delay(run.path(), STABLE_UPTIME, false), Duration::ZERO);
+        assert_eq!(restart_delay(run.path(), brief, false), DELAY_MIN, "it died of something new");
+        assert_eq!(restart_delay(run.path(), brief, true), DELAY_MAX, "nobody misses it");
     }
 }

@@ -3,54 +3,54 @@
 use std::sync::Arc;
 
 use anyhow::Result;
-use rota_fencing_devices::{Registry, Tools};
+use rota_fencing_devices::{ClusterToolPaths, Registry};
 use rota_ids::Incarnation;
-use rota_lookout::metrics::Counters;
 use rota_membership_net::Handle;
-use rota_settings::{Directory, Settings};
+use rota_monitoring::metrics::Counters;
+use rota_settings::{ConfigDir, Settings};
 
-use crate::admin::status::Reporter;
+use crate::admin::status::StatusReporter;
 use crate::admin::web::WebServer;
 use crate::agents::Agents;
-use crate::effects::Effects;
+use crate::effects::EffectDispatcher;
 use crate::fencing::arp_check::ArpCheck;
-use crate::fencing::devices::Devices;
+use crate::fencing::devices::FenceDeviceRunner;
 use crate::fencing::reachability::DeviceChecker;
 use crate::fencing::{session_pool, watchdog};
 use crate::file_queue::FileQueue;
-use crate::inputs::Inputs;
+use crate::inputs::InputSender;
 use crate::logging::events::EventLog;
-use crate::peer::connections::Peers;
-use crate::peer::exclusion::Exclusion;
-use crate::peer::keys::Keys;
-use crate::peer::links::Links;
-use crate::peer::server::Listener;
-use crate::plan_inputs::PlanInputs;
-use crate::planner::Planner;
-use crate::remotes::checks::NetworkChecks;
-use crate::remotes::replicas::Replicas;
-use crate::remotes::service::Services;
-use crate::remotes::streams::Streams;
+use crate::peer::connections::PeerConnections;
+use crate::peer::exclusion::ExclusionTracker;
+use crate::peer::keys::KeyManager;
+use crate::peer::links::LocalLinks;
+use crate::peer::server::PeerListener;
+use crate::remotes::bundle_replicas::BundleReplicas;
+use crate::remotes::network_checks::NetworkChecks;
+use crate::remotes::service::GatewayServices;
+use crate::remotes::streams::RemoteStreams;
 use crate::rpc::RequestGate;
-use crate::storage::consistency::Digester;
+use crate::scheduler_inputs::SchedulerInputStore;
+use crate::scheduler_thread::SchedulerThread;
+use crate::storage::config_saver::ConfigSaver;
+use crate::storage::consistency::DigestWorker;
 use crate::storage::disk_space::DiskSpace;
 use crate::storage::health::DiskHealth;
-use crate::storage::saved::SavedConfigurations;
-use crate::storage::saver::Saver;
+use crate::storage::saved_configs::SavedConfigurations;
 use crate::{admin, observer, peer};
 
 /// What is created before the Raft store, or with it.
-pub struct Base {
+pub struct BaseComponents {
     /// The configuration directory.
-    pub directory: Directory,
+    pub directory: ConfigDir,
     /// This node's settings.
     pub settings: Settings,
     /// This start of the daemon.
     pub incarnation: Incarnation,
     /// The event loop's queue.
-    pub inputs: Inputs,
+    pub inputs: InputSender,
     /// This node's keys.
-    pub keys: Arc<Keys>,
+    pub keys: Arc<KeyManager>,
     /// The heartbeat thread.
     pub heartbeat: Arc<Handle>,
     /// The thread that writes small files.
@@ -62,21 +62,30 @@ pub struct Base {
 }
 
 /// Starts the remaining components, and returns those that the event loop drives.
-pub fn start(base: Base, gate: Arc<RequestGate>) -> Result<Effects> {
-    let Base { directory, settings, incarnation, inputs, keys, heartbeat, counters, .. } = base;
-    let (me, state_dir) = (settings.node_id, &settings.state_dir);
-    let registry = registry(&settings);
+pub fn start(base: BaseComponents, gate: Arc<RequestGate>) -> Result<EffectDispatcher> {
+    let BaseComponents { directory, settings, incarnation, inputs, keys, heartbeat, .. } = base;
+    let (me, state_dir, counters) = (settings.node_id, &settings.state_dir, base.counters);
+    let registry = fence_agent_registry(&settings);
     let agents = Agents::open(&settings, inputs.clone(), registry.clone())?;
-    let exclusion = Exclusion::open(state_dir);
-    let peers =
-        Peers::new(&directory, &settings, Arc::clone(&keys), exclusion.clone(), inputs.clone())?;
+    let exclusion = ExclusionTracker::open(state_dir);
+    let peers = PeerConnections::new(
+        &directory,
+        &settings,
+        Arc::clone(&keys),
+        exclusion.clone(),
+        inputs.clone(),
+    )?;
     let peers = Arc::new(peers);
     let checker = DeviceChecker::new(inputs.clone(), Arc::clone(&peers), me, registry.clone());
-    let streams = Streams::new(inputs.clone());
-    let services =
-        Services::new(inputs.clone(), Arc::clone(&keys), streams.clone(), Arc::clone(&gate));
-    let replicas = Replicas::new(&settings, services.clone());
-    let handlers = peer::server::Handlers {
+    let remote_streams = RemoteStreams::new(inputs.clone());
+    let services = GatewayServices::new(
+        inputs.clone(),
+        Arc::clone(&keys),
+        remote_streams.clone(),
+        Arc::clone(&gate),
+    );
+    let bundle_replicas = BundleReplicas::new(&settings, services.clone());
+    let handlers = peer::server::PeerHandlers {
         remotes: Box::new(services),
         name: settings.node.as_str().into(),
         inputs: inputs.clone(),
@@ -86,32 +95,33 @@ pub fn start(base: Base, gate: Arc<RequestGate>) -> Result<Effects> {
         fencing: Box::new(checker.clone()),
         gate: Arc::clone(&gate),
     };
-    let listener = Listener::open(settings.listen(), handlers);
-    let saved = SavedConfigurations::of(&directory)?;
+    let listener = PeerListener::open(settings.listen_addresses(), handlers);
+    let saved = SavedConfigurations::from_directory(&directory)?;
     let observer =
         observer::start(&directory, &settings, incarnation, inputs.clone(), Arc::clone(&counters))?;
-    let plans = PlanInputs::at(state_dir.join("plans"), directory.store_key()?.map(Into::into));
+    let scheduler_inputs =
+        SchedulerInputStore::new(state_dir.join("plans"), directory.store_key()?.map(Into::into));
     tokio::spawn(checker.clone().run_periodic_checks());
-    tokio::spawn(session_pool::maintain(inputs.clone(), me));
-    tokio::spawn(exclusion.clone().hold_back_elections(inputs.clone()));
-    let effects = Effects {
+    tokio::spawn(session_pool::maintain_ipmi_sessions(inputs.clone(), me));
+    tokio::spawn(exclusion.clone().abstain_while_excluded(inputs.clone()));
+    let effects = EffectDispatcher {
         event_log: EventLog::new(directory.roster()?),
         agents,
-        streams,
-        replicas,
+        remote_streams,
+        bundle_replicas,
         network_checks: NetworkChecks::start(inputs.clone()),
-        devices: Devices::new(inputs.clone(), registry),
+        fence_devices: FenceDeviceRunner::new(inputs.clone(), registry),
         arp_check: ArpCheck::start(inputs.clone(), Arc::clone(&peers), me),
-        watchdog: watchdog::Watchdog::of(&settings),
-        planner: Planner::start(inputs.clone(), plans.clone())?,
-        digester: Digester::start(inputs.clone(), state_dir.clone())?,
+        watchdog: watchdog::Watchdog::from_settings(&settings),
+        planner: SchedulerThread::start(inputs.clone(), scheduler_inputs.clone())?,
+        digester: DigestWorker::start(inputs.clone(), state_dir.clone())?,
         disk: DiskSpace::watch(state_dir),
         disk_health: base.disk_health,
-        saver: Saver::new(&settings.node, saved.clone(), base.files.clone()),
+        config_saver: ConfigSaver::new(&settings.node, saved.clone(), base.files.clone()),
         files: base.files,
         peers,
         listener,
-        links: Links::new(&settings),
+        links: LocalLinks::new(&settings),
         keys,
         heartbeat,
         observer: Arc::new(observer),
@@ -119,18 +129,44 @@ pub fn start(base: Base, gate: Arc<RequestGate>) -> Result<Effects> {
         directory,
         settings,
     };
-    let Effects { directory, settings, observer, .. } = &effects;
-    let reporter = Arc::new(reporter(&effects, exclusion, checker.clone()));
-    let web =
-        WebServer::open(directory, settings, Arc::clone(&reporter), counters, observer.past())?;
-    let (inputs, keys) = (effects.inputs.clone(), Arc::clone(&effects.keys));
-    let handlers = admin::server::Handlers { inputs, keys, reporter, web, checker, plans, gate };
-    admin::server::serve(settings, handlers, saved)?;
+    serve_clients(&effects, exclusion, checker, counters, scheduler_inputs, gate, saved)?;
     Ok(effects)
 }
 
-fn reporter(effects: &Effects, exclusion: Exclusion, checker: DeviceChecker) -> Reporter {
-    Reporter {
+/// Starts the web server and the admin socket.
+fn serve_clients(
+    effects: &EffectDispatcher,
+    exclusion: ExclusionTracker,
+    checker: DeviceChecker,
+    counters: Arc<Counters>,
+    scheduler_inputs: SchedulerInputStore,
+    gate: Arc<RequestGate>,
+    saved: SavedConfigurations,
+) -> Result<()> {
+    let EffectDispatcher { directory, settings, observer, .. } = effects;
+    let reporter = Arc::new(build_reporter(effects, exclusion, checker.clone()));
+    let web =
+        WebServer::open(directory, settings, Arc::clone(&reporter), counters, observer.history())?;
+    let (inputs, keys) = (effects.inputs.clone(), Arc::clone(&effects.keys));
+    let handlers = admin::server::AdminHandlers {
+        inputs,
+        keys,
+        reporter,
+        web,
+        checker,
+        scheduler_inputs,
+        gate,
+    };
+    admin::server::serve(settings, handlers, saved)?;
+    Ok(())
+}
+
+fn build_reporter(
+    effects: &EffectDispatcher,
+    exclusion: ExclusionTracker,
+    checker: DeviceChecker,
+) -> StatusReporter {
+    StatusReporter {
         settings: effects.settings.clone(),
         directory: effects.directory.clone(),
         inputs: effects.inputs.clone(),
@@ -141,15 +177,15 @@ fn reporter(effects: &Effects, exclusion: Exclusion, checker: DeviceChecker) -> 
         checker,
         disk: effects.disk.clone(),
         reasons: Default::default(),
-        history: effects.observer.past(),
+        history: effects.observer.history(),
     }
 }
 
 /// Shared by all users of fence agents, so that fencing finds the metadata that monitors have
 /// cached.
-fn registry(settings: &Settings) -> Registry {
-    Registry::default().with_tools(Tools {
-        directory: settings.tools(),
+fn fence_agent_registry(settings: &Settings) -> Registry {
+    Registry::default().with_tools(ClusterToolPaths {
+        directory: settings.effective_tools_dir(),
         socket: settings.run_dir.join("rota.sock"),
     })
 }

@@ -11,14 +11,14 @@ use nix::libc;
 const NICE: i32 = -10;
 
 /// Raises the calling thread. Threads and processes that it starts run at normal priority.
-pub fn raise(thread: &str) {
-    if let Err(error) = try_raise() {
+pub fn raise_thread_priority(thread: &str) {
+    if let Err(error) = try_raise_priority() {
         tracing::warn!(%error, "could not raise the CPU priority of the {thread}, so busy agents can delay it");
     }
 }
 
 #[expect(unsafe_code, reason = "nix wraps none of these calls")]
-fn try_raise() -> io::Result<()> {
+fn try_raise_priority() -> io::Result<()> {
     let check = |result| if result == 0 { Ok(()) } else { Err(io::Error::last_os_error()) };
     // SAFETY: neither call takes a pointer. On Linux, 0 is the calling thread.
     let (policy, nice) =

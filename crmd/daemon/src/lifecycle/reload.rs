@@ -10,8 +10,8 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Result, bail};
 use rota_cib::change::{Change, Configure};
-use rota_lookout::Lookout;
-use rota_node::{Ask, Event, Node};
+use rota_monitoring::LogObserver;
+use rota_node::{ClientRequest, Event, Node};
 use rota_replica::LogStore as _;
 use rota_settings::reload::{Guard, Lock, Locks, REFUSAL_FILE};
 use rota_store::BackgroundLog;
@@ -19,12 +19,12 @@ use tokio::sync::RwLockWriteGuard;
 use tokio::time::{sleep, timeout};
 
 use crate::file_queue::FileQueue;
-use crate::inputs::{Input, Inputs};
+use crate::inputs::{InputSender, LoopInput};
 use crate::rpc::RequestGate;
 use rota_host::files;
 
 /// Set in the successor's environment to `0` if there is no quorum for it to wait for.
-pub const HAD_QUORUM: &str = "ROTA_RELOAD_QUORUM";
+pub const HAD_QUORUM_ENV: &str = "ROTA_RELOAD_QUORUM";
 
 /// How long one attempt to drain holds back new writes. Agents write attributes within their own timeouts.
 const PAUSE_MAX: Duration = Duration::from_secs(2);
@@ -41,33 +41,33 @@ const SYNC_TIMEOUT: Duration = Duration::from_secs(8);
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// Writes stay paused until this is dropped or the daemon is replaced.
-pub struct Paused<'a> {
-    _clients: Option<Guard>,
-    _accepted: RwLockWriteGuard<'a, ()>,
+pub struct WritePauseGuard<'a> {
+    _client_lock: Option<Guard>,
+    _gate_lock: RwLockWriteGuard<'a, ()>,
 }
 
 /// This daemon's part in the reload that started it and in the next one.
-pub struct Reload {
+pub struct ReloadCoordinator {
     run_dir: PathBuf,
     locks: Locks,
-    rejoins: bool,
+    must_rejoin: bool,
     gate: Arc<RequestGate>,
     /// [`Lock::Starting`] until clients are served, then [`Lock::Daemon`].
-    held: Option<Guard>,
+    lock_guard: Option<Guard>,
 }
 
-impl Reload {
+impl ReloadCoordinator {
     /// Call this early: it tells clients that a successor is starting.
     pub fn new(run_dir: &Path, is_successor: bool) -> Self {
-        let locks = Locks::beside(&run_dir.join("rota.sock"));
-        let held = is_successor.then(|| locks.take(&[Lock::Starting], Duration::ZERO).ok());
-        let rejoins = is_successor && std::env::var(HAD_QUORUM).as_deref() != Ok("0");
+        let locks = Locks::for_socket(&run_dir.join("rota.sock"));
+        let held = is_successor.then(|| locks.acquire(&[Lock::Starting], Duration::ZERO).ok());
+        let must_rejoin = is_successor && std::env::var(HAD_QUORUM_ENV).as_deref() != Ok("0");
         Self {
             run_dir: run_dir.to_owned(),
             locks,
-            rejoins,
+            must_rejoin,
             gate: Arc::default(),
-            held: held.flatten(),
+            lock_guard: held.flatten(),
         }
     }
 
@@ -77,34 +77,34 @@ impl Reload {
     }
 
     /// Begins to answer clients. A successor first catches up, or it would report lost quorum and stale values.
-    pub async fn serve(&mut self, inputs: &Inputs) {
-        if self.rejoins && timeout(REJOIN_TIMEOUT, catch_up(inputs)).await.is_err() {
+    pub async fn start_serving(&mut self, inputs: &InputSender) {
+        if self.must_rejoin && timeout(REJOIN_TIMEOUT, await_catch_up(inputs)).await.is_err() {
             tracing::warn!(
                 "rotad was reloaded and has not reconnected to a quorum of nodes yet; it answers commands anyway, \
                  so the status may be stale"
             );
         }
-        let held = self.locks.take(&[Lock::Daemon], Duration::ZERO).inspect_err(|error| {
+        let held = self.locks.acquire(&[Lock::Daemon], Duration::ZERO).inspect_err(|error| {
             tracing::warn!(%error, "could not lock the file reload.lock; commands that change the configuration may fail while rotad \
              reloads");
         });
-        self.held = held.ok();
+        self.lock_guard = held.ok();
         self.gate.open();
     }
 
     /// Pauses client writes.
     ///
     /// # Errors
-    /// As [`drain`].
-    pub async fn pause(&self, has_quorum: bool) -> Result<Option<Paused<'_>>> {
+    /// As [`drain_writes`].
+    pub async fn pause_writes(&self, has_quorum: bool) -> Result<Option<WritePauseGuard<'_>>> {
         // Without our lock, `rotad reload` pauses the clients.
-        drain(&self.gate, self.held.as_ref().map(|_| &self.locks), has_quorum).await
+        drain_writes(&self.gate, self.lock_guard.as_ref().map(|_| &self.locks), has_quorum).await
     }
 
     /// Logs why this daemon was not replaced, and tells `rotad reload`.
-    pub fn refuse(&self, why: &str) {
-        tracing::error!("reload refused; the running daemon continues: {why}");
-        if let Err(error) = files::replace(&self.run_dir.join(REFUSAL_FILE), why.as_bytes()) {
+    pub fn report_refusal(&self, reason: &str) {
+        tracing::error!("reload refused; the running daemon continues: {reason}");
+        if let Err(error) = files::replace(&self.run_dir.join(REFUSAL_FILE), reason.as_bytes()) {
             tracing::warn!("could not write {REFUSAL_FILE}: {error:#}");
         }
     }
@@ -115,11 +115,15 @@ impl Reload {
 ///
 /// # Errors
 /// If a disk is stalled. `exec` waits for threads that hang in a write, and the node would be fenced meanwhile.
-pub async fn save_state(inputs: &Inputs, observer: &Weak<Lookout>, files: FileQueue) -> Result<()> {
-    let Some(applied) = inputs.query(|node| node.replica().applied().0).await else {
+pub async fn save_state(
+    inputs: &InputSender,
+    observer: &Weak<LogObserver>,
+    files: FileQueue,
+) -> Result<()> {
+    let Some(applied) = inputs.query(|node| node.replica().applied_index().0).await else {
         return Ok(());
     };
-    inputs.send(Input::Event(Event::SnapshotWanted));
+    inputs.send(LoopInput::Event(Event::SnapshotWanted));
     let is_pending = move |node: &Node<BackgroundLog>| {
         !node.is_diverged() && node.replica().store().snapshot_meta().index < applied
     };
@@ -139,7 +143,7 @@ pub async fn save_state(inputs: &Inputs, observer: &Weak<Lookout>, files: FileQu
     Ok(())
 }
 
-async fn await_sync(inputs: &Inputs) -> Option<()> {
+async fn await_sync(inputs: &InputSender) -> Option<()> {
     let progress = || inputs.query(|node| node.replica().store().sync_progress());
     let requested = progress().await?.requested;
     while progress().await?.completed < requested {
@@ -148,12 +152,12 @@ async fn await_sync(inputs: &Inputs) -> Option<()> {
     Some(())
 }
 
-async fn catch_up(inputs: &Inputs) {
+async fn await_catch_up(inputs: &InputSender) {
     while inputs.query(|node| node.is_quorate()).await == Some(false) {
         sleep(POLL_INTERVAL).await;
     }
     // An empty change is answered once this node has applied all that the leader had committed.
-    inputs.ask(Ask::Change(Change::Configure(Configure::default()))).await;
+    inputs.submit(ClientRequest::Change(Change::Configure(Configure::default()))).await;
 }
 
 /// Waits for a moment without a write in flight. Without quorum writes cannot finish, and must not block the reload
@@ -161,11 +165,11 @@ async fn catch_up(inputs: &Inputs) {
 ///
 /// # Errors
 /// If there is quorum and no such moment comes.
-async fn drain<'a>(
+async fn drain_writes<'a>(
     gate: &'a RequestGate,
     locks: Option<&Locks>,
     has_quorum: bool,
-) -> Result<Option<Paused<'a>>> {
+) -> Result<Option<WritePauseGuard<'a>>> {
     let deadline = Instant::now() + DRAIN_TIMEOUT;
     loop {
         let paused = try_pause(gate, locks.cloned()).await;
@@ -183,15 +187,15 @@ async fn drain<'a>(
     }
 }
 
-async fn try_pause(gate: &RequestGate, locks: Option<Locks>) -> Option<Paused<'_>> {
+async fn try_pause(gate: &RequestGate, locks: Option<Locks>) -> Option<WritePauseGuard<'_>> {
     let pause = move || locks.map(|locks| locks.pause_writes(PAUSE_MAX)).transpose();
     let clients = match tokio::task::spawn_blocking(pause).await.ok()? {
         Err(error) if error.kind() == ErrorKind::TimedOut => return None,
         // A full run directory must not prevent an upgrade.
         result => result.unwrap_or_default(),
     };
-    Some(Paused {
-        _clients: clients,
-        _accepted: timeout(PAUSE_MAX, gate.pause_writes()).await.ok()?,
+    Some(WritePauseGuard {
+        _client_lock: clients,
+        _gate_lock: timeout(PAUSE_MAX, gate.pause_writes()).await.ok()?,
     })
 }

@@ -11,15 +11,15 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
 use nix::sys::signal::{SigSet, Signal as Number, raise};
-use rota_lookout::Lookout;
 use rota_membership_net::Handle;
-use rota_node::Ask;
+use rota_monitoring::LogObserver;
+use rota_node::ClientRequest;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
 use crate::config::timing;
 use crate::file_queue::FileQueue;
-use crate::inputs::Inputs;
-use crate::lifecycle::reload::{HAD_QUORUM, Reload};
+use crate::inputs::InputSender;
+use crate::lifecycle::reload::{HAD_QUORUM_ENV, ReloadCoordinator};
 use rota_host::systemd;
 
 /// How long resources may take to move away. `rota cluster stop` waits as long.
@@ -36,10 +36,10 @@ const DEBOUNCE: Duration = Duration::from_secs(1);
 const CHECK_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A file in the run directory with one byte for each termination signal received.
-const PENDING_SIGNALS: &str = "asked-to-end";
+const PENDING_SIGNALS_FILE: &str = "asked-to-end";
 
 /// Marks a re-executed daemon. The value is its pid, because children inherit the variable.
-const IS_SUCCESSOR: &str = "ROTA_SUCCESSOR";
+const SUCCESSOR_ENV: &str = "ROTA_SUCCESSOR";
 
 /// Queues signals until [`handle`] is called.
 pub struct Signals {
@@ -47,59 +47,59 @@ pub struct Signals {
     interrupt: Signal,
     hangup: Signal,
     /// What SIGHUP triggers.
-    pub reload: Reload,
+    pub reload: ReloadCoordinator,
 }
 
 /// The running components that signals act on.
-pub struct Daemon {
+pub struct DaemonHandles {
     /// The node.
-    pub inputs: Inputs,
+    pub inputs: InputSender,
     /// Announces a reload to the peers.
     pub heartbeat: Weak<Handle>,
     /// Is flushed before a reload.
-    pub observer: Weak<Lookout>,
+    pub observer: Weak<LogObserver>,
     /// For finishing queued writes.
     pub files: FileQueue,
 }
 
-impl Daemon {
+impl DaemonHandles {
     fn announce_reload(&self, is_reloading: bool) {
         // A heartbeat thread that has exited ends the daemon anyway.
-        let _ = self.heartbeat.upgrade().map(|heartbeat| heartbeat.replaced(is_reloading));
+        let _ = self.heartbeat.upgrade().map(|heartbeat| heartbeat.announce_reexec(is_reloading));
     }
 }
 
-/// Blocks signals until [`listen`], so that an early one cannot kill a daemon whose resources are
+/// Blocks signals until [`install_handlers`], so that an early one cannot kill a daemon whose resources are
 /// running.
-pub fn block() {
-    let _ = handled().thread_block();
+pub fn block_signals() {
+    let _ = handled_signals().thread_block();
 }
 
 /// Installs the handlers and unblocks the signals. Call it before starting threads, which inherit
 /// the signal mask.
-pub fn listen(run_dir: &Path) -> Result<Signals> {
+pub fn install_handlers(run_dir: &Path) -> Result<Signals> {
     // The listeners also work in a runtime that is created later.
     let runtime = tokio::runtime::Builder::new_current_thread().enable_io().build();
     let runtime = runtime.context("could not install signal handlers")?;
     let _guard = runtime.enter();
-    let to = |kind| signal(kind).context("could not install signal handlers");
+    let subscribe = |kind| signal(kind).context("could not install signal handlers");
     let signals = Signals {
-        terminate: to(SignalKind::terminate())?,
-        interrupt: to(SignalKind::interrupt())?,
-        hangup: to(SignalKind::hangup())?,
-        reload: Reload::new(run_dir, is_successor()),
+        terminate: subscribe(SignalKind::terminate())?,
+        interrupt: subscribe(SignalKind::interrupt())?,
+        hangup: subscribe(SignalKind::hangup())?,
+        reload: ReloadCoordinator::new(run_dir, is_successor()),
     };
     // A full /run must not prevent a restart.
-    if let Err(error) = carry_across_exec(&run_dir.join(PENDING_SIGNALS)) {
+    if let Err(error) = preserve_pending_signals(&run_dir.join(PENDING_SIGNALS_FILE)) {
         tracing::warn!(%error, "could not set up signal handling for reloads; a SIGTERM that arrives while rotad reloads may be lost");
     }
-    handled().thread_unblock().context("could not unblock signals")?;
+    handled_signals().thread_unblock().context("could not unblock signals")?;
     Ok(signals)
 }
 
 /// Raises a termination signal that the predecessor did not act on. Any thread can receive a signal
 /// right up to `exec`, so the handler itself records it.
-fn carry_across_exec(file: &Path) -> std::io::Result<()> {
+fn preserve_pending_signals(file: &Path) -> std::io::Result<()> {
     if is_successor() && file.metadata().is_ok_and(|file| file.len() > 0) {
         raise(Number::SIGTERM)?;
     }
@@ -111,22 +111,22 @@ fn carry_across_exec(file: &Path) -> std::io::Result<()> {
 }
 
 fn is_successor() -> bool {
-    std::env::var(IS_SUCCESSOR) == Ok(std::process::id().to_string())
+    std::env::var(SUCCESSOR_ENV) == Ok(std::process::id().to_string())
 }
 
-fn handled() -> SigSet {
+fn handled_signals() -> SigSet {
     SigSet::from_iter([Number::SIGTERM, Number::SIGINT, Number::SIGHUP])
 }
 
 /// Acts on signals. A second termination signal exits immediately.
-pub fn handle(signals: Signals, daemon: Daemon) {
+pub fn handle(signals: Signals, daemon: DaemonHandles) {
     let Signals { mut terminate, mut interrupt, mut hangup, mut reload } = signals;
     let is_stopping = Arc::new(AtomicBool::new(false));
     let (inputs, will_leave) = (daemon.inputs.clone(), Arc::clone(&is_stopping));
     tokio::spawn(async move {
-        reload.serve(&daemon.inputs).await;
+        reload.start_serving(&daemon.inputs).await;
         while hangup.recv().await.is_some() {
-            reload.refuse(&re_execute(&daemon, &will_leave, &reload).await);
+            reload.report_refusal(&re_execute(&daemon, &will_leave, &reload).await);
         }
     });
     tokio::spawn(async move {
@@ -136,27 +136,27 @@ pub fn handle(signals: Signals, daemon: Daemon) {
         next().await;
         is_stopping.store(true, Ordering::SeqCst);
         let first_at = Instant::now();
-        systemd::stopping();
+        systemd::notify_stopping();
         tracing::info!(
             "shutting down: waiting for the resources to move away. A second signal makes rotad exit immediately, \
              and the node may then be fenced"
         );
-        let again = async {
+        let second_signal = async {
             next().await;
             while first_at.elapsed() < DEBOUNCE {
                 next().await;
             }
         };
         let leave = async {
-            if let Some(Err(why)) = inputs.ask(Ask::Leave).await {
-                tracing::error!("could not shut down: {why}");
+            if let Some(Err(reason)) = inputs.submit(ClientRequest::Leave).await {
+                tracing::error!("could not shut down: {reason}");
             }
             // The loop ends the process when the node has left.
             std::future::pending::<()>().await;
         };
         tokio::select! {
             () = leave => {}
-            () = again => tracing::warn!("second signal received; exiting while resources may be running"),
+            () = second_signal => tracing::warn!("second signal received; exiting while resources may be running"),
             () = tokio::time::sleep(SHUTDOWN_TIMEOUT) => {
                 tracing::error!("shutdown timed out; exiting while resources may be running");
             }
@@ -167,17 +167,22 @@ pub fn handle(signals: Signals, daemon: Daemon) {
 }
 
 /// Replaces this daemon with the program on disk. Returns only if that is refused or fails, with the reason.
-async fn re_execute(daemon: &Daemon, is_stopping: &AtomicBool, reload: &Reload) -> String {
+async fn re_execute(
+    daemon: &DaemonHandles,
+    is_stopping: &AtomicBool,
+    reload: &ReloadCoordinator,
+) -> String {
     // A successor would not know that it was to leave.
     const LEAVING: &str = "this node is shutting down";
     let inputs = &daemon.inputs;
-    let state = inputs.query(|node| (node.state().level(), node.is_quorate(), node.is_leaving()));
+    let state =
+        inputs.query(|node| (node.state().feature_level(), node.is_quorate(), node.is_leaving()));
     let Some((level, has_quorum, false)) = state.await else { return LEAVING.to_owned() };
     // A successor that cannot start, or cannot read the Raft log, would get this node fenced.
-    if let Err(why) = check_successor(level).await {
-        return format!("the installed rotad binary cannot take over: {why}");
+    if let Err(reason) = check_successor(level).await {
+        return format!("the installed rotad binary cannot take over: {reason}");
     }
-    let _paused = match reload.pause(has_quorum).await {
+    let _paused = match reload.pause_writes(has_quorum).await {
         Ok(paused) => paused,
         Err(error) => return error.to_string(),
     };
@@ -187,25 +192,26 @@ async fn re_execute(daemon: &Daemon, is_stopping: &AtomicBool, reload: &Reload) 
         return error.to_string();
     }
     tracing::info!("re-executing rotad; resources keep running");
-    let state = inputs.query(|node| (node.is_leaving(), node.state().level()));
+    let state = inputs.query(|node| (node.is_leaving(), node.state().feature_level()));
     let (is_leaving, level_now) = state.await.unwrap_or((true, level));
-    let slack = timing::slack(inputs.query(|node| node.state().lost_after).await.flatten());
+    let extra_time =
+        timing::extra_detection_time(inputs.query(|node| node.state().lost_after).await.flatten());
     daemon.announce_reload(true);
     tokio::time::sleep(ANNOUNCE_TIME).await;
-    let why = if is_leaving || is_stopping.load(Ordering::SeqCst) {
+    let reason = if is_leaving || is_stopping.load(Ordering::SeqCst) {
         LEAVING.to_owned()
     } else if level_now > level
-        && let Err(why) = check_successor(level_now).await
+        && let Err(reason) = check_successor(level_now).await
     {
-        format!("the installed rotad binary cannot take over: {why}")
+        format!("the installed rotad binary cannot take over: {reason}")
     } else {
         format!(
             "could not execute the installed rotad binary: {}",
-            exec_successor(has_quorum, slack)
+            exec_successor(has_quorum, extra_time)
         )
     };
     daemon.announce_reload(false);
-    why
+    reason
 }
 
 /// Why the installed binary cannot take over.
@@ -242,18 +248,18 @@ async fn check_successor(level: u32) -> Result<(), SuccessorError> {
 }
 
 /// Executes the binary on disk, which adopts the running resources. Returns only on failure.
-fn exec_successor(has_quorum: bool, slack: Duration) -> std::io::Error {
+fn exec_successor(has_quorum: bool, extra_time: Duration) -> std::io::Error {
     let mut args = std::env::args_os();
     // After an upgrade, /proc/self/exe is the old binary.
     let program = args.next().unwrap_or_default();
     // The successor inherits the mask and pending signals.
-    block();
+    block_signals();
     rota_host::logging::flush();
-    systemd::extend_watchdog(slack);
+    systemd::extend_watchdog(extra_time);
     let mut successor = std::process::Command::new(program);
-    successor.env(HAD_QUORUM, if has_quorum { "1" } else { "0" });
-    let error = successor.args(args).env(IS_SUCCESSOR, std::process::id().to_string()).exec();
-    systemd::retime_watchdog(slack);
-    let _ = handled().thread_unblock();
+    successor.env(HAD_QUORUM_ENV, if has_quorum { "1" } else { "0" });
+    let error = successor.args(args).env(SUCCESSOR_ENV, std::process::id().to_string()).exec();
+    systemd::reset_watchdog_timeout(extra_time);
+    let _ = handled_signals().thread_unblock();
     error
 }

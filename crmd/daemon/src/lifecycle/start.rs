@@ -9,23 +9,23 @@ use std::time::Instant;
 use anyhow::{Context, Result, bail};
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use rota_ids::{Incarnation, NodeName};
-use rota_lookout::metrics::Counters;
-use rota_node::level::LEVEL;
+use rota_monitoring::metrics::Counters;
+use rota_node::level::LATEST;
 use rota_node::{Config, Node};
 use rota_replica::Replica;
-use rota_settings::{Directory, Settings, private};
+use rota_settings::{ConfigDir, Settings, permissions};
 use rota_store::BackgroundLog;
 
 use crate::config;
-use crate::effects::Effects;
+use crate::effects::EffectDispatcher;
 use crate::event_loop::EventLoop;
-use crate::exit::NEEDS_OPERATOR;
+use crate::exit_codes::NEEDS_OPERATOR;
 use crate::file_queue::FileQueue;
-use crate::inputs::Inputs;
+use crate::inputs::InputSender;
 use crate::lifecycle::signals::{self, Signals};
 use crate::lifecycle::{backoff, components, priority};
 use crate::peer::heartbeat;
-use crate::peer::keys::Keys;
+use crate::peer::keys::KeyManager;
 use crate::storage::health::DiskHealth;
 use crate::storage::{consistency, store, versions};
 use rota_host::clock::now;
@@ -33,8 +33,8 @@ use rota_host::{incarnation, runtime, systemd};
 
 /// Runs the daemon until it exits.
 pub fn run(config_dir: &Path) -> Result<ExitCode> {
-    signals::block();
-    let directory = Directory::at(config_dir);
+    signals::block_signals();
+    let directory = ConfigDir::new(config_dir);
     if !directory.is_provisioned() {
         anyhow::bail!(
             "this host belongs to no cluster: there is no {}. Create one with 'rota cluster \
@@ -42,21 +42,21 @@ pub fn run(config_dir: &Path) -> Result<ExitCode> {
             directory.settings_path().display()
         );
     }
-    let settings = match config::at_start(&directory) {
-        Err(error) if config::is_invalid(&error) => return Ok(needs_operator(&error)),
+    let settings = match config::load_at_startup(&directory) {
+        Err(error) if config::is_invalid(&error) => return Ok(report_permanent_error(&error)),
         found => found?,
     };
     if let Err(error @ rota_settings::Error::Damaged { .. }) = directory.store_key() {
-        return Ok(needs_operator(&error.into()));
+        return Ok(report_permanent_error(&error.into()));
     }
     if let Err(error) = versions::check_formats(&directory, &settings) {
-        return Ok(needs_operator(&error));
+        return Ok(report_permanent_error(&error));
     }
     let (state_dir, run_dir) = (settings.state_dir.clone(), settings.run_dir.clone());
-    let (began, was_idle) = (Instant::now(), rota_settings::marks::is_idle(&run_dir));
+    let (started, was_idle) = (Instant::now(), rota_settings::markers::is_host_idle(&run_dir));
     let result = run_and_handle_store_errors(directory, settings, &state_dir);
-    if result.is_err() && systemd::is_unit() {
-        let wait = backoff::after_failure(&run_dir, began.elapsed(), was_idle);
+    if result.is_err() && systemd::runs_under_systemd() {
+        let wait = backoff::restart_delay(&run_dir, started.elapsed(), was_idle);
         tracing::info!("restarting in {:.1} s", wait.as_secs_f64());
         std::thread::sleep(wait);
     }
@@ -64,39 +64,39 @@ pub fn run(config_dir: &Path) -> Result<ExitCode> {
 }
 
 /// Logs an error that a restart cannot fix.
-fn needs_operator(why: &anyhow::Error) -> ExitCode {
-    tracing::error!("{why:#}");
+fn report_permanent_error(error: &anyhow::Error) -> ExitCode {
+    tracing::error!("{error:#}");
     ExitCode::from(NEEDS_OPERATOR)
 }
 
 fn run_and_handle_store_errors(
-    directory: Directory,
+    directory: ConfigDir,
     settings: Settings,
     state_dir: &Path,
 ) -> Result<ExitCode> {
     match run_with_runtime(directory, settings) {
-        Err(error) if versions::is_too_new(&error) => versions::give_up(state_dir, &error),
+        Err(error) if versions::is_too_new(&error) => versions::report_too_new(state_dir, &error),
         Err(error) if matches!(error.downcast_ref(), Some(rota_store::Error::OtherKey)) => {
             versions::mark_unreadable(state_dir)?;
-            Ok(needs_operator(&error))
+            Ok(report_permanent_error(&error))
         }
-        Err(error) => store::set_aside_after(&error, state_dir).and(Err(error)),
+        Err(error) => store::set_aside_on_conflict(&error, state_dir).and(Err(error)),
         result => result,
     }
 }
 
 /// `rotad check`: fails if a start would fail, or if this release does not support the feature
 /// level.
-pub fn check(config_dir: &Path, level: Option<u32>) -> Result<ExitCode> {
-    if let Some(level) = level.filter(|level| *level > LEVEL) {
+pub fn check_startup(config_dir: &Path, level: Option<u32>) -> Result<ExitCode> {
+    if let Some(level) = level.filter(|level| *level > LATEST) {
         bail!(
             "the installed Rota version {} is too old and would not start: the cluster is at feature level \
-             {level}, and this version supports only level {LEVEL}. Reinstall the newer version before this host \
+             {level}, and this version supports only level {LATEST}. Reinstall the newer version before this host \
              restarts",
             rota_version::current()
         );
     }
-    let directory = Directory::at(config_dir);
+    let directory = ConfigDir::new(config_dir);
     config::warn_of_ignored_files(&directory);
     let settings = config::read(&directory)?;
     versions::check_formats(&directory, &settings)?;
@@ -106,16 +106,16 @@ pub fn check(config_dir: &Path, level: Option<u32>) -> Result<ExitCode> {
     Ok(ExitCode::SUCCESS)
 }
 
-fn run_with_runtime(directory: Directory, settings: Settings) -> Result<ExitCode> {
-    private::state_dir(&settings.state_dir)?;
-    private::run_dir(&settings.run_dir)?;
+fn run_with_runtime(directory: ConfigDir, settings: Settings) -> Result<ExitCode> {
+    permissions::prepare_state_dir(&settings.state_dir)?;
+    permissions::prepare_run_dir(&settings.run_dir)?;
     versions::record_formats(&directory, &settings);
     raise_file_limit();
     #[cfg(target_env = "gnu")]
     super::allocator::configure();
     rota_host::logging::write_in_background()
         .context("could not start the thread that writes the daemon log")?;
-    let signals = signals::listen(&settings.run_dir)?;
+    let signals = signals::install_handlers(&settings.run_dir)?;
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(1)
         // Calls that hang on a failed disk keep their threads, and fencing must still get one.
@@ -124,9 +124,9 @@ fn run_with_runtime(directory: Directory, settings: Settings) -> Result<ExitCode
         .enable_all()
         .build()
         .context("could not initialise rotad's networking and timers")?;
-    priority::raise("event loop");
+    priority::raise_thread_priority("event loop");
     // This runs on the only worker, which carries the peer messages. The blocking threads keep normal priority.
-    runtime.spawn(async { priority::raise("peer I/O thread") });
+    runtime.spawn(async { priority::raise_thread_priority("peer I/O thread") });
     let result = {
         let _guard = runtime.enter();
         run_node(directory, settings, signals)
@@ -136,21 +136,22 @@ fn run_with_runtime(directory: Directory, settings: Settings) -> Result<ExitCode
     result
 }
 
-fn run_node(directory: Directory, settings: Settings, signals: Signals) -> Result<ExitCode> {
-    let mut start = incarnation::begin(&settings.run_dir, &settings.state_dir, directory.path())?;
+fn run_node(directory: ConfigDir, settings: Settings, signals: Signals) -> Result<ExitCode> {
+    let mut start =
+        incarnation::register_start(&settings.run_dir, &settings.state_dir, directory.path())?;
     let incarnation = start.incarnation;
     tracing::info!(node = %settings.node, id = %settings.node_id, %incarnation, "starting");
 
-    versions::check_level(&settings.state_dir, LEVEL)?;
+    versions::check_level(&settings.state_dir, LATEST)?;
     let mut opened = None;
     if versions::is_marked_unreadable(&settings.state_dir) {
         let found = store::open(&directory, &settings)?;
-        versions::verify(&settings.state_dir, &found)?;
+        versions::verify_readable(&settings.state_dir, &found)?;
         opened = Some(found);
     }
     let (inputs, queue) = mpsc::channel();
-    let inputs = Inputs::new(inputs);
-    let keys = Arc::new(Keys::open(&directory, &settings, inputs.clone())?);
+    let inputs = InputSender::new(inputs);
+    let keys = Arc::new(KeyManager::open(&directory, &settings, inputs.clone())?);
     // Opening a large store takes longer than the peers wait for a heartbeat.
     let heartbeat =
         heartbeat::start(&directory.roster()?, &settings, incarnation, &keys, inputs.clone())?;
@@ -159,12 +160,12 @@ fn run_node(directory: Directory, settings: Settings, signals: Signals) -> Resul
     let opened = opened.map_or_else(|| store::open(&directory, &settings), Ok)?;
     let (disk_health, counters) = (DiskHealth::default(), Arc::<Counters>::default());
     let replica = store::open_replica(&directory, &settings, incarnation, opened, |log| {
-        let prepare = || priority::raise("Raft log writer");
-        disk_health.watch(log, prepare, inputs.clone(), Arc::clone(&counters))
+        let prepare = || priority::raise_thread_priority("Raft log writer");
+        disk_health.start_monitored_log(log, prepare, inputs.clone(), Arc::clone(&counters))
     })?;
 
     let heartbeat = Arc::new(heartbeat);
-    let base = components::Base {
+    let base = components::BaseComponents {
         directory,
         settings,
         incarnation,
@@ -176,8 +177,8 @@ fn run_node(directory: Directory, settings: Settings, signals: Signals) -> Resul
         counters,
     };
     let effects = components::start(base, signals.reload.gate())?;
-    let Effects { directory, settings, agents, .. } = &effects;
-    let daemon = signals::Daemon {
+    let EffectDispatcher { directory, settings, agents, .. } = &effects;
+    let daemon = signals::DaemonHandles {
         inputs: effects.inputs.clone(),
         heartbeat: Arc::downgrade(&effects.heartbeat),
         observer: Arc::downgrade(&effects.observer),
@@ -185,34 +186,34 @@ fn run_node(directory: Directory, settings: Settings, signals: Signals) -> Resul
     };
     signals::handle(signals, daemon);
 
-    let mut node = node(directory, settings, incarnation, replica)?;
-    node.resume(now(), &agents.resources.known_runs());
-    agents.resources.adopt_recovered();
+    let mut node = build_node(directory, settings, incarnation, replica)?;
+    node.resume(now(), &agents.resource_agents.known_runs());
+    agents.resource_agents.adopt_recovered();
     agents.watch_units();
-    effects.replicas.resume();
+    effects.bundle_replicas.resume_listeners();
     let valid = (directory.clone(), settings.clone());
     effects.files.submit(move || config::save_fallback(&valid.0, &valid.1));
     runtime::clear_shutdown(&settings.run_dir);
     EventLoop::new(node, effects, queue).run()
 }
 
-fn node(
-    directory: &Directory,
+fn build_node(
+    directory: &ConfigDir,
     settings: &Settings,
-    life: Incarnation,
+    incarnation: Incarnation,
     replica: Replica<BackgroundLog>,
 ) -> Result<Node<BackgroundLog>> {
     let config = Config {
         me: settings.node_id,
         name: NodeName::from(settings.node.as_str()),
-        life,
+        life: incarnation,
         memory: runtime::load_executor(&settings.run_dir)?,
         cluster: directory.cluster_id()?.into(),
     };
     let mut node = Node::new(config, replica, now());
     node.set_version(rota_version::current().into());
     node.set_diverged(consistency::is_diverged(&settings.state_dir));
-    if settings.run_dir.join(rota_settings::marks::LEFT).exists() {
+    if settings.run_dir.join(rota_settings::markers::SHUTDOWN_MARKER).exists() {
         node.started_after_shutdown();
     }
     node.set_zone(rota_settings::system_zone());

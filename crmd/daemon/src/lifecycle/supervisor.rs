@@ -11,7 +11,7 @@ use rota_settings::supervisor;
 use tokio::process::{Child, Command};
 use tokio::signal::unix::{SignalKind, signal};
 
-use crate::exit::NEEDS_OPERATOR;
+use crate::exit_codes::NEEDS_OPERATOR;
 use crate::lifecycle::backoff::{DELAY_MAX, DELAY_MIN, STABLE_UPTIME};
 use crate::logging::rotation;
 
@@ -21,7 +21,7 @@ pub fn run(config: &Path) -> Result<ExitCode> {
     // Survive a logout. This fails harmlessly in a session leader.
     let _ = nix::unistd::setsid();
     // Two daemons cannot share a store.
-    let _held = match supervisor::lock(config, supervisor::ENDS_WITHIN) {
+    let _held = match supervisor::lock(config, supervisor::EXIT_TIMEOUT) {
         Ok(Some(held)) => Some(held),
         Ok(None) => {
             tracing::error!(
@@ -44,27 +44,27 @@ pub fn run(config: &Path) -> Result<ExitCode> {
         .enable_all()
         .build()
         .context("could not initialise rotad's networking and timers")?;
-    runtime.block_on(keep_alive(config))
+    runtime.block_on(supervise(config))
 }
 
-async fn keep_alive(config: &Path) -> Result<ExitCode> {
+async fn supervise(config: &Path) -> Result<ExitCode> {
     let program = std::env::current_exe().context("could not locate rotad")?;
     let mut terminate =
         signal(SignalKind::terminate()).context("could not install signal handlers")?;
     let mut hangup = signal(SignalKind::hangup()).context("could not install signal handlers")?;
-    let mut wait = DELAY_MIN;
+    let mut delay = DELAY_MIN;
     loop {
-        let began = Instant::now();
+        let started = Instant::now();
         let mut daemon = match Command::new(&program).arg("--config").arg(config).spawn() {
             Ok(daemon) => daemon,
             // The cause may be temporary, such as lack of memory.
             Err(error) => {
                 tracing::error!(%error, "could not start rotad; retrying");
                 tokio::select! {
-                    () = tokio::time::sleep(wait) => {}
+                    () = tokio::time::sleep(delay) => {}
                     _ = terminate.recv() => return Ok(ExitCode::FAILURE),
                 }
-                wait = (wait * 2).min(DELAY_MAX);
+                delay = (delay * 2).min(DELAY_MAX);
                 continue;
             }
         };
@@ -74,10 +74,10 @@ async fn keep_alive(config: &Path) -> Result<ExitCode> {
                 status = daemon.wait() => break status.context("the supervisor could not get the exit status of rotad")?,
                 _ = terminate.recv() => {
                     is_stopping = true;
-                    forward(&daemon, Signal::SIGTERM);
+                    forward_signal(&daemon, Signal::SIGTERM);
                 }
                 // The new program takes over in the same process.
-                _ = hangup.recv() => forward(&daemon, Signal::SIGHUP),
+                _ = hangup.recv() => forward_signal(&daemon, Signal::SIGHUP),
             }
         };
         if status.success() {
@@ -87,22 +87,22 @@ async fn keep_alive(config: &Path) -> Result<ExitCode> {
             return Ok(status.code().and_then(|code| u8::try_from(code).ok()).unwrap_or(1).into());
         }
         tracing::error!(%status, "rotad exited; restarting it");
-        if began.elapsed() >= STABLE_UPTIME {
-            wait = DELAY_MIN;
+        if started.elapsed() >= STABLE_UPTIME {
+            delay = DELAY_MIN;
             continue;
         }
         tokio::select! {
-            () = tokio::time::sleep(wait) => {}
+            () = tokio::time::sleep(delay) => {}
             _ = terminate.recv() => return Ok(ExitCode::FAILURE),
         }
-        wait = (wait * 2).min(DELAY_MAX);
+        delay = (delay * 2).min(DELAY_MAX);
     }
 }
 
-fn forward(daemon: &Child, terminate: Signal) {
+fn forward_signal(daemon: &Child, signal: Signal) {
     let pid = daemon.id().and_then(|id| i32::try_from(id).ok());
     if let Some(pid) = pid {
         // Fails only if the daemon has just exited.
-        let _ = kill(Pid::from_raw(pid), terminate);
+        let _ = kill(Pid::from_raw(pid), signal);
     }
 }

@@ -8,7 +8,7 @@ use std::time::Duration;
 use nix::fcntl::{FcntlArg, OFlag, fcntl};
 
 /// Files with other names are not rotated.
-const NAME: &str = "rotad.log";
+const LOG_FILE_NAME: &str = "rotad.log";
 
 /// The size at which the log is rotated. One old file is kept.
 const BYTES_MAX: u64 = 64 << 20;
@@ -34,7 +34,7 @@ fn rotate(log: impl AsFd, bytes_max: u64) -> io::Result<()> {
     let path = std::fs::read_link(format!("/proc/self/fd/{}", log.as_raw_fd()))?;
     // Without `O_APPEND` the next write would leave a hole of the old length.
     let flags = OFlag::from_bits_retain(fcntl(log, FcntlArg::F_GETFL)?);
-    let is_ours = path.ends_with(NAME) && flags.contains(OFlag::O_APPEND);
+    let is_ours = path.ends_with(LOG_FILE_NAME) && flags.contains(OFlag::O_APPEND);
     if !is_ours || path.metadata()?.len() <= bytes_max {
         return Ok(());
     }

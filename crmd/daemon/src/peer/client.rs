@@ -27,7 +27,7 @@ use tonic::transport::{Channel, Endpoint};
 use tower::service_fn;
 
 use crate::peer::MESSAGE_MAX;
-use crate::peer::timeouts::Timeouts;
+use crate::peer::timeouts::PeerTimeouts;
 
 /// How long a keepalive may queue behind a transfer that is making progress on a slow link.
 const QUEUEING_MAX: Duration = Duration::from_secs(15);
@@ -36,9 +36,9 @@ const QUEUEING_MAX: Duration = Duration::from_secs(15);
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Route {
     /// The peer's address.
-    pub to: SocketAddr,
+    pub destination: SocketAddr,
     /// The source address to bind, if any.
-    pub from: Option<IpAddr>,
+    pub source: Option<IpAddr>,
 }
 
 /// The trusted CAs and this node's client certificate.
@@ -56,15 +56,15 @@ impl Credentials {
         self,
         peer: NodeId,
         route: Route,
-        limits: Timeouts,
+        timeouts: PeerTimeouts,
     ) -> std::result::Result<PeerClient<Channel>, tonic::transport::Error> {
         let open = service_fn(move |_: Uri| {
-            let own = self.clone();
-            async move { own.open(peer, route, limits).await.map(TokioIo::new) }
+            let credentials = self.clone();
+            async move { credentials.open(peer, route, timeouts).await.map(TokioIo::new) }
         });
-        let channel = Endpoint::from_shared(format!("http://{}", route.to))?
-            .http2_keep_alive_interval(limits.keepalive_interval)
-            .keep_alive_timeout(limits.keepalive + QUEUEING_MAX)
+        let channel = Endpoint::from_shared(format!("http://{}", route.destination))?
+            .http2_keep_alive_interval(timeouts.keepalive_interval)
+            .keep_alive_timeout(timeouts.keepalive + QUEUEING_MAX)
             .connect_with_connector(open)
             .await?;
         Ok(PeerClient::new(channel).max_encoding_message_size(MESSAGE_MAX))
@@ -74,15 +74,16 @@ impl Credentials {
         &self,
         peer: NodeId,
         route: Route,
-        limits: Timeouts,
+        timeouts: PeerTimeouts,
     ) -> Result<BufReader<TlsStream<TcpStream>>> {
         let timed_out = |_| Error::from(ErrorKind::TimedOut);
         let name = ServerName::try_from(server_name(peer)).map_err(Error::other)?;
-        let stream = timeout(limits.connect, rota_host::tls::dial(route.to, route.from))
-            .await
-            .map_err(timed_out)??;
+        let stream =
+            timeout(timeouts.connect, rota_host::tls::dial(route.destination, route.source))
+                .await
+                .map_err(timed_out)??;
         // The kernel ends the connection when data, such as a keepalive, stays unacknowledged.
-        let stall_ms = u32::try_from(limits.keepalive.as_millis()).unwrap_or(u32::MAX);
+        let stall_ms = u32::try_from(timeouts.keepalive.as_millis()).unwrap_or(u32::MAX);
         setsockopt(&stream, TcpUserTimeout, &stall_ms)?;
         let handshake = async {
             let stream = TlsConnector::from(Arc::clone(&self.0)).connect(name, stream);
@@ -90,7 +91,7 @@ impl Credentials {
             let has_ended = stream.fill_buf().await?.is_empty();
             if has_ended { Err(ErrorKind::UnexpectedEof.into()) } else { Ok(stream) }
         };
-        timeout(limits.handshake, handshake).await.map_err(timed_out)?
+        timeout(timeouts.handshake, handshake).await.map_err(timed_out)?
     }
 }
 
@@ -105,7 +106,7 @@ fn discard_unauthenticated_alert(error: Error) -> Error {
 
 #[cfg(test)]
 mod tests {
-    use rota_settings::Authority;
+    use rota_settings::CertificateAuthority;
     use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
     use tokio::net::TcpListener;
 
@@ -114,11 +115,13 @@ mod tests {
 
     #[tokio::test]
     async fn an_unauthenticated_alert_is_not_a_key_rejection() {
-        let authority = Authority::found("test").unwrap();
-        let own = authority.issue(NodeId(1)).unwrap();
-        let own = Credentials::new(&authority.certificate, &own.certificate, &own.key).unwrap();
+        let authority = CertificateAuthority::generate("test").unwrap();
+        let credentials = authority.issue(NodeId(1)).unwrap();
+        let credentials =
+            Credentials::new(&authority.certificate, &credentials.certificate, &credentials.key)
+                .unwrap();
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let route = Route { to: listener.local_addr().unwrap(), from: None };
+        let route = Route { destination: listener.local_addr().unwrap(), source: None };
         let impostor = async {
             let (mut stream, _) = listener.accept().await.unwrap();
             let _ = stream.read(&mut [0; 64]).await;
@@ -126,8 +129,8 @@ mod tests {
             stream.write_all(&[0x15, 3, 3, 0, 2, 2, 48]).await.unwrap();
         };
         let (result, ()) =
-            tokio::join!(own.connect(NodeId(2), route, Timeouts::new(None)), impostor);
+            tokio::join!(credentials.connect(NodeId(2), route, PeerTimeouts::new(None)), impostor);
         let error = result.unwrap_err();
-        assert!(!tls_errors::refuses_our_keys(&error), "{error:?}");
+        assert!(!tls_errors::is_certificate_rejected(&error), "{error:?}");
     }
 }

@@ -12,11 +12,11 @@ use std::time::Duration;
 use anyhow::Result;
 use rota_ids::{LinkId, NodeId};
 use rota_membership::LinkState;
-use rota_node::common::LinkMode;
+use rota_node::cluster_settings::LinkMode;
 use rota_node::entry::Member;
-use rota_node::links::on;
+use rota_node::links::address_on_link;
 use rota_node::message::Message;
-use rota_settings::{Directory, Settings};
+use rota_settings::{ConfigDir, Settings};
 use rota_wire::peer::Envelope;
 use rota_wire::peer::envelope::Body;
 use rota_wire::peer::peer_client::PeerClient;
@@ -25,57 +25,57 @@ use tonic::Status;
 use tonic::transport::Channel;
 
 use self::multilink::Multilink;
-use self::stream::{Connector, Role, Stream};
-use crate::inputs::Inputs;
+use self::stream::{Connector, PeerStream, StreamRole};
+use crate::inputs::InputSender;
 use crate::peer::client::{Credentials, Route};
-use crate::peer::exclusion::Exclusion;
-use crate::peer::keys::Keys;
-use crate::peer::timeouts::Timeouts;
+use crate::peer::exclusion::ExclusionTracker;
+use crate::peer::keys::KeyManager;
+use crate::peer::timeouts::PeerTimeouts;
 
 /// Streams to all peers.
-pub struct Peers {
+pub struct PeerConnections {
     me: NodeId,
-    name: String,
-    directory: Directory,
-    keys: Arc<Keys>,
-    exclusion: Exclusion,
+    node_name: String,
+    directory: ConfigDir,
+    keys: Arc<KeyManager>,
+    exclusion: ExclusionTracker,
     /// The configured source addresses, by link.
-    bind: Vec<SocketAddr>,
+    bind_addresses: Vec<SocketAddr>,
     /// Our own addresses, by link.
-    own: Mutex<Vec<SocketAddr>>,
-    inputs: Inputs,
+    local_addresses: Mutex<Vec<SocketAddr>>,
+    inputs: InputSender,
     mode: Mutex<LinkMode>,
-    timeouts: watch::Sender<Timeouts>,
+    timeouts: watch::Sender<PeerTimeouts>,
     connections: Mutex<BTreeMap<NodeId, Connection>>,
 }
 
 struct Connection {
     addresses: Vec<SocketAddr>,
-    best: Option<LinkId>,
-    main: Stream,
+    best_link: Option<LinkId>,
+    main_stream: PeerStream,
     multilink: Multilink,
 }
 
-impl Peers {
+impl PeerConnections {
     /// Connects to the nodes in the roster file.
     pub fn new(
-        directory: &Directory,
+        directory: &ConfigDir,
         settings: &Settings,
-        keys: Arc<Keys>,
-        exclusion: Exclusion,
-        inputs: Inputs,
+        keys: Arc<KeyManager>,
+        exclusion: ExclusionTracker,
+        inputs: InputSender,
     ) -> Result<Self> {
         let peers = Self {
             me: settings.node_id,
-            name: settings.node.clone(),
+            node_name: settings.node.clone(),
             directory: directory.clone(),
             keys,
             exclusion,
-            bind: settings.bind.clone(),
-            own: Mutex::new(settings.links.clone()),
+            bind_addresses: settings.bind.clone(),
+            local_addresses: Mutex::new(settings.links.clone()),
             inputs,
             mode: Mutex::default(),
-            timeouts: watch::Sender::new(Timeouts::new(None)),
+            timeouts: watch::Sender::new(PeerTimeouts::new(None)),
             connections: Mutex::default(),
         };
         let known: Vec<Member> = directory
@@ -95,7 +95,8 @@ impl Peers {
     /// Opens and closes streams to match the node list.
     pub fn set_members(&self, members: &[Member]) {
         if let Some(own) = members.iter().find(|member| member.id == self.me) {
-            *self.own.lock().unwrap_or_else(PoisonError::into_inner) = own.links.clone();
+            *self.local_addresses.lock().unwrap_or_else(PoisonError::into_inner) =
+                own.links.clone();
         }
         let mut connections = self.connections.lock().unwrap_or_else(PoisonError::into_inner);
         connections.retain(|node, _| members.iter().any(|member| member.id == *node));
@@ -110,7 +111,7 @@ impl Peers {
     fn open_connection(&self, member: &Member) -> Connection {
         let connector = Connector {
             peer: member.id,
-            me: self.name.clone(),
+            node_name: self.node_name.clone(),
             directory: self.directory.clone(),
             keys: Arc::clone(&self.keys),
             exclusion: self.exclusion.clone(),
@@ -118,18 +119,18 @@ impl Peers {
             timeouts: self.timeouts.subscribe(),
         };
         let routes = self.routes(&member.links, None).into_iter().map(|(_, route)| route);
-        let main = connector.open(routes.collect(), Role::Main);
+        let main_stream = connector.open(routes.collect(), StreamRole::Main);
         Connection {
             addresses: member.links.clone(),
-            best: None,
-            main,
+            best_link: None,
+            main_stream,
             multilink: Multilink::new(connector),
         }
     }
 
     fn update_routes(&self, connection: &mut Connection) {
-        let routes = self.routes(&connection.addresses, connection.best);
-        connection.main.set_routes(routes.iter().map(|(_, route)| *route).collect());
+        let routes = self.routes(&connection.addresses, connection.best_link);
+        connection.main_stream.set_routes(routes.iter().map(|(_, route)| *route).collect());
         connection
             .multilink
             .configure(*self.mode.lock().unwrap_or_else(PoisonError::into_inner), &routes);
@@ -143,8 +144,8 @@ impl Peers {
     }
 
     /// Adapts the time limits to the cluster-wide detection time. Open streams reconnect without losing messages.
-    pub fn retime(&self, lost_after: Option<Duration>) {
-        let new = Timeouts::new(lost_after);
+    pub fn set_detection_time(&self, lost_after: Option<Duration>) {
+        let new = PeerTimeouts::new(lost_after);
         self.timeouts.send_if_modified(|old| std::mem::replace(old, new) != new);
     }
 
@@ -152,7 +153,7 @@ impl Peers {
     pub fn set_link_state(&self, peer: NodeId, link: LinkId, state: LinkState) {
         let mut connections = self.connections.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(connection) = connections.get_mut(&peer) {
-            connection.multilink.note(link, state);
+            connection.multilink.set_link_state(link, state);
         }
     }
 
@@ -160,7 +161,7 @@ impl Peers {
     pub fn set_best_link(&self, peer: NodeId, link: Option<LinkId>) {
         let mut connections = self.connections.lock().unwrap_or_else(PoisonError::into_inner);
         if let (Some(connection), Some(_)) = (connections.get_mut(&peer), link) {
-            connection.best = link;
+            connection.best_link = link;
             self.update_routes(connection);
         }
     }
@@ -173,27 +174,29 @@ impl Peers {
         let (route, credentials) = route;
         let limits = *self.timeouts.borrow();
         let result = credentials.connect(to, route, limits).await;
-        result.map_err(|_| Status::unavailable(format!("{} does not answer", route.to)))
+        result.map_err(|_| Status::unavailable(format!("{} does not answer", route.destination)))
     }
 
     /// The routes over all links, best first. Each binds its source address, or the kernel might
     /// choose a virtual IP that later moves away.
     fn routes(&self, addresses: &[SocketAddr], best: Option<LinkId>) -> Vec<(LinkId, Route)> {
-        let own = self.own.lock().unwrap_or_else(PoisonError::into_inner);
+        let own = self.local_addresses.lock().unwrap_or_else(PoisonError::into_inner);
         let best = best.map(|link| usize::from(link.0));
         let others = (0..addresses.len()).filter(|link| Some(*link) != best);
         let route = |link: usize| {
-            let from = self.bind.get(link).copied().or_else(|| on(&own, link));
-            let to = on(addresses, link)?;
-            let from = from.map(|from| from.ip()).filter(|from| from.is_ipv4() == to.is_ipv4());
-            Some((LinkId(u8::try_from(link).ok()?), Route { to, from }))
+            let from =
+                self.bind_addresses.get(link).copied().or_else(|| address_on_link(&own, link));
+            let destination = address_on_link(addresses, link)?;
+            let source =
+                from.map(|from| from.ip()).filter(|from| from.is_ipv4() == destination.is_ipv4());
+            Some((LinkId(u8::try_from(link).ok()?), Route { destination, source }))
         };
         best.into_iter().chain(others).filter_map(route).collect()
     }
 
     fn route_to(&self, peer: NodeId) -> Option<(Route, Credentials)> {
         let connections = self.connections.lock().unwrap_or_else(PoisonError::into_inner);
-        let route = connections.get(&peer)?.main.best_route()?;
+        let route = connections.get(&peer)?.main_stream.best_route()?;
         Some((route, self.keys.tls().borrow().credentials.clone()))
     }
 
@@ -218,7 +221,7 @@ impl Peers {
         if let Some(connection) = connections.get_mut(&to) {
             let envelope = Envelope { from: self.me.0, body: Some(body), serial: None };
             if let Some(envelope) = connection.multilink.send(envelope) {
-                connection.main.enqueue(envelope);
+                connection.main_stream.enqueue(envelope);
             }
         }
     }

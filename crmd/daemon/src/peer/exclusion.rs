@@ -16,10 +16,10 @@ use rota_ids::{NodeId, NodeName};
 use rota_node::Event;
 use rota_node::report::StatusReport;
 use rota_node::state::ClusterState;
-use rota_settings::Directory;
+use rota_settings::ConfigDir;
 use tonic::metadata::MetadataMap;
 
-use crate::inputs::{Input, Inputs};
+use crate::inputs::{InputSender, LoopInput};
 use crate::peer::tls_errors::WrongClock;
 use crate::warning::HostWarning;
 use rota_host::files;
@@ -28,106 +28,108 @@ use rota_host::files;
 const NAME_HEADER: &str = "rota-node";
 
 /// A node without a log repeats its request, so an old one is obsolete.
-const EMPTY_LOG_EXPIRY: Duration = rota_node::limits::RESEND_SEAT.saturating_mul(5);
+const EMPTY_LOG_EXPIRY: Duration = rota_node::limits::RESEND_RAFT_JOIN.saturating_mul(5);
 
 /// Peers reconnect constantly, so an older failure is obsolete.
 const OBSERVATION_EXPIRY: Duration = Duration::from_secs(10);
 
 /// How often an excluded node renews its abstention from elections.
-const HOLD_BACK_INTERVAL: Duration = Duration::from_millis(500);
+const ABSTAIN_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Tracks exclusion of this node and of its peers. Clones share state.
 #[derive(Clone)]
-pub struct Exclusion(Arc<Shared>);
+pub struct ExclusionTracker(Arc<TrackerInner>);
 
-struct Shared {
-    marker: PathBuf,
-    observed: Mutex<State>,
+struct TrackerInner {
+    marker_path: PathBuf,
+    state: Mutex<ExclusionState>,
 }
 
 #[derive(Default)]
-struct State {
+struct ExclusionState {
     /// This incarnation has been in a quorate membership.
     has_joined: bool,
     /// The peer that rejected this node as removed.
     rejected_by: Option<String>,
     /// The marker file was written.
     is_persisted: bool,
-    other_keys: Option<(NodeId, Instant)>,
+    key_mismatch: Option<(NodeId, Instant)>,
     wrong_clock: Option<(NodeId, WrongClock, Instant)>,
     /// Removed hosts that tried to connect.
-    callers: BTreeMap<NodeId, (String, Instant)>,
+    removed_hosts: BTreeMap<NodeId, (String, Instant)>,
     /// Nodes without a Raft log that ask to resynchronise.
-    without_log: BTreeMap<NodeId, Instant>,
+    nodes_without_log: BTreeMap<NodeId, Instant>,
 }
 
 /// The current observations, for the status report.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Findings {
+pub struct ExclusionFindings {
     /// The peer that rejected this node as removed.
     pub rejected_by: Option<String>,
     /// A reachable peer with different keys.
-    pub other_keys: Option<NodeId>,
+    pub key_mismatch: Option<NodeId>,
     /// A reachable peer with which TLS fails because of a clock.
     pub wrong_clock: Option<(NodeId, WrongClock)>,
     /// Removed hosts that are still running.
     pub removed_hosts: Vec<String>,
     /// Nodes without a Raft log.
-    pub without_log: Vec<NodeId>,
+    pub nodes_without_log: Vec<NodeId>,
 }
 
 /// Adds this node's name to a request.
-pub fn sign(metadata: &mut MetadataMap, me: &str) {
-    if let Ok(name) = me.parse() {
+pub fn add_node_name(metadata: &mut MetadataMap, node_name: &str) {
+    if let Ok(name) = node_name.parse() {
         metadata.insert(NAME_HEADER, name);
     }
 }
 
 /// Deletes the marker, when this node recovers the cluster.
-pub fn clear(state_dir: &Path) -> std::io::Result<()> {
-    remove(&marker(state_dir))
+pub fn clear_marker(state_dir: &Path) -> std::io::Result<()> {
+    remove_if_exists(&marker_path(state_dir))
 }
 
-fn remove(marker: &Path) -> std::io::Result<()> {
+fn remove_if_exists(marker: &Path) -> std::io::Result<()> {
     match std::fs::remove_file(marker) {
         Err(error) if error.kind() != std::io::ErrorKind::NotFound => Err(error),
         _ => Ok(()),
     }
 }
 
-fn marker(state_dir: &Path) -> PathBuf {
+fn marker_path(state_dir: &Path) -> PathBuf {
     state_dir.join("gone-on-without-us")
 }
 
-impl Exclusion {
+impl ExclusionTracker {
     /// Loads the marker, if there is one.
     pub fn open(state_dir: &Path) -> Self {
-        let marker = marker(state_dir);
-        let rejected_by = std::fs::read_to_string(&marker).ok().map(|name| name.trim().to_owned());
+        let marker_path = marker_path(state_dir);
+        let rejected_by =
+            std::fs::read_to_string(&marker_path).ok().map(|name| name.trim().to_owned());
         let is_persisted = rejected_by.is_some();
-        let observed = Mutex::new(State { rejected_by, is_persisted, ..State::default() });
-        Self(Arc::new(Shared { marker, observed }))
+        let state =
+            Mutex::new(ExclusionState { rejected_by, is_persisted, ..ExclusionState::default() });
+        Self(Arc::new(TrackerInner { marker_path, state }))
     }
 
-    fn update<T>(&self, update: impl FnOnce(&mut State) -> T) -> T {
-        update(&mut self.0.observed.lock().unwrap_or_else(PoisonError::into_inner))
+    fn update<T>(&self, update: impl FnOnce(&mut ExclusionState) -> T) -> T {
+        update(&mut self.0.state.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
     /// Records that a peer rejected this node as removed.
-    pub fn rejected_by(&self, by: NodeId, directory: &Directory, inputs: &Inputs) {
+    pub fn record_rejection(&self, peer: NodeId, directory: &ConfigDir, inputs: &InputSender) {
         if self.update(|observed| observed.has_joined) {
             return;
         }
         // First, or other returning hosts could elect this node meanwhile.
-        inputs.send(Input::Event(Event::StandBack));
+        inputs.send(LoopInput::Event(Event::StandBack));
         if self.update(|observed| observed.rejected_by.is_some()) {
             return;
         }
         let members = directory.roster().unwrap_or_default().members;
-        let name = members.into_iter().find(|member| member.node_id == by);
-        let name = name.map_or_else(|| format!("node {by}"), |member| member.name);
+        let name = members.into_iter().find(|member| member.node_id == peer);
+        let name = name.map_or_else(|| format!("node {peer}"), |member| member.name);
         tracing::warn!("{name} reports that this host was removed from the cluster");
-        let written = files::replace(&self.0.marker, name.as_bytes());
+        let written = files::replace(&self.0.marker_path, name.as_bytes());
         if let Err(error) = &written {
             tracing::error!(
                 "this host was removed from the cluster, but rotad could not record that on disk: {error:#}"
@@ -139,57 +141,61 @@ impl Exclusion {
     }
 
     /// Records that a peer has different keys.
-    pub fn other_keys(&self, peer: NodeId) {
-        self.update(|observed| observed.other_keys = Some((peer, Instant::now())));
+    pub fn record_key_mismatch(&self, peer: NodeId) {
+        self.update(|observed| observed.key_mismatch = Some((peer, Instant::now())));
     }
 
     /// Records that TLS with a peer fails because of a clock.
-    pub fn wrong_clock(&self, peer: NodeId, clock: WrongClock) {
+    pub fn record_wrong_clock(&self, peer: NodeId, clock: WrongClock) {
         self.update(|observed| observed.wrong_clock = Some((peer, clock, Instant::now())));
     }
 
     /// Records a connection attempt by a removed host.
-    pub fn refused(&self, caller: NodeId, metadata: &MetadataMap) {
+    pub fn record_removed_caller(&self, caller: NodeId, metadata: &MetadataMap) {
         let name =
             metadata.get(NAME_HEADER).and_then(|name| name.to_str().ok()).map(NodeName::from);
-        let name = name.filter(|name| name.check().is_ok());
+        let name = name.filter(|name| name.validate().is_ok());
         let name = name.map_or_else(|| format!("node {caller}"), |name| name.to_string());
-        self.update(|observed| observed.callers.insert(caller, (name, Instant::now())));
+        self.update(|observed| observed.removed_hosts.insert(caller, (name, Instant::now())));
     }
 
     /// Records that a node without a Raft log asks to resynchronise.
-    pub fn has_no_log(&self, node: NodeId) {
-        self.update(|observed| observed.without_log.insert(node, Instant::now()));
+    pub fn record_missing_log(&self, node: NodeId) {
+        self.update(|observed| observed.nodes_without_log.insert(node, Instant::now()));
     }
 
     /// The observations that have not expired.
-    pub fn findings(&self) -> Findings {
+    pub fn findings(&self) -> ExclusionFindings {
         self.update(|observed| {
-            observed.other_keys.take_if(|(_, at)| at.elapsed() >= OBSERVATION_EXPIRY);
+            observed.key_mismatch.take_if(|(_, at)| at.elapsed() >= OBSERVATION_EXPIRY);
             observed.wrong_clock.take_if(|(_, _, at)| at.elapsed() >= OBSERVATION_EXPIRY);
-            observed.callers.retain(|_, (_, called)| called.elapsed() < OBSERVATION_EXPIRY);
-            observed.without_log.retain(|_, asked| asked.elapsed() < EMPTY_LOG_EXPIRY);
-            Findings {
+            observed.removed_hosts.retain(|_, (_, called)| called.elapsed() < OBSERVATION_EXPIRY);
+            observed.nodes_without_log.retain(|_, asked| asked.elapsed() < EMPTY_LOG_EXPIRY);
+            ExclusionFindings {
                 rejected_by: observed.rejected_by.clone(),
-                other_keys: observed.other_keys.map(|(peer, _)| peer),
+                key_mismatch: observed.key_mismatch.map(|(peer, _)| peer),
                 wrong_clock: observed.wrong_clock.map(|(peer, clock, _)| (peer, clock)),
-                removed_hosts: observed.callers.values().map(|(name, _)| name.clone()).collect(),
-                without_log: observed.without_log.keys().copied().collect(),
+                removed_hosts: observed
+                    .removed_hosts
+                    .values()
+                    .map(|(name, _)| name.clone())
+                    .collect(),
+                nodes_without_log: observed.nodes_without_log.keys().copied().collect(),
             }
         })
     }
 
     /// Keeps this node out of elections while it is excluded. Returns once it has quorum.
-    pub async fn hold_back_elections(self, inputs: Inputs) {
+    pub async fn abstain_while_excluded(self, inputs: InputSender) {
         // Gives the peers time to reject this node before its first election.
-        inputs.send(Input::Event(Event::StandBack));
+        inputs.send(LoopInput::Event(Event::StandBack));
         loop {
-            tokio::time::sleep(HOLD_BACK_INTERVAL).await;
+            tokio::time::sleep(ABSTAIN_INTERVAL).await;
             match inputs.query(|node| node.is_quorate()).await {
                 None => return,
-                Some(true) => return self.joined(),
+                Some(true) => return self.mark_joined(),
                 Some(false) if self.is_excluded().await => {
-                    inputs.send(Input::Event(Event::StandBack));
+                    inputs.send(LoopInput::Event(Event::StandBack));
                 }
                 Some(false) => {}
             }
@@ -199,12 +205,12 @@ impl Exclusion {
     /// An operator can end the exclusion by deleting the marker.
     async fn is_excluded(&self) -> bool {
         if self.update(|observed| observed.is_persisted)
-            && matches!(tokio::fs::try_exists(&self.0.marker).await, Ok(false))
+            && matches!(tokio::fs::try_exists(&self.0.marker_path).await, Ok(false))
         {
             tracing::info!(
                 "file {}, which marked this host as removed from the cluster, was deleted; this host takes part \
                  in DC elections again",
-                self.0.marker.display()
+                self.0.marker_path.display()
             );
             self.update(|observed| (observed.rejected_by, observed.is_persisted) = (None, false));
         }
@@ -212,27 +218,27 @@ impl Exclusion {
     }
 
     /// This node has quorum, so the peer that rejected it belongs to another cluster.
-    fn joined(&self) {
+    fn mark_joined(&self) {
         let was_excluded = self.update(|observed| {
             (observed.has_joined, observed.is_persisted) = (true, false);
             observed.rejected_by.take().is_some()
         });
-        if was_excluded && let Err(error) = remove(&self.0.marker) {
-            tracing::error!(%error, "could not remove {}", self.0.marker.display());
+        if was_excluded && let Err(error) = remove_if_exists(&self.0.marker_path) {
+            tracing::error!(%error, "could not remove {}", self.0.marker_path.display());
         }
     }
 }
 
-impl Findings {
+impl ExclusionFindings {
     /// Adds the warnings for a report.
-    pub fn add_to(
+    pub fn add_warnings(
         &self,
         warnings: &mut Vec<HostWarning>,
         report: &StatusReport,
         state: &ClusterState,
     ) {
         // A member may briefly have newer keys during a rotation.
-        let other_keys = self.other_keys.filter(|_| !report.quorum);
+        let other_keys = self.key_mismatch.filter(|_| !report.quorum);
         let name = |node: NodeId| {
             state.name_of(node).map_or_else(|| format!("node {node}"), ToString::to_string)
         };
@@ -244,7 +250,7 @@ impl Findings {
         } else if let Some(by) = other_keys {
             warnings.push(HostWarning::PeerKeysDiffer { node: name(by).as_str().into() });
         }
-        warnings.extend(self.too_few_logs(report));
+        warnings.extend(self.lost_logs_warning(report));
         // The name may have been reused by a node that must not be destroyed.
         let disambiguate = |name: &String| match state.node_named(&name.as_str().into()) {
             Some(_) => format!("an earlier {name} (not the present node of that name)"),
@@ -258,10 +264,10 @@ impl Findings {
     }
 
     /// A node without a log cannot vote, so a leader may be impossible to elect.
-    fn too_few_logs(&self, report: &StatusReport) -> Option<HostWarning> {
+    fn lost_logs_warning(&self, report: &StatusReport) -> Option<HostWarning> {
         let voters = report.nodes.iter().filter(|node| node.votes);
         let (lost, left): (Vec<_>, Vec<_>) =
-            voters.partition(|node| self.without_log.contains(&NodeId(node.id)));
+            voters.partition(|node| self.nodes_without_log.contains(&NodeId(node.id)));
         (!report.quorum && !lost.is_empty() && left.len() <= lost.len()).then(|| {
             let nodes = lost.iter().map(|node| node.name.0.clone()).collect();
             HostWarning::TooFewLogs { nodes }
@@ -286,8 +292,11 @@ mod tests {
             "fencing_now": [], "pending": [], "warnings": []
         }))
         .unwrap();
-        let findings = Findings { without_log: vec![NodeId(1), NodeId(2)], ..Findings::default() };
-        let warning = findings.too_few_logs(&report).unwrap().to_string();
+        let findings = ExclusionFindings {
+            nodes_without_log: vec![NodeId(1), NodeId(2)],
+            ..ExclusionFindings::default()
+        };
+        let warning = findings.lost_logs_warning(&report).unwrap().to_string();
         let (first, _) = warning.split_once("rota cluster recover").unwrap();
         assert!(first.contains("findmnt"), "{warning}");
     }
@@ -296,12 +305,12 @@ mod tests {
     fn removing_the_marker_takes_effect_without_a_restart() {
         let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
         let state = tempfile::tempdir().unwrap();
-        std::fs::write(marker(state.path()), "n3").unwrap();
-        let exclusion = Exclusion::open(state.path());
+        std::fs::write(marker_path(state.path()), "n3").unwrap();
+        let exclusion = ExclusionTracker::open(state.path());
         assert!(runtime.block_on(exclusion.is_excluded()));
-        clear(state.path()).unwrap();
+        clear_marker(state.path()).unwrap();
         assert!(!runtime.block_on(exclusion.is_excluded()));
-        assert_eq!(exclusion.findings(), Findings::default());
+        assert_eq!(exclusion.findings(), ExclusionFindings::default());
         // A marker that could not be written was not deleted by an operator.
         exclusion.update(|observed| observed.rejected_by = Some("n3".to_owned()));
         assert!(runtime.block_on(exclusion.is_excluded()));

@@ -8,12 +8,12 @@ use anyhow::{Context, Result};
 use rota_ids::{Incarnation, LinkId, NodeId};
 use rota_membership_net::{Config, Handle, NetStatus, PeerAddresses};
 use rota_node::Event;
-use rota_node::links::on;
+use rota_node::links::address_on_link;
 use rota_settings::{Roster, Settings};
 
 use crate::config::timing;
-use crate::inputs::{Input, Inputs};
-use crate::peer::keys::Keys;
+use crate::inputs::{InputSender, LoopInput};
+use crate::peer::keys::KeyManager;
 use crate::peer::links;
 
 /// Starts the thread. Its reports arrive as events, and it stops when the handle is dropped.
@@ -21,29 +21,29 @@ pub fn start(
     roster: &Roster,
     settings: &Settings,
     incarnation: Incarnation,
-    keys: &Keys,
-    inputs: Inputs,
+    keys: &KeyManager,
+    inputs: InputSender,
 ) -> Result<Handle> {
     let config = Config {
         me: settings.node_id,
         incarnation,
-        links: settings.listen().to_vec(),
-        peers: peers(roster, settings.node_id),
+        links: settings.listen_addresses().to_vec(),
+        peers: peer_addresses(roster, settings.node_id),
         keys: keys.heartbeat_keys(),
-        options: timing::options(&settings.timing)?,
+        options: timing::local_options(&settings.timing)?,
         realtime: true,
         lock_memory: true,
     };
-    let report = Box::new(move |report| inputs.send(Input::Event(Event::Membership(report))));
+    let report = Box::new(move |report| inputs.send(LoopInput::Event(Event::Membership(report))));
     let handle =
         rota_membership_net::start(config, report).context("could not start heartbeats")?;
     tracing::info!(privileges = ?handle.privileges(), "heartbeats started");
-    links::log_missing_addresses(settings.listen());
+    links::log_missing_addresses(settings.listen_addresses());
     Ok(handle)
 }
 
 /// The heartbeat addresses of all nodes except `me`.
-pub fn peers(roster: &Roster, me: NodeId) -> Vec<PeerAddresses> {
+pub fn peer_addresses(roster: &Roster, me: NodeId) -> Vec<PeerAddresses> {
     roster
         .members
         .iter()
@@ -51,7 +51,9 @@ pub fn peers(roster: &Roster, me: NodeId) -> Vec<PeerAddresses> {
         .take(rota_membership::NODES_MAX - 1)
         .map(|member| PeerAddresses {
             peer: member.node_id,
-            addresses: (0..member.links.len()).map(|link| on(&member.links, link)).collect(),
+            addresses: (0..member.links.len())
+                .map(|link| address_on_link(&member.links, link))
+                .collect(),
         })
         .collect()
 }
@@ -62,9 +64,9 @@ pub fn status(handle: &Weak<Handle>) -> Option<NetStatus> {
 }
 
 /// Applies the cluster-wide detection time, or the local one if there is none.
-pub fn retime(handle: &Handle, lost_after: Option<Duration>, settings: &Settings) {
-    let result = timing::effective(lost_after, &settings.timing).and_then(|options| {
-        handle.retime(options)?;
+pub fn set_detection_time(handle: &Handle, lost_after: Option<Duration>, settings: &Settings) {
+    let result = timing::effective_options(lost_after, &settings.timing).and_then(|options| {
+        handle.set_timing(options)?;
         Ok(options.timing().silence)
     });
     match result {
@@ -77,8 +79,8 @@ pub fn retime(handle: &Handle, lost_after: Option<Duration>, settings: &Settings
 }
 
 /// Applies the link priorities.
-pub fn prefer(handle: &Handle, priorities: BTreeMap<LinkId, u8>) {
-    if let Err(error) = handle.prefer(priorities) {
+pub fn set_link_priorities(handle: &Handle, priorities: BTreeMap<LinkId, u8>) {
+    if let Err(error) = handle.set_link_priorities(priorities) {
         tracing::error!(%error, "could not change the link priorities");
     }
 }

@@ -6,14 +6,14 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 use rota_ids::NodeId;
 use rota_membership_net as net;
-use rota_node::keys::{KeyChange, KeySet, Ring, Step};
-use rota_node::{Event, Followed};
-use rota_settings::{Authority, Directory, Identity, LinkKey, Settings, private};
+use rota_node::keys::{KeyRing, KeyRotation, KeySet, RotationStep};
+use rota_node::{Event, HostAcknowledgement};
+use rota_settings::{CertificateAuthority, ConfigDir, Identity, LinkKey, Settings, permissions};
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 use tonic::transport::{Certificate, Identity as TlsIdentity, ServerTlsConfig};
 
-use crate::inputs::{Input, Inputs};
+use crate::inputs::{InputSender, LoopInput};
 use crate::peer::client::Credentials;
 
 /// After dropping the old keys, a node gives its peers this long to do the same, then reconnects.
@@ -25,59 +25,63 @@ const DISCONNECT_AFTER: Duration = Duration::from_secs(3);
 /// A [`KeySet`] with this node's certificate. Stored on disk.
 #[derive(Clone, Serialize, Deserialize)]
 struct NodeKeys {
-    link: [u8; 32],
-    authority: String,
-    authority_key: String,
+    #[serde(rename = "link")]
+    link_key: [u8; 32],
+    #[serde(rename = "authority")]
+    ca_certificate: String,
+    #[serde(rename = "authority_key")]
+    ca_key: String,
     certificate: String,
     key: String,
     /// Cross-certificates from earlier CAs, PEM, newest first. They let a host with old keys
     /// authenticate this node, and so trust its rejection.
     #[serde(default)]
-    vouched: Vec<String>,
+    #[serde(rename = "vouched")]
+    cross_certificates: Vec<String>,
 }
 
 /// How many rotations the cross-certificates reach back.
-const VOUCHED_MAX: usize = 8;
+const CROSS_CERTIFICATES_MAX: usize = 8;
 
 /// The TLS configuration for peer connections.
 #[derive(Clone)]
-pub struct Tls {
+pub struct PeerTlsConfig {
     /// For outgoing connections.
     pub credentials: Credentials,
     /// For incoming connections.
     pub server: ServerTlsConfig,
     /// The oldest key generation that is trusted.
-    pub oldest_trusted: u64,
+    pub oldest_trusted_generation: u64,
 }
 
 /// The key ring and what is derived from it.
-pub struct Keys {
+pub struct KeyManager {
     me: NodeId,
-    directory: Directory,
-    inputs: Inputs,
-    ring: Mutex<Ring<NodeKeys>>,
-    tls: watch::Sender<Tls>,
+    directory: ConfigDir,
+    inputs: InputSender,
+    ring: Mutex<KeyRing<NodeKeys>>,
+    tls: watch::Sender<PeerTlsConfig>,
     outgoing_generation: watch::Sender<u64>,
     incoming_generation: watch::Sender<u64>,
 }
 
-impl Keys {
+impl KeyManager {
     /// Loads the keys.
-    pub fn open(directory: &Directory, settings: &Settings, inputs: Inputs) -> Result<Self> {
-        match private::secrets(directory, settings) {
+    pub fn open(directory: &ConfigDir, settings: &Settings, inputs: InputSender) -> Result<Self> {
+        match permissions::restrict_secret_files(directory, settings) {
             Ok(open) => open.iter().for_each(|warning| tracing::warn!("{warning}")),
             // A read-only disk must not keep the node out of the cluster.
             Err(error) => {
                 tracing::error!(%error, "could not restrict the permissions of the key files")
             }
         }
-        let ring = match directory.ring()? {
+        let ring = match directory.read_key_ring()? {
             Some(bytes) => rmp_serde::from_slice(&bytes)
                 .context("this host's cluster keys (for TLS and heartbeats) are damaged")?,
-            None => Ring::of(settings.key_number, initial_keys(directory)?),
+            None => KeyRing::new(settings.key_number, initial_keys(directory)?),
         };
-        let tls = Tls::of(&ring)?;
-        let oldest_trusted = tls.oldest_trusted;
+        let tls = PeerTlsConfig::from_ring(&ring)?;
+        let oldest_trusted = tls.oldest_trusted_generation;
         Ok(Self {
             me: settings.node_id,
             directory: directory.clone(),
@@ -95,7 +99,7 @@ impl Keys {
     }
 
     /// Subscribes to the TLS configuration.
-    pub fn tls(&self) -> watch::Receiver<Tls> {
+    pub fn tls(&self) -> watch::Receiver<PeerTlsConfig> {
         self.tls.subscribe()
     }
 
@@ -110,56 +114,68 @@ impl Keys {
     }
 
     /// The trusted CA certificates, PEM. There are two during a rotation.
-    pub fn authorities(&self) -> String {
-        authorities(&self.ring.lock().unwrap_or_else(PoisonError::into_inner))
+    pub fn ca_certificates(&self) -> String {
+        ca_certificates(&self.ring.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
     /// The newest keys that all members accept.
-    pub fn for_joining_node(&self, change: Option<&KeyChange>) -> (u64, LinkKey, Authority) {
-        if let Some(change) = change.filter(|change| change.step != Step::Accept) {
+    pub fn for_joining_node(
+        &self,
+        change: Option<&KeyRotation>,
+    ) -> (u64, LinkKey, CertificateAuthority) {
+        if let Some(change) = change.filter(|change| change.step != RotationStep::Accept) {
             let KeySet { link, authority, authority_key } = &change.keys;
             let (certificate, key) = (authority.to_string(), authority_key.to_string());
-            return (change.number, LinkKey(*link), Authority { certificate, key });
+            return (change.number, LinkKey(*link), CertificateAuthority { certificate, key });
         }
         let ring = self.ring.lock().unwrap_or_else(PoisonError::into_inner);
         let own = &ring.current.keys;
-        (ring.current.number, LinkKey(own.link), own.authority())
+        (ring.current.number, LinkKey(own.link_key), own.authority())
     }
 
     /// Performs one rotation step, and acknowledges it once it is on disk. The node repeats a step
     /// that fails.
-    pub fn rotate(&self, change: &KeyChange, heartbeat: &Weak<net::Handle>) -> Result<()> {
+    pub fn rotate(&self, change: &KeyRotation, heartbeat: &Weak<net::Handle>) -> Result<()> {
         // A copy, so that readers do not wait for the disk. Steps run one at a time.
         let ring = self.ring.lock().unwrap_or_else(PoisonError::into_inner).clone();
-        let make = |keys: &KeySet| NodeKeys::make(keys, self.me, &ring.current.keys);
-        if let Some(new) = ring.after(change, make)? {
+        let make = |keys: &KeySet| NodeKeys::from_key_set(keys, self.me, &ring.current.keys);
+        if let Some(new) = ring.after_step(change, make)? {
             let is_newer = new.current.number != ring.current.number;
-            self.directory.write_ring(&rmp_serde::to_vec_named(&new)?)?;
+            self.directory.write_key_ring(&rmp_serde::to_vec_named(&new)?)?;
             if is_newer {
                 let own = &new.current.keys;
                 let (authority, identity) = (own.authority(), own.identity());
-                self.directory.write_keys(&authority, &identity, &LinkKey(own.link))?;
+                self.directory.write_keys(&authority, &identity, &LinkKey(own.link_key))?;
             }
             heartbeat.upgrade().context("rotad is exiting")?.rekey(heartbeat_keys(&new))?;
-            let tls = Tls::of(&new)?;
-            let oldest_trusted = tls.oldest_trusted;
+            let tls = PeerTlsConfig::from_ring(&new)?;
+            let oldest_trusted = tls.oldest_trusted_generation;
             self.tls.send_replace(tls);
             *self.ring.lock().unwrap_or_else(PoisonError::into_inner) = new;
             if oldest_trusted > *self.incoming_generation.borrow() {
-                send_later(self.outgoing_generation.clone(), oldest_trusted, RECONNECT_AFTER);
-                send_later(self.incoming_generation.clone(), oldest_trusted, DISCONNECT_AFTER);
+                publish_generation_after(
+                    self.outgoing_generation.clone(),
+                    oldest_trusted,
+                    RECONNECT_AFTER,
+                );
+                publish_generation_after(
+                    self.incoming_generation.clone(),
+                    oldest_trusted,
+                    DISCONNECT_AFTER,
+                );
             }
             tracing::info!(number = change.number, step = ?change.step, "key rotation step completed");
         }
         let (number, step) = (change.number, change.step);
-        self.inputs.send(Input::Event(Event::Followed(Followed::Keys { number, step })));
+        self.inputs
+            .send(LoopInput::Event(Event::Followed(HostAcknowledgement::Keys { number, step })));
         Ok(())
     }
 }
 
 /// Generates new cluster keys.
 pub fn generate(cluster: &str) -> Result<Box<KeySet>> {
-    let authority = Authority::found(cluster)?;
+    let authority = CertificateAuthority::generate(cluster)?;
     Ok(Box::new(KeySet {
         link: LinkKey::random()?.0,
         authority: authority.certificate.into(),
@@ -167,56 +183,57 @@ pub fn generate(cluster: &str) -> Result<Box<KeySet>> {
     }))
 }
 
-fn send_later(to: watch::Sender<u64>, oldest_trusted: u64, after: Duration) {
+fn publish_generation_after(sender: watch::Sender<u64>, oldest_trusted: u64, delay: Duration) {
     tokio::spawn(async move {
-        tokio::time::sleep(after).await;
-        to.send_replace(oldest_trusted);
+        tokio::time::sleep(delay).await;
+        sender.send_replace(oldest_trusted);
     });
 }
 
 /// The keys written when this node created or joined the cluster.
-fn initial_keys(directory: &Directory) -> Result<NodeKeys> {
+fn initial_keys(directory: &ConfigDir) -> Result<NodeKeys> {
     let (authority, identity) = (directory.authority()?, directory.identity()?);
     Ok(NodeKeys {
-        link: directory.link_key()?.0,
-        authority: authority.certificate,
-        authority_key: authority.key,
+        link_key: directory.link_key()?.0,
+        ca_certificate: authority.certificate,
+        ca_key: authority.key,
         certificate: identity.certificate,
         key: identity.key,
-        vouched: Vec::new(),
+        cross_certificates: Vec::new(),
     })
 }
 
-fn heartbeat_keys(ring: &Ring<NodeKeys>) -> net::Keys {
-    let key = |own: &NodeKeys| net::Key::new(own.link);
-    let older = ring.others.iter().map(|one| key(&one.keys)).collect();
+fn heartbeat_keys(ring: &KeyRing<NodeKeys>) -> net::Keys {
+    let key = |own: &NodeKeys| net::Key::new(own.link_key);
+    let older = ring.others.iter().map(|generation| key(&generation.keys)).collect();
     net::Keys { current: key(&ring.current.keys), older }
 }
 
-fn authorities(ring: &Ring<NodeKeys>) -> String {
-    let others = ring.others.iter().map(|one| one.keys.authority.as_str());
-    std::iter::once(ring.current.keys.authority.as_str()).chain(others).collect()
+fn ca_certificates(ring: &KeyRing<NodeKeys>) -> String {
+    let others = ring.others.iter().map(|generation| generation.keys.ca_certificate.as_str());
+    std::iter::once(ring.current.keys.ca_certificate.as_str()).chain(others).collect()
 }
 
 impl NodeKeys {
-    fn make(keys: &KeySet, me: NodeId, before: &Self) -> Result<Self> {
+    fn from_key_set(keys: &KeySet, me: NodeId, previous: &Self) -> Result<Self> {
         let (certificate, key) = (keys.authority.to_string(), keys.authority_key.to_string());
-        let authority = Authority { certificate, key };
+        let authority = CertificateAuthority { certificate, key };
         let identity = authority.issue(me)?;
-        let mut vouched = vec![before.authority().vouch_for(&authority)?];
-        vouched.extend(before.vouched.iter().take(VOUCHED_MAX - 1).cloned());
+        let mut cross_certificates = vec![previous.authority().cross_sign(&authority)?];
+        cross_certificates
+            .extend(previous.cross_certificates.iter().take(CROSS_CERTIFICATES_MAX - 1).cloned());
         Ok(Self {
-            link: keys.link,
-            authority: keys.authority.to_string(),
-            authority_key: keys.authority_key.to_string(),
+            link_key: keys.link,
+            ca_certificate: keys.authority.to_string(),
+            ca_key: keys.authority_key.to_string(),
             certificate: identity.certificate,
             key: identity.key,
-            vouched,
+            cross_certificates,
         })
     }
 
-    fn authority(&self) -> Authority {
-        Authority { certificate: self.authority.clone(), key: self.authority_key.clone() }
+    fn authority(&self) -> CertificateAuthority {
+        CertificateAuthority { certificate: self.ca_certificate.clone(), key: self.ca_key.clone() }
     }
 
     fn identity(&self) -> Identity {
@@ -224,15 +241,15 @@ impl NodeKeys {
     }
 }
 
-impl Tls {
-    fn of(ring: &Ring<NodeKeys>) -> Result<Self> {
-        let NodeKeys { certificate, key, vouched, .. } = &ring.current.keys;
+impl PeerTlsConfig {
+    fn from_ring(ring: &KeyRing<NodeKeys>) -> Result<Self> {
+        let NodeKeys { certificate, key, cross_certificates, .. } = &ring.current.keys;
         // Only the server presents cross-certificates. As a client, this node must not be accepted
         // by hosts with old keys.
-        let chain = std::iter::once(certificate).chain(vouched).map(String::as_str);
+        let chain = std::iter::once(certificate).chain(cross_certificates).map(String::as_str);
         let server_identity = TlsIdentity::from_pem(chain.collect::<String>(), key);
-        let trusted = authorities(ring);
-        let others = ring.others.iter().map(|one| one.number);
+        let trusted = ca_certificates(ring);
+        let others = ring.others.iter().map(|generation| generation.number);
         Ok(Self {
             credentials: Credentials::new(&trusted, certificate, key)
                 .context("could not load this host's cluster keys (for TLS and heartbeats)")?,
@@ -241,7 +258,7 @@ impl Tls {
                 .client_ca_root(Certificate::from_pem(trusted))
                 // A joining host has no certificate yet. The peer service requires one.
                 .client_auth_optional(true),
-            oldest_trusted: others.fold(ring.current.number, u64::min),
+            oldest_trusted_generation: others.fold(ring.current.number, u64::min),
         })
     }
 }

@@ -4,37 +4,41 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use rota_ids::{NodeId, NodeName};
-use rota_membership::{LinkState, LinkStatus, LostReason, PeerStatus, Standing};
+use rota_membership::{LinkState, LinkStatus, LostReason, PeerLiveness, PeerStatus};
 use rota_membership_net::NetStatus;
 use rota_node::report::{DatagramReport, LinkReport, StatusReport};
 use rota_node::state::ClusterState;
 use rota_wire::peer::LinksRequest;
 
-use crate::peer::connections::Peers;
+use crate::peer::connections::PeerConnections;
 use crate::warning::HostWarning;
 
 /// Adds links and datagram counters to a report, and returns the warnings about them.
-pub fn add(report: &mut StatusReport, state: &ClusterState, net: &NetStatus) -> Vec<HostWarning> {
+pub fn add_link_status(
+    report: &mut StatusReport,
+    state: &ClusterState,
+    net: &NetStatus,
+) -> Vec<HostWarning> {
     let mut warnings = Vec::new();
-    report.links = links(&report.via, state, net);
+    report.links = link_reports(&report.via, state, net);
     for peer in &net.table.peers {
         let Some(name) = state.name_of(peer.peer) else { continue };
-        if let Standing::Returning(left) = peer.standing {
-            warnings.push(HostWarning::NodeReturning { node: name.clone(), delay: left });
+        if let PeerLiveness::Returning(remaining) = peer.standing {
+            warnings.push(HostWarning::NodeReturning { node: name.clone(), delay: remaining });
         }
-        if peer.standing == Standing::Lost(LostReason::Restarting) {
+        if peer.standing == PeerLiveness::Lost(LostReason::Restarting) {
             warnings.push(HostWarning::CrashLoop { node: name.clone() });
         }
         if peer.has_twin {
             warnings.push(HostWarning::DuplicateNode { node: name.clone() });
         }
-        if peer.standing == Standing::Heard {
+        if peer.standing == PeerLiveness::Heard {
             let down = report.links.iter().filter(|link| link.peer == *name && !link.up);
             warnings.extend(down.map(|link| HostWarning::LinkDown { link: link.clone() }));
         }
     }
     let counters = &net.counters;
-    let is_isolated = !net.table.peers.iter().any(|peer| peer.standing == Standing::Heard);
+    let is_isolated = !net.table.peers.iter().any(|peer| peer.standing == PeerLiveness::Heard);
     if is_isolated && net.other_keys {
         warnings.push(HostWarning::HeartbeatKeysDiffer);
     }
@@ -51,16 +55,25 @@ pub fn add(report: &mut StatusReport, state: &ClusterState, net: &NetStatus) -> 
     warnings
 }
 
-/// The links from this node, `via`, to all its peers.
-pub fn links(via: &NodeName, state: &ClusterState, net: &NetStatus) -> Vec<LinkReport> {
+/// The links from this node, `local_node`, to all its peers.
+pub fn link_reports(
+    local_node: &NodeName,
+    state: &ClusterState,
+    net: &NetStatus,
+) -> Vec<LinkReport> {
     let peers = net.table.peers.iter().filter_map(|peer| Some((peer, state.name_of(peer.peer)?)));
     peers
-        .flat_map(|(peer, name)| peer.links.iter().map(|link| link_report(via, peer, link, name)))
+        .flat_map(|(peer, name)| {
+            peer.links.iter().map(|link| link_report(local_node, peer, link, name))
+        })
         .collect()
 }
 
 /// Asks other nodes for their links. Those that do not answer within a second are omitted.
-pub async fn of_peers(peers: &Arc<Peers>, nodes: impl Iterator<Item = NodeId>) -> Vec<LinkReport> {
+pub async fn query_peer_links(
+    peers: &Arc<PeerConnections>,
+    nodes: impl Iterator<Item = NodeId>,
+) -> Vec<LinkReport> {
     let query = |node| {
         let peers = Arc::clone(peers);
         tokio::spawn(tokio::time::timeout(Duration::from_secs(1), async move {
@@ -78,7 +91,7 @@ pub async fn of_peers(peers: &Arc<Peers>, nodes: impl Iterator<Item = NodeId>) -
 }
 
 fn link_report(
-    via: &NodeName,
+    local_node: &NodeName,
     peer: &PeerStatus,
     link: &LinkStatus,
     name: &NodeName,
@@ -90,7 +103,7 @@ fn link_report(
         LinkState::Lost => "lost",
     };
     LinkReport {
-        from: via.0.clone(),
+        from: local_node.0.clone(),
         peer: name.clone(),
         link: link.link.0,
         up: matches!(link.state, LinkState::Heard | LinkState::Late),
@@ -115,8 +128,8 @@ mod tests {
         let (peer, mut state) = (NodeId(2), ClusterState::default());
         state.roster.insert(peer, Member { id: peer, name: "n2".into(), links: Vec::new() });
         for (standing, has_twin, expected) in [
-            (Standing::Lost(LostReason::Restarting), false, "rotad on n2 keeps crashing"),
-            (Standing::Heard, true, "two machines claim to be n2"),
+            (PeerLiveness::Lost(LostReason::Restarting), false, "rotad on n2 keeps crashing"),
+            (PeerLiveness::Heard, true, "two machines claim to be n2"),
         ] {
             let peers = vec![PeerStatus {
                 longest_silence: None,
@@ -134,8 +147,8 @@ mod tests {
                 other_keys: false,
                 cpu: Default::default(),
             };
-            let mut report = fixtures::report("n1", "Started");
-            let warnings = add(&mut report, &state, &net);
+            let mut report = fixtures::status_report("n1", "Started");
+            let warnings = add_link_status(&mut report, &state, &net);
             assert!(
                 matches!(&warnings[..], [only] if only.to_string().starts_with(expected)),
                 "{warnings:?}"

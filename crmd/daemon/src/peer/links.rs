@@ -5,29 +5,29 @@ use std::net::{IpAddr, SocketAddr, TcpListener, UdpSocket};
 
 use nix::ifaddrs::{InterfaceAddress, getifaddrs};
 use rota_ids::{LinkId, NodeName, Text};
-use rota_membership::{LinkState, PeerStatus, Standing};
+use rota_membership::{LinkState, PeerLiveness, PeerStatus};
 use rota_membership_net::Handle;
-use rota_node::links::{LinkTrial, NO_LINK, on};
+use rota_node::links::{LinkTrial, NO_LINK, address_on_link};
 use rota_node::state::ClusterState;
 use rota_settings::Settings;
 
-use crate::peer::server::Listener;
+use crate::peer::server::PeerListener;
 use crate::warning::HostWarning;
 
 /// Validates and applies changes of this node's links.
-pub struct Links {
+pub struct LocalLinks {
     /// Its `links` are kept equal to the addresses that heartbeats use.
     settings: Settings,
 }
 
-impl Links {
+impl LocalLinks {
     /// Starts with the links in the settings.
     pub fn new(settings: &Settings) -> Self {
         Self { settings: settings.clone() }
     }
 
     /// Why this node cannot accept a link change; `None` if it can.
-    pub fn check_trial(
+    pub fn validate_change(
         &self,
         trial: &LinkTrial,
         heartbeat: &Handle,
@@ -41,7 +41,7 @@ impl Links {
             )));
         }
         let new = trial.addresses.get(&self.settings.node_id);
-        if let Some((address, error)) = new.and_then(|new| Some((new, try_address(*new).err()?))) {
+        if let Some((address, error)) = new.and_then(|new| Some((new, test_bind(*new).err()?))) {
             return Some(Text::from(match error.kind() {
                 ErrorKind::AddrNotAvailable => format!(
                     "{node} has no address {}; run 'ip address' there to list its addresses",
@@ -58,7 +58,7 @@ impl Links {
                 let is_up = matches!(link.state, LinkState::Heard | LinkState::Late);
                 is_up && link.link.0 != trial.link
             };
-            peer.standing == Standing::Heard && !peer.links.iter().any(is_other)
+            peer.standing == PeerLiveness::Heard && !peer.links.iter().any(is_other)
         };
         let peer = status.table.peers.iter().find(depends_on_link)?.peer;
         let name = state.name_of(peer).map_or_else(|| format!("node {peer}"), ToString::to_string);
@@ -74,20 +74,20 @@ impl Links {
         &mut self,
         links: &[SocketAddr],
         heartbeat: &Handle,
-        listener: &Listener,
+        listener: &PeerListener,
     ) -> bool {
         let current = &mut self.settings.links;
         if !self.settings.bind.is_empty() || *current == links {
             return false;
         }
         for index in 0..links.len().max(current.len()) {
-            let (old, new) = (on(current, index), on(links, index));
+            let (old, new) = (address_on_link(current, index), address_on_link(links, index));
             let Ok(link) = u8::try_from(index) else { break };
             if old == new {
                 continue;
             }
             let new = new.unwrap_or(NO_LINK);
-            if let Err(error) = heartbeat.relink(LinkId(link), new) {
+            if let Err(error) = heartbeat.rebind_link(LinkId(link), new) {
                 tracing::error!(%error, link, "could not switch this node's heartbeats to its new IP address on the cluster link");
                 return false;
             }
@@ -104,7 +104,7 @@ impl Links {
 
 /// Logs the link addresses that no interface has.
 pub fn log_missing_addresses(addresses: &[SocketAddr]) {
-    for (_, address) in missing(addresses) {
+    for (_, address) in missing_addresses(addresses) {
         tracing::error!(
             "no interface has the link address {address}, so this host cannot use that cluster \
              link. If all hosts have moved to another network, temporarily give each host its \
@@ -115,12 +115,16 @@ pub fn log_missing_addresses(addresses: &[SocketAddr]) {
 
 /// Warns of link addresses that no interface has. If all are missing, the other nodes are probably
 /// running.
-pub fn warn_of_missing(warnings: &mut Vec<HostWarning>, via: &NodeName, addresses: &[SocketAddr]) {
-    let missing = missing(addresses);
+pub fn warn_of_missing(
+    warnings: &mut Vec<HostWarning>,
+    local_node: &NodeName,
+    addresses: &[SocketAddr],
+) {
+    let missing = missing_addresses(addresses);
     let is_isolated = missing.len() == addresses.iter().filter(|a| **a != NO_LINK).count();
     for (link, address) in missing {
         warnings.push(HostWarning::AddressMissing {
-            node: via.clone(),
+            node: local_node.clone(),
             link,
             address,
             is_isolated,
@@ -129,10 +133,10 @@ pub fn warn_of_missing(warnings: &mut Vec<HostWarning>, via: &NodeName, addresse
 }
 
 /// Warns of links that are down because the heartbeat socket could not be bound.
-pub fn warn_of_unbound(warnings: &mut Vec<HostWarning>, via: &NodeName, heartbeat: &Handle) {
-    for (LinkId(link), (address, cause)) in heartbeat.unbound() {
+pub fn warn_of_unbound(warnings: &mut Vec<HostWarning>, local_node: &NodeName, heartbeat: &Handle) {
+    for (LinkId(link), (address, cause)) in heartbeat.unbound_links() {
         warnings.push(HostWarning::HeartbeatUnbound {
-            node: via.clone(),
+            node: local_node.clone(),
             link,
             address,
             cause: cause.to_string(),
@@ -143,12 +147,12 @@ pub fn warn_of_unbound(warnings: &mut Vec<HostWarning>, via: &NodeName, heartbea
 /// Heartbeats use UDP, so a link looks healthy even if its TCP port is in use.
 pub fn warn_of_ports_in_use(
     warnings: &mut Vec<HostWarning>,
-    via: &NodeName,
+    local_node: &NodeName,
     in_use: &[SocketAddr],
 ) {
     for address in in_use {
         warnings.push(HostWarning::PortInUse {
-            node: via.clone(),
+            node: local_node.clone(),
             address: address.ip(),
             port: address.port(),
         });
@@ -156,7 +160,7 @@ pub fn warn_of_ports_in_use(
 }
 
 /// The addresses that no interface has, with their link numbers.
-fn missing(addresses: &[SocketAddr]) -> Vec<(usize, IpAddr)> {
+fn missing_addresses(addresses: &[SocketAddr]) -> Vec<(usize, IpAddr)> {
     let links = addresses.iter().map(SocketAddr::ip).enumerate();
     // Skip removed links, wildcards and 127.0.0.0/8, of which only one address is listed.
     let named = links.filter(|(_, ip)| !ip.is_unspecified() && !ip.is_loopback());
@@ -174,7 +178,7 @@ fn is_local(ip: IpAddr) -> std::io::Result<bool> {
 
 /// Test-binds UDP and TCP. Interfaces are checked too, because `ip_nonlocal_bind` lets any bind
 /// succeed.
-fn try_address(address: SocketAddr) -> std::io::Result<()> {
+fn test_bind(address: SocketAddr) -> std::io::Result<()> {
     if !is_local(address.ip())? {
         return Err(ErrorKind::AddrNotAvailable.into());
     }

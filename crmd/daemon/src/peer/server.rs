@@ -24,17 +24,17 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::transport::Server;
 use tonic::transport::server::Router;
 
-pub use self::admission::Ticket;
-use self::auth::members_only;
+pub use self::admission::ConnectionHandle;
+use self::auth::restrict_to_members;
 use self::dedup::Dedup;
 use self::join::JoinService;
 pub use self::service::FencingHandler;
 use self::service::PeerService;
-use crate::inputs::Inputs;
+use crate::inputs::InputSender;
 use crate::peer::MESSAGE_MAX;
-use crate::peer::exclusion::Exclusion;
-use crate::peer::keys::{Keys, Tls};
-use crate::peer::server::admission::Admission;
+use crate::peer::exclusion::ExclusionTracker;
+use crate::peer::keys::{KeyManager, PeerTlsConfig};
+use crate::peer::server::admission::ConnectionLimiter;
 use crate::rpc::RequestGate;
 
 /// Concurrent requests per connection. A member needs one; the limit bounds memory for
@@ -46,19 +46,19 @@ const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(10);
 /// The services for remote nodes, which share the peers' port.
 pub trait RemoteServices: Send + Sync {
     /// Adds them to a server that trusts keys from this generation on.
-    fn add_to(&self, router: Router, trusted_generation: u64) -> Router;
+    fn add_services(&self, router: Router, trusted_generation: u64) -> Router;
 }
 
 /// The components that serve incoming requests.
-pub struct Handlers {
+pub struct PeerHandlers {
     /// This node's name.
     pub name: NodeName,
     /// Receives messages and join requests.
-    pub inputs: Inputs,
+    pub inputs: InputSender,
     /// Authenticates connections.
-    pub keys: Arc<Keys>,
+    pub keys: Arc<KeyManager>,
     /// Records requests from removed nodes.
-    pub exclusion: Exclusion,
+    pub exclusion: ExclusionTracker,
     /// Knows the state of the links.
     pub heartbeat: Weak<Handle>,
     /// Answers requests about fence devices.
@@ -71,33 +71,33 @@ pub struct Handlers {
 
 /// The listening sockets. Clones share state.
 #[derive(Clone)]
-pub struct Listener {
-    handlers: Arc<Handlers>,
-    admission: Arc<Admission>,
+pub struct PeerListener {
+    handlers: Arc<PeerHandlers>,
+    admission: Arc<ConnectionLimiter>,
     /// Serializes joins across all links.
     join_lock: Arc<tokio::sync::Mutex<()>>,
     /// The ids of removed nodes.
-    removed: watch::Sender<BTreeSet<NodeId>>,
+    removed_nodes: watch::Sender<BTreeSet<NodeId>>,
     dedup: Dedup,
     /// By link number.
     addresses: watch::Sender<Vec<SocketAddr>>,
-    listening: Arc<Mutex<BTreeMap<SocketAddr, AbortHandle>>>,
+    listener_tasks: Arc<Mutex<BTreeMap<SocketAddr, AbortHandle>>>,
     /// Addresses whose port was in use at the last attempt.
-    in_use: Arc<Mutex<BTreeSet<SocketAddr>>>,
+    addresses_in_use: Arc<Mutex<BTreeSet<SocketAddr>>>,
 }
 
-impl Listener {
+impl PeerListener {
     /// Starts listening.
-    pub fn open(addresses: &[SocketAddr], handlers: Handlers) -> Self {
+    pub fn open(addresses: &[SocketAddr], handlers: PeerHandlers) -> Self {
         let server = Self {
             handlers: Arc::new(handlers),
             admission: Arc::default(),
             join_lock: Arc::default(),
-            removed: watch::Sender::default(),
+            removed_nodes: watch::Sender::default(),
             dedup: Dedup::default(),
             addresses: watch::Sender::default(),
-            listening: Arc::default(),
-            in_use: Arc::default(),
+            listener_tasks: Arc::default(),
+            addresses_in_use: Arc::default(),
         };
         server.listen_on(addresses);
         server
@@ -108,13 +108,13 @@ impl Listener {
         let links = state.roster.values().flat_map(|member| &member.links);
         self.admission.set_node_addresses(links.map(SocketAddr::ip).collect());
         let numbers = (0..=state.highest_id).map(NodeId);
-        self.removed.send_replace(numbers.filter(|node| state.was_removed(*node)).collect());
+        self.removed_nodes.send_replace(numbers.filter(|node| state.was_removed(*node)).collect());
     }
 
     /// Listens on exactly these addresses. Established connections are kept.
     pub fn listen_on(&self, links: &[SocketAddr]) {
         self.addresses.send_replace(links.to_vec());
-        let mut listening = self.listening.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut listening = self.listener_tasks.lock().unwrap_or_else(PoisonError::into_inner);
         listening.retain(|address, listener| {
             let is_wanted = links.contains(address);
             if !is_wanted {
@@ -136,15 +136,15 @@ impl Listener {
     }
 
     /// The configured addresses whose port another program uses.
-    pub fn in_use(&self) -> Vec<SocketAddr> {
-        let listening = self.listening.lock().unwrap_or_else(PoisonError::into_inner);
-        let in_use = self.in_use.lock().unwrap_or_else(PoisonError::into_inner);
+    pub fn addresses_in_use(&self) -> Vec<SocketAddr> {
+        let listening = self.listener_tasks.lock().unwrap_or_else(PoisonError::into_inner);
+        let in_use = self.addresses_in_use.lock().unwrap_or_else(PoisonError::into_inner);
         in_use.iter().copied().filter(|address| listening.contains_key(address)).collect()
     }
 
     async fn bind(&self, address: SocketAddr) -> std::io::Result<TcpListener> {
         let bound = TcpListener::bind(address).await;
-        let mut in_use = self.in_use.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut in_use = self.addresses_in_use.lock().unwrap_or_else(PoisonError::into_inner);
         match &bound {
             Err(error) if error.kind() == std::io::ErrorKind::AddrInUse => in_use.insert(address),
             _ => in_use.remove(&address),
@@ -173,11 +173,11 @@ impl Listener {
 
     /// Accepts connections, each with the keys that are current at that time.
     async fn accept(&self, listener: TcpListener) {
-        let mut connections = Arc::clone(&self.admission).open(listener);
+        let mut connections = Arc::clone(&self.admission).accept_connections(listener);
         let mut tls = self.handlers.keys.tls();
         loop {
             let current = tls.borrow_and_update().clone();
-            let server = match self.server(&current) {
+            let server = match self.build_router(&current) {
                 Ok(server) => server,
                 Err(error) => {
                     return tracing::error!(?error, "could not load the node certificate");
@@ -203,12 +203,12 @@ impl Listener {
         }
     }
 
-    fn server(&self, tls: &Tls) -> Result<Router, tonic::transport::Error> {
+    fn build_router(&self, tls: &PeerTlsConfig) -> Result<Router, tonic::transport::Error> {
         let service = PeerService {
             handlers: Arc::clone(&self.handlers),
             dedup: self.dedup.clone(),
-            trusted_generation: tls.oldest_trusted,
-            removed: self.removed.subscribe(),
+            trusted_generation: tls.oldest_trusted_generation,
+            removed_nodes: self.removed_nodes.subscribe(),
         };
         let peers = PeerServer::new(service).max_decoding_message_size(MESSAGE_MAX);
         let join = JoinService {
@@ -222,12 +222,12 @@ impl Listener {
             .max_concurrent_streams(STREAMS_MAX)
             // Streams from a peer that lost power would otherwise stay open.
             .http2_keepalive_interval(Some(KEEPALIVE_INTERVAL))
-            .add_service(members_only(
+            .add_service(restrict_to_members(
                 peers,
-                self.removed.subscribe(),
+                self.removed_nodes.subscribe(),
                 self.handlers.exclusion.clone(),
             ))
-            .add_service(join.service());
-        Ok(self.handlers.remotes.add_to(router, tls.oldest_trusted))
+            .add_service(join.into_server());
+        Ok(self.handlers.remotes.add_services(router, tls.oldest_trusted_generation))
     }
 }

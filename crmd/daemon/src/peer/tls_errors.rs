@@ -17,9 +17,9 @@ pub enum WrongClock {
 
 impl WrongClock {
     /// `None` if the connection failed for another reason.
-    pub fn from_error(failed: &(dyn Error + 'static)) -> Option<Self> {
+    pub fn from_error(error: &(dyn Error + 'static)) -> Option<Self> {
         use CertificateError::{Expired, ExpiredContext, NotValidYet, NotValidYetContext};
-        match tls_cause(failed)? {
+        match tls_cause(error)? {
             TlsError::InvalidCertificate(
                 NotValidYet | NotValidYetContext { .. } | Expired | ExpiredContext { .. },
             ) => Some(Self::Local),
@@ -39,17 +39,17 @@ impl WrongClock {
 }
 
 /// Whether a connection failed because either side distrusts the other's certificate.
-pub fn is_about_keys(error: &(dyn Error + 'static)) -> bool {
+pub fn is_certificate_error(error: &(dyn Error + 'static)) -> bool {
     tls_cause(error).is_some()
 }
 
 /// Whether an authenticated peer rejected this node's certificate: its cluster has rotated the keys
 /// without this node.
-pub fn refuses_our_keys(ended: &(dyn Error + 'static)) -> bool {
+pub fn is_certificate_rejected(error: &(dyn Error + 'static)) -> bool {
     // All CAs of a cluster have the same name, so an old certificate can look like a bad signature.
     const REFUSALS: [AlertDescription; 2] =
         [AlertDescription::UnknownCA, AlertDescription::DecryptError];
-    matches!(tls_cause(ended), Some(TlsError::AlertReceived(alert)) if REFUSALS.contains(alert))
+    matches!(tls_cause(error), Some(TlsError::AlertReceived(alert)) if REFUSALS.contains(alert))
 }
 
 /// The certificate error or alert in an error chain.
@@ -74,12 +74,12 @@ mod tests {
 
     #[test]
     fn a_validity_error_shows_whose_clock_is_wrong() {
-        let shown = |error: TlsError| WrongClock::from_error(&std::io::Error::other(error));
+        let classify = |error: TlsError| WrongClock::from_error(&std::io::Error::other(error));
         let not_yet = TlsError::InvalidCertificate(CertificateError::NotValidYet);
-        assert_eq!(shown(not_yet), Some(WrongClock::Local));
+        assert_eq!(classify(not_yet), Some(WrongClock::Local));
         let refused = TlsError::AlertReceived(AlertDescription::CertificateExpired);
-        assert_eq!(shown(refused), Some(WrongClock::Peer));
+        assert_eq!(classify(refused), Some(WrongClock::Peer));
         let untrusted = TlsError::InvalidCertificate(CertificateError::UnknownIssuer);
-        assert_eq!(shown(untrusted), None);
+        assert_eq!(classify(untrusted), None);
     }
 }

@@ -8,9 +8,9 @@ use rota_executor::remote::Gateway as Address;
 use rota_ids::{NodeId, NodeName};
 use rota_node::links::NO_LINK;
 use rota_node::remotes::{Digest, RemoteEvent};
-use rota_node::state::{ClusterState, NO_SUCH_TOKEN, Remote};
-use rota_node::{Ask, Told};
-use rota_settings::remote::{CertificateRequest, holder};
+use rota_node::state::{ClusterState, NO_SUCH_TOKEN, RemoteNode};
+use rota_node::{ClientReply, ClientRequest};
+use rota_settings::remote::{CertificateRequest, parse_remote_identity};
 use rota_settings::secret_digest;
 use rota_wire::admin::admin_server::AdminServer;
 use rota_wire::remote::gateway_server::{Gateway, GatewayServer};
@@ -21,12 +21,12 @@ use tonic::transport::Server;
 use tonic::transport::server::{Router, TlsConnectInfo};
 use tonic::{Extensions, Request, Response, Status, Streaming};
 
-use super::streams::{Outgoing, Streams};
+use super::streams::{OutgoingFrames, RemoteStreams};
 use crate::admin::restricted::{Authenticate, RestrictedAdmin};
-use crate::inputs::Inputs;
-use crate::peer::keys::Keys;
-use crate::peer::server::{RemoteServices, Ticket};
-use crate::rpc::{RequestGate, run_blocking, shutting_down};
+use crate::inputs::InputSender;
+use crate::peer::keys::KeyManager;
+use crate::peer::server::{ConnectionHandle, RemoteServices};
+use crate::rpc::{RequestGate, run_blocking, shutting_down_error};
 
 /// A request for a session lists the definitions of all running instances.
 const FRAME_MAX: usize = 1 << 20;
@@ -40,37 +40,45 @@ const PENDING_MAX: usize = 256;
 /// After this time the host retries at another member.
 const COMMIT_TIMEOUT: Duration = Duration::from_secs(10);
 
-const UNKNOWN: &str = "this host is not a remote node of the cluster: it was removed, or another host has joined in its place";
+const UNKNOWN_REMOTE_MESSAGE: &str = "this host is not a remote node of the cluster: it was removed, or another host has joined in its place";
 
 /// What all connections share.
 #[derive(Clone)]
-pub struct Services {
-    inputs: Inputs,
-    keys: Arc<Keys>,
-    streams: Streams,
+pub struct GatewayServices {
+    inputs: InputSender,
+    keys: Arc<KeyManager>,
+    streams: RemoteStreams,
     gate: Arc<RequestGate>,
-    pending: Arc<Semaphore>,
+    write_permits: Arc<Semaphore>,
 }
 
-impl Services {
+impl GatewayServices {
     /// Connects the services to the daemon.
-    pub fn new(inputs: Inputs, keys: Arc<Keys>, streams: Streams, gate: Arc<RequestGate>) -> Self {
-        Self { inputs, keys, streams, gate, pending: Arc::new(Semaphore::new(PENDING_MAX)) }
+    pub fn new(
+        inputs: InputSender,
+        keys: Arc<KeyManager>,
+        streams: RemoteStreams,
+        gate: Arc<RequestGate>,
+    ) -> Self {
+        Self { inputs, keys, streams, gate, write_permits: Arc::new(Semaphore::new(PENDING_MAX)) }
     }
 
     /// A server for the socket that only this replica's container can reach.
-    pub fn for_replica(&self, name: NodeName, host: NodeId) -> Router {
-        let (gateway, admin) = self.with(Proof::Socket { name, host });
+    pub fn replica_router(&self, name: NodeName, host: NodeId) -> Router {
+        let (gateway, admin) = self.build_servers(AuthMethod::Socket { name, host });
         Server::builder().add_service(gateway).add_service(admin)
     }
 
-    fn with(&self, proof: Proof) -> (GatewayServer<Endpoint>, AdminServer<RestrictedAdmin>) {
-        let endpoint = Endpoint { services: self.clone(), proof };
+    fn build_servers(
+        &self,
+        auth_method: AuthMethod,
+    ) -> (GatewayServer<GatewayEndpoint>, AdminServer<RestrictedAdmin>) {
+        let endpoint = GatewayEndpoint { services: self.clone(), auth_method };
         let admin = RestrictedAdmin {
             inputs: self.inputs.clone(),
             gate: Arc::clone(&self.gate),
-            pending: Arc::clone(&self.pending),
-            callers: Box::new(endpoint.clone()),
+            write_permits: Arc::clone(&self.write_permits),
+            authenticator: Box::new(endpoint.clone()),
         };
         (
             GatewayServer::new(endpoint).max_decoding_message_size(FRAME_MAX),
@@ -79,36 +87,36 @@ impl Services {
     }
 }
 
-impl RemoteServices for Services {
-    fn add_to(&self, router: Router, trusted_generation: u64) -> Router {
-        let (gateway, admin) = self.with(Proof::Certificate { trusted_generation });
+impl RemoteServices for GatewayServices {
+    fn add_services(&self, router: Router, trusted_generation: u64) -> Router {
+        let (gateway, admin) = self.build_servers(AuthMethod::Certificate { trusted_generation });
         router.add_service(gateway).add_service(admin)
     }
 }
 
 /// How a caller shows which node it is.
 #[derive(Clone)]
-enum Proof {
+enum AuthMethod {
     Certificate { trusted_generation: u64 },
     Socket { name: NodeName, host: NodeId },
 }
 
 #[derive(Clone)]
-struct Endpoint {
-    services: Services,
-    proof: Proof,
+struct GatewayEndpoint {
+    services: GatewayServices,
+    auth_method: AuthMethod,
 }
 
-impl Endpoint {
+impl GatewayEndpoint {
     /// The first remote node that `find` returns.
-    async fn find(
+    async fn find_remote(
         &self,
-        find: impl for<'s> FnOnce(&'s ClusterState) -> Option<&'s Remote> + Send + 'static,
+        find: impl for<'s> FnOnce(&'s ClusterState) -> Option<&'s RemoteNode> + Send + 'static,
         missing: &'static str,
-    ) -> Result<Remote, Status> {
+    ) -> Result<RemoteNode, Status> {
         let found =
             self.services.inputs.query(|node| (find(node.state()).cloned(), node.is_quorate()));
-        match found.await.ok_or_else(shutting_down)? {
+        match found.await.ok_or_else(shutting_down_error)? {
             (Some(remote), _) => Ok(remote),
             (None, true) => Err(Status::permission_denied(missing)),
             (None, false) => Err(Status::unavailable("this member has no quorum")),
@@ -116,19 +124,21 @@ impl Endpoint {
     }
 
     /// Uses a join token. A host whose reply was lost finds its key known.
-    async fn admit(&self, digest: Digest, key: Digest) -> Result<Remote, Status> {
-        let has_token = move |it: &&Remote| {
+    async fn redeem_token(&self, digest: Digest, key: Digest) -> Result<RemoteNode, Status> {
+        let has_token = move |it: &&RemoteNode| {
             it.key == Some(key) || it.token.is_some_and(|(known, _)| known == digest)
         };
-        let remote = self.find(move |state| state.remotes().find(has_token), NO_SUCH_TOKEN).await?;
+        let remote =
+            self.find_remote(move |state| state.remotes().find(has_token), NO_SUCH_TOKEN).await?;
         if remote.key == Some(key) {
             return Ok(remote);
         }
         let _no_reload = self.services.gate.begin_write()?;
-        let ask = Ask::Remote(RemoteEvent::Admitted { node: remote.node.id, digest, key });
-        match tokio::time::timeout(COMMIT_TIMEOUT, self.services.inputs.ask(ask)).await {
-            Ok(Some(Ok(Told::Done(_)))) => Ok(remote),
-            Ok(Some(Err(why))) => Err(Status::permission_denied(why.to_string())),
+        let request =
+            ClientRequest::Remote(RemoteEvent::Admitted { node: remote.node.id, digest, key });
+        match tokio::time::timeout(COMMIT_TIMEOUT, self.services.inputs.submit(request)).await {
+            Ok(Some(Ok(ClientReply::Done(_)))) => Ok(remote),
+            Ok(Some(Err(reason))) => Err(Status::permission_denied(reason.to_string())),
             _ => Err(Status::unavailable(
                 "the join was not committed in time; see 'rota status' on a member",
             )),
@@ -136,39 +146,48 @@ impl Endpoint {
     }
 }
 
-fn connection(extensions: &Extensions) -> Option<&TlsConnectInfo<Ticket>> {
+fn tls_connect_info(extensions: &Extensions) -> Option<&TlsConnectInfo<ConnectionHandle>> {
     extensions.get()
 }
 
 #[tonic::async_trait]
-impl Authenticate for Endpoint {
-    async fn caller(&self, extensions: &Extensions) -> Result<Remote, Status> {
-        if let Proof::Socket { name, host } = self.proof.clone() {
-            let runs_here = move |state: &ClusterState, remote: &Remote| {
-                let (Kind::Replica(container), Some(table)) = (&remote.kind, state.table()) else {
+impl Authenticate for GatewayEndpoint {
+    async fn identify_caller(&self, extensions: &Extensions) -> Result<RemoteNode, Status> {
+        if let AuthMethod::Socket { name, host } = self.auth_method.clone() {
+            let runs_here = move |state: &ClusterState, remote: &RemoteNode| {
+                let (Kind::Replica(container), Some(table)) =
+                    (&remote.kind, state.instance_table())
+                else {
                     return false;
                 };
                 table.rows_of(container).any(|(key, row)| key.node == host && row.may_be_active())
             };
-            let why = "the cluster has not started this container on this host";
+            let reason = "the cluster has not started this container on this host";
             return self
-                .find(move |state| state.remote_named(&name).filter(|it| runs_here(state, it)), why)
+                .find_remote(
+                    move |state| state.remote_named(&name).filter(|it| runs_here(state, it)),
+                    reason,
+                )
                 .await;
         }
-        let chain = connection(extensions).and_then(TlsConnectInfo::peer_certs);
-        let (node, key) = chain.and_then(|chain| holder(chain.first()?)).ok_or_else(|| {
-            Status::unauthenticated("the certificate of a remote node is required")
-        })?;
+        let chain = tls_connect_info(extensions).and_then(TlsConnectInfo::peer_certs);
+        let (node, key) =
+            chain.and_then(|chain| parse_remote_identity(chain.first()?)).ok_or_else(|| {
+                Status::unauthenticated("the certificate of a remote node is required")
+            })?;
         let remote = self
-            .find(move |state| state.remote(node).filter(|it| it.key == Some(key)), UNKNOWN)
+            .find_remote(
+                move |state| state.remote(node).filter(|it| it.key == Some(key)),
+                UNKNOWN_REMOTE_MESSAGE,
+            )
             .await?;
-        connection(extensions).inspect(|it| it.get_ref().mark_authenticated());
+        tls_connect_info(extensions).inspect(|it| it.get_ref().mark_authenticated());
         Ok(remote)
     }
 }
 
 #[tonic::async_trait]
-impl Gateway for Endpoint {
+impl Gateway for GatewayEndpoint {
     async fn certify(
         &self,
         request: Request<CertifyRequest>,
@@ -179,9 +198,13 @@ impl Gateway for Endpoint {
             run_blocking(move || CertificateRequest::parse(&csr).map_err(malformed)).await?;
         let key = request.key_digest();
         let remote = if secret.is_empty() {
-            self.find(move |state| state.remotes().find(|it| it.key == Some(key)), UNKNOWN).await?
+            self.find_remote(
+                move |state| state.remotes().find(|it| it.key == Some(key)),
+                UNKNOWN_REMOTE_MESSAGE,
+            )
+            .await?
         } else {
-            self.admit(secret_digest(&secret), key).await?
+            self.redeem_token(secret_digest(&secret), key).await?
         };
         let known = self.services.inputs.query(|node| {
             let state = node.state();
@@ -191,10 +214,10 @@ impl Gateway for Endpoint {
             });
             (state.keys.clone(), state.name.clone(), gateways.collect::<Vec<_>>())
         });
-        let (change, cluster, gateways) = known.await.ok_or_else(shutting_down)?;
+        let (change, cluster, gateways) = known.await.ok_or_else(shutting_down_error)?;
         let keys = &self.services.keys;
         let (authority, authorities_pem) =
-            (keys.for_joining_node(change.as_ref()).2, keys.authorities());
+            (keys.for_joining_node(change.as_ref()).2, keys.ca_certificates());
         let reply = run_blocking(move || {
             let internal = |error: &dyn std::error::Error| Status::internal(error.to_string());
             Ok(CertifyReply {
@@ -211,18 +234,18 @@ impl Gateway for Endpoint {
         reply.await.map(Response::new)
     }
 
-    type SessionStream = Outgoing;
+    type SessionStream = OutgoingFrames;
 
     async fn session(
         &self,
         request: Request<Streaming<Frame>>,
-    ) -> Result<Response<Outgoing>, Status> {
+    ) -> Result<Response<OutgoingFrames>, Status> {
         let (_, extensions, incoming): (MetadataMap, _, _) = request.into_parts();
-        let node = self.caller(&extensions).await?.node.id;
-        let address = connection(&extensions).map(|it| it.get_ref().source());
-        let (proof, mut oldest_trusted) =
-            (self.proof.clone(), self.services.keys.incoming_generation());
-        let is_expired = move |oldest: &u64| matches!(proof, Proof::Certificate { trusted_generation } if *oldest > trusted_generation);
+        let node = self.identify_caller(&extensions).await?.node.id;
+        let address = tls_connect_info(&extensions).map(|it| it.get_ref().source());
+        let (auth_method, mut oldest_trusted) =
+            (self.auth_method.clone(), self.services.keys.incoming_generation());
+        let is_expired = move |oldest: &u64| matches!(auth_method, AuthMethod::Certificate { trusted_generation } if *oldest > trusted_generation);
         let expired = async move { drop(oldest_trusted.wait_for(is_expired).await) };
         Ok(Response::new(self.services.streams.attach((node, address), incoming, expired)))
     }

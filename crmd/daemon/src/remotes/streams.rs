@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use rota_executor::remote::{Downstream, Upstream};
+use rota_executor::remote::{DownstreamMessage, UpstreamMessage};
 use rota_ids::NodeId;
 use rota_node::{Event, StreamEvent, StreamId};
 use rota_wire::remote::Frame;
@@ -13,36 +13,36 @@ use tokio_stream::StreamExt;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Status, Streaming};
 
-use crate::inputs::Inputs;
+use crate::inputs::InputSender;
 
 /// A node that is this far behind loses its stream, and gets all its rows with the next one.
 const QUEUED_MAX: usize = 1_024;
 
 /// What a remote node receives.
-pub type Outgoing = ReceiverStream<Result<Frame, Status>>;
+pub type OutgoingFrames = ReceiverStream<Result<Frame, Status>>;
 
 /// The open streams. Clones share state.
 #[derive(Clone)]
-pub struct Streams {
-    inputs: Inputs,
-    open: Arc<Mutex<Open>>,
+pub struct RemoteStreams {
+    inputs: InputSender,
+    open: Arc<Mutex<OpenStreams>>,
 }
 
 #[derive(Default)]
-struct Open {
-    last: u64,
+struct OpenStreams {
+    last_id: u64,
     /// Dropping an entry ends both directions.
-    streams: BTreeMap<StreamId, Ends>,
+    streams: BTreeMap<StreamId, StreamHandle>,
 }
 
-struct Ends {
+struct StreamHandle {
     queue: mpsc::Sender<Result<Frame, Status>>,
-    _reading: oneshot::Sender<()>,
+    _reader_guard: oneshot::Sender<()>,
 }
 
-impl Streams {
+impl RemoteStreams {
     /// No stream is open yet.
-    pub fn new(inputs: Inputs) -> Self {
+    pub fn new(inputs: InputSender) -> Self {
         Self { inputs, open: Arc::default() }
     }
 
@@ -52,14 +52,14 @@ impl Streams {
         (node, address): (NodeId, Option<IpAddr>),
         incoming: Streaming<Frame>,
         expired: impl Future<Output = ()> + Send + 'static,
-    ) -> Outgoing {
+    ) -> OutgoingFrames {
         let (queue, outgoing) = mpsc::channel(QUEUED_MAX);
-        let (_reading, closed) = oneshot::channel();
+        let (_reader_guard, closed) = oneshot::channel();
         let stream = {
             let mut open = self.lock();
-            open.last += 1;
-            let stream = StreamId(open.last);
-            open.streams.insert(stream, Ends { queue, _reading });
+            open.last_id += 1;
+            let stream = StreamId(open.last_id);
+            open.streams.insert(stream, StreamHandle { queue, _reader_guard });
             stream
         };
         let streams = self.clone();
@@ -77,12 +77,12 @@ impl Streams {
     }
 
     /// Sends a message. The stream is closed if the message is final or cannot be queued.
-    pub fn send(&self, stream: StreamId, message: &Downstream) {
+    pub fn send(&self, stream: StreamId, message: &DownstreamMessage) {
         let mut open = self.lock();
-        let Some(ends) = open.streams.get(&stream) else { return };
+        let Some(handle) = open.streams.get(&stream) else { return };
         let queued = message
             .encode()
-            .is_ok_and(|message| ends.queue.try_send(Ok(Frame { message })).is_ok());
+            .is_ok_and(|message| handle.queue.try_send(Ok(Frame { message })).is_ok());
         if !queued || message.is_final() {
             open.streams.remove(&stream);
         }
@@ -91,7 +91,7 @@ impl Streams {
     async fn read(&self, stream: StreamId, mut incoming: Streaming<Frame>) {
         while let Some(Ok(frame)) = incoming.next().await {
             // A newer release may have further messages.
-            if let Ok(message) = Upstream::decode(&frame.message) {
+            if let Ok(message) = UpstreamMessage::decode(&frame.message) {
                 self.deliver(stream, StreamEvent::Received(message)).await;
             }
         }
@@ -101,7 +101,7 @@ impl Streams {
         self.inputs.deliver(Event::Remote { stream, event }).await;
     }
 
-    fn lock(&self) -> MutexGuard<'_, Open> {
+    fn lock(&self) -> MutexGuard<'_, OpenStreams> {
         self.open.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -8,23 +8,23 @@ use anyhow::{Context, Result};
 use rota_node::Event;
 use rota_node::consistency::{COMPARE_EVERY, DigestJob};
 
-use crate::inputs::{Input, Inputs};
+use crate::inputs::{InputSender, LoopInput};
 use crate::storage::store;
 use rota_host::files;
 
 /// The thread that computes digests and looks for forked stores.
-pub struct Digester(Sender<Box<DigestJob>>);
+pub struct DigestWorker(Sender<Box<DigestJob>>);
 
-impl Digester {
+impl DigestWorker {
     /// Starts the thread.
     ///
     /// # Errors
     /// When the thread cannot be created.
-    pub fn start(inputs: Inputs, state_dir: PathBuf) -> Result<Self> {
+    pub fn start(inputs: InputSender, state_dir: PathBuf) -> Result<Self> {
         let (jobs, queue) = channel();
         thread::Builder::new()
             .name("digest".into())
-            .spawn(move || work(&queue, &inputs, &state_dir))
+            .spawn(move || run_worker(&queue, &inputs, &state_dir))
             .context("could not start the thread that computes checksums of the cluster state")?;
         Ok(Self(jobs))
     }
@@ -36,13 +36,13 @@ impl Digester {
     }
 }
 
-fn work(queue: &Receiver<Box<DigestJob>>, inputs: &Inputs, state_dir: &Path) {
+fn run_worker(queue: &Receiver<Box<DigestJob>>, inputs: &InputSender, state_dir: &Path) {
     let mut reported = Vec::new();
     loop {
-        let forked = store::forked(state_dir);
+        let forked = store::forked_store_paths(state_dir);
         if forked != reported {
             reported.clone_from(&forked);
-            inputs.send(Input::Event(Event::ForkedStores(forked)));
+            inputs.send(LoopInput::Event(Event::ForkedStores(forked)));
         }
         let job = match queue.recv_timeout(COMPARE_EVERY) {
             Ok(job) => queue.try_iter().last().unwrap_or(job),
@@ -50,7 +50,7 @@ fn work(queue: &Receiver<Box<DigestJob>>, inputs: &Inputs, state_dir: &Path) {
             Err(RecvTimeoutError::Disconnected) => return,
         };
         match job.run() {
-            Ok(digest) => inputs.send(Input::Event(Event::Digested(digest))),
+            Ok(digest) => inputs.send(LoopInput::Event(Event::Digested(digest))),
             Err(error) => {
                 tracing::error!(%error, "could not compute the checksum that compares this node's cluster state with \
                  the others'")
@@ -60,18 +60,18 @@ fn work(queue: &Receiver<Box<DigestJob>>, inputs: &Inputs, state_dir: &Path) {
 }
 
 /// The verdict is about the store, so it lies inside it and is set aside with it.
-fn verdict_file(state_dir: &Path) -> PathBuf {
-    store::active(state_dir).join("diverged")
+fn divergence_marker(state_dir: &Path) -> PathBuf {
+    store::active_store_dir(state_dir).join("diverged")
 }
 
 /// Whether the last comparison found this replica diverged.
 pub fn is_diverged(state_dir: &Path) -> bool {
-    verdict_file(state_dir).exists()
+    divergence_marker(state_dir).exists()
 }
 
 /// Logs a new verdict and stores it, so that a restart does not let a diverged replica lead.
-pub fn record(state_dir: &Path, diverged: bool) {
-    let file = verdict_file(state_dir);
+pub fn record_divergence(state_dir: &Path, diverged: bool) {
+    let file = divergence_marker(state_dir);
     let stored = if diverged {
         tracing::error!(
             "the state on this node has diverged from the other nodes' copy of the cluster \

@@ -13,7 +13,7 @@ use rota_ids::NodeName;
 const MB: u64 = 1 << 20;
 
 /// The warning threshold. The Raft log's own reserve does not count as free.
-const LOW: u64 = 64 * MB;
+const LOW_SPACE_BYTES: u64 = 64 * MB;
 
 const POLL_INTERVAL: Duration = Duration::from_secs(10);
 
@@ -25,7 +25,7 @@ pub struct DiskSpace {
 }
 
 /// The free bytes on a directory's file system, if known.
-fn free(dir: &Path) -> Option<u64> {
+fn free_bytes(dir: &Path) -> Option<u64> {
     let disk = statvfs(dir).ok()?;
     // The last blocks are kept for root.
     let blocks = if geteuid().is_root() { disk.blocks_free() } else { disk.blocks_available() };
@@ -44,9 +44,9 @@ impl DiskSpace {
         loop {
             let dir = self.state_dir.clone();
             // `statvfs` can hang on a failed disk.
-            if let Ok(Some(free)) = tokio::task::spawn_blocking(move || free(&dir)).await
-                && self.free_bytes.swap(free, Ordering::SeqCst) >= LOW
-                && free < LOW
+            if let Ok(Some(free)) = tokio::task::spawn_blocking(move || free_bytes(&dir)).await
+                && self.free_bytes.swap(free, Ordering::SeqCst) >= LOW_SPACE_BYTES
+                && free < LOW_SPACE_BYTES
             {
                 tracing::warn!(
                     "{} MB are left on the disk of {}",
@@ -59,9 +59,9 @@ impl DiskSpace {
     }
 
     /// Adds a warning if space is low.
-    pub fn add_to(&self, warnings: &mut Vec<HostWarning>, via: &NodeName) {
+    pub fn warn_if_low(&self, warnings: &mut Vec<HostWarning>, via: &NodeName) {
         let free = self.free_bytes.load(Ordering::SeqCst);
-        if free < LOW {
+        if free < LOW_SPACE_BYTES {
             warnings.push(HostWarning::LowDiskSpace {
                 node: via.clone(),
                 directory: self.state_dir.to_path_buf(),

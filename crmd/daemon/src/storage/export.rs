@@ -6,17 +6,17 @@ use std::process::ExitCode;
 
 use anyhow::{Context, Result, ensure};
 use rota_node::state::ClusterState;
-use rota_replica::Salvage;
-use rota_settings::Directory;
+use rota_replica::SalvagedLog;
+use rota_settings::ConfigDir;
 
-use crate::storage::saved::SavedConfigurations;
+use crate::storage::saved_configs::SavedConfigurations;
 use crate::storage::store;
 
 const STORE_FILE: &str = "log.redb";
 
 /// Prints the CIB. The store is not changed.
 pub fn run(config: &Path, path: &Path) -> Result<ExitCode> {
-    let directory = Directory::at(config);
+    let directory = ConfigDir::new(config);
     let file = path.join(STORE_FILE);
     ensure!(file.is_file(), "{} is not a Raft log store: it has no {STORE_FILE}", path.display());
     let log = match store::open_existing(&directory, path) {
@@ -25,16 +25,16 @@ pub fn run(config: &Path, path: &Path) -> Result<ExitCode> {
         }
         opened => rota_replica::salvage(opened?.content())?,
     };
-    let state = ClusterState::of_log(&log.snapshot, &log.entries)?;
+    let state = ClusterState::replay_log(&log.snapshot, &log.entries)?;
     let xml = rota_cib::xml::write(&state.cib);
     std::io::stdout().write_all(xml.as_ref()).context("could not print the CIB")?;
     Ok(ExitCode::SUCCESS)
 }
 
-fn salvage(directory: &Directory, file: &Path) -> Result<Salvage> {
+fn salvage(directory: &ConfigDir, file: &Path) -> Result<SalvagedLog> {
     let name = file.display();
     let bytes = std::fs::read(file).with_context(|| format!("could not read {name}"))?;
-    let copies = SavedConfigurations::of(directory)?;
+    let copies = SavedConfigurations::from_directory(directory)?;
     let hint = format!("saved configurations are in {}", copies.directory().display());
     let store = rota_store::salvage_file(&bytes, directory.store_key()?.map(Into::into).as_ref())
         .with_context(|| format!("could not salvage {name} ({hint})"))?;

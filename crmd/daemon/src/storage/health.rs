@@ -5,50 +5,50 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
 use rota_ids::Text;
-use rota_lookout::metrics::Counters;
+use rota_monitoring::metrics::Counters;
 use rota_node::disk::DiskReport;
 use rota_store::{BackgroundLog, DiskEvent, LoadedLog};
 
-use crate::inputs::{Input, Inputs};
+use crate::inputs::{InputSender, LoopInput};
 
 const SCRUB_INTERVAL: Duration = Duration::from_secs(60);
 
-/// A sync that takes this long is reported, for [`SLOW_SYNC_SHOWN`].
-const SLOW_SYNC: Duration = Duration::from_secs(2);
-const SLOW_SYNC_SHOWN: Duration = Duration::from_secs(60);
+/// A sync that takes this long is reported, for [`SLOW_SYNC_EXPIRY`].
+const SLOW_SYNC_THRESHOLD: Duration = Duration::from_secs(2);
+const SLOW_SYNC_EXPIRY: Duration = Duration::from_secs(60);
 
-const REPAIR_SHOWN: Duration = Duration::from_secs(3_600);
+const REPAIR_EXPIRY: Duration = Duration::from_secs(3_600);
 
 /// The recent behaviour of the Raft log's disk. Clones share state.
 #[derive(Clone, Default)]
-pub struct DiskHealth(Arc<Mutex<Findings>>);
+pub struct DiskHealth(Arc<Mutex<DiskFindings>>);
 
 #[derive(Default)]
-struct Findings {
+struct DiskFindings {
     error: Option<Text>,
-    repaired: Option<(Instant, Text)>,
+    last_repair: Option<(Instant, Text)>,
     slow_sync: Option<(Instant, Duration)>,
 }
 
 impl DiskHealth {
     /// Starts writing and verifying a log. `prepare` runs on the writing thread.
-    pub fn watch(
+    pub fn start_monitored_log(
         &self,
         log: LoadedLog,
         prepare: fn(),
-        inputs: Inputs,
+        inputs: InputSender,
         counters: Arc<Counters>,
     ) -> Result<BackgroundLog> {
         let health = self.clone();
         let log = log.start(prepare, move |event| match event {
-            DiskEvent::Synced(took) => {
-                inputs.send(Input::Synced);
-                counters.log_synced(took);
-                health.synced(took);
+            DiskEvent::Synced(elapsed) => {
+                inputs.send(LoopInput::LogSynced);
+                counters.record_log_sync(elapsed);
+                health.record_sync(elapsed);
             }
             DiskEvent::Failed(error) => {
-                counters.log_failed();
-                health.failed(error.to_string().into());
+                counters.count_log_error();
+                health.record_failure(error.to_string().into());
             }
             _ => {}
         })?;
@@ -66,33 +66,33 @@ impl DiskHealth {
     /// The findings that have not expired.
     pub fn report(&self) -> DiskReport {
         let (mut findings, mut report) = (self.findings(), DiskReport::default());
-        findings.repaired.take_if(|(at, _)| at.elapsed() >= REPAIR_SHOWN);
-        findings.slow_sync.take_if(|(at, _)| at.elapsed() >= SLOW_SYNC_SHOWN);
+        findings.last_repair.take_if(|(at, _)| at.elapsed() >= REPAIR_EXPIRY);
+        findings.slow_sync.take_if(|(at, _)| at.elapsed() >= SLOW_SYNC_EXPIRY);
         report.error.clone_from(&findings.error);
-        report.repaired = findings.repaired.as_ref().map(|(_, error)| error.clone());
-        report.slow_sync_s = findings.slow_sync.map(|(_, took)| took.as_secs());
+        report.repaired = findings.last_repair.as_ref().map(|(_, error)| error.clone());
+        report.slow_sync_s = findings.slow_sync.map(|(_, elapsed)| elapsed.as_secs());
         report
     }
 
-    fn findings(&self) -> MutexGuard<'_, Findings> {
+    fn findings(&self) -> MutexGuard<'_, DiskFindings> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn synced(&self, took: Duration) {
+    fn record_sync(&self, elapsed: Duration) {
         let mut findings = self.findings();
         if let Some(error) = findings.error.take() {
             tracing::info!(
                 "the Raft log was rewritten from memory; this node acknowledges changes again"
             );
-            findings.repaired = Some((Instant::now(), error));
+            findings.last_repair = Some((Instant::now(), error));
         }
-        if took >= SLOW_SYNC {
-            tracing::warn!("a sync of the Raft log took {:.1} s", took.as_secs_f64());
-            findings.slow_sync = Some((Instant::now(), took));
+        if elapsed >= SLOW_SYNC_THRESHOLD {
+            tracing::warn!("a sync of the Raft log took {:.1} s", elapsed.as_secs_f64());
+            findings.slow_sync = Some((Instant::now(), elapsed));
         }
     }
 
-    fn failed(&self, error: Text) {
+    fn record_failure(&self, error: Text) {
         if self.findings().error.replace(error.clone()).as_ref() != Some(&error) {
             tracing::error!(
                 "the Raft log on disk cannot be trusted: {error}. This node acknowledges no change \

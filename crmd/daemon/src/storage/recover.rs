@@ -11,14 +11,14 @@ use anyhow::{Context, Result, anyhow, bail};
 use nix::errno::Errno;
 use nix::fcntl::{AT_FDCWD, RenameFlags, renameat2};
 use rota_ids::Term;
-use rota_node::report::said;
-use rota_node::state::{ClusterState, Gone};
-use rota_replica::{LogIndex, LogStore as _, Replica, Salvage};
-use rota_settings::{Directory, Member, Seen, Settings};
+use rota_node::report::removed_node_settings;
+use rota_node::state::{ClusterState, RemovedNode};
+use rota_replica::{LogIndex, LogStore as _, Replica, SalvagedLog};
+use rota_settings::{ConfigDir, DaemonLiveness, Member, Settings};
 
 use crate::config;
 use crate::peer::exclusion;
-use crate::storage::saved::SavedConfigurations;
+use crate::storage::saved_configs::SavedConfigurations;
 use crate::storage::store;
 use rota_host::clock::now;
 
@@ -28,17 +28,17 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// The command's flags.
 #[derive(Clone, Copy, Debug)]
-pub struct Options {
+pub struct RecoverOptions {
     /// Recover, instead of showing what would be lost.
-    pub yes: bool,
+    pub confirmed: bool,
     /// Recover even if other nodes are running.
     pub force: bool,
 }
 
 /// Previews or performs the recovery. Fails if rotad is running on any node, or the store is
 /// unreadable.
-pub fn run(config: &Path, options: Options) -> Result<ExitCode> {
-    let directory = Directory::at(config);
+pub fn run(config: &Path, options: RecoverOptions) -> Result<ExitCode> {
+    let directory = ConfigDir::new(config);
     let settings = directory.base_settings()?;
     finish_interrupted_recovery(&settings.state_dir)?;
     let opened = store::open(&directory, &settings).map_err(|error| match error.downcast_ref() {
@@ -48,15 +48,16 @@ pub fn run(config: &Path, options: Options) -> Result<ExitCode> {
         _ => error,
     });
     let store = opened?.into_store();
-    let found = match store.content().snapshot_meta().index {
+    let salvaged = match store.content().snapshot_meta().index {
         0 => from_saved_configuration(&directory)?,
         _ => rota_replica::salvage(store.content()).context("could not read the Raft log")?,
     };
     drop(store);
     let (me, at) = (settings.node_id, now().wall);
-    let (state, gone) = ClusterState::survivor(&found.snapshot, &found.entries, me, at)?;
+    let (state, removed) =
+        ClusterState::recover_single_node(&salvaged.snapshot, &salvaged.entries, me, at)?;
     if !options.force {
-        refuse_if_any_runs(&gone)?;
+        ensure_peers_stopped(&removed)?;
     }
     if state.is_witness(me) {
         println!(
@@ -65,29 +66,30 @@ pub fn run(config: &Path, options: Options) -> Result<ExitCode> {
             settings.node
         );
     }
-    if !options.yes {
+    if !options.confirmed {
         // Show the version before the nodes are removed, so that hosts can be compared.
-        let current = ClusterState::of_log(&found.snapshot, &found.entries)?;
-        println!("{}", preview(&settings.node, &current, &gone));
+        let current = ClusterState::replay_log(&salvaged.snapshot, &salvaged.entries)?;
+        println!("{}", render_preview(&settings.node, &current, &removed));
         return Ok(ExitCode::FAILURE);
     }
-    let kept = bootstrap_log(&directory, &settings, state.encode()?, (found.last, found.term))?;
-    directory.write_roster(&config::roster(state.roster.values()))?;
-    exclusion::clear(&settings.state_dir)?;
+    let backup =
+        bootstrap_log(&directory, &settings, state.encode()?, (salvaged.last, salvaged.term))?;
+    directory.write_roster(&config::build_roster(state.roster.values()))?;
+    exclusion::clear_marker(&settings.state_dir)?;
     println!(
         "{} is the cluster's only node now. The old Raft log is kept in {}.\nStart the cluster with 'rota cluster \
          start', and add nodes with 'rota cluster token'.",
         settings.node,
-        kept.display()
+        backup.display()
     );
-    if let Some(lost) = lost_attributes(&gone) {
+    if let Some(lost) = attribute_restore_hint(&removed) {
         println!("\n{lost}");
     }
     Ok(ExitCode::SUCCESS)
 }
 
-fn from_saved_configuration(directory: &Directory) -> Result<Salvage> {
-    let saved = SavedConfigurations::of(directory)?.newest().context(
+fn from_saved_configuration(directory: &ConfigDir) -> Result<SalvagedLog> {
+    let saved = SavedConfigurations::from_directory(directory)?.newest().context(
         "cannot recover the cluster here: this host has no usable Raft log; run 'rota cluster \
          recover' on another surviving host",
     )?;
@@ -96,22 +98,26 @@ fn from_saved_configuration(directory: &Directory) -> Result<Salvage> {
          Raft log.\n",
         saved.path.display()
     );
-    let end = rota_node::beyond_lost_log(saved.at);
-    let state =
-        ClusterState::decode(&saved.state)?.resumed(Default::default(), end.index.0, now().wall);
+    let end = rota_node::beyond_lost_log(saved.log_position);
+    let state = ClusterState::decode(&saved.encoded_state)?.resume_with_members(
+        Default::default(),
+        end.index.0,
+        now().wall,
+    );
     let snapshot = state.map_err(|why| anyhow!("{why}"))?.encode()?;
-    Ok(Salvage { snapshot, entries: Vec::new(), last: end.index, term: end.term })
+    Ok(SalvagedLog { snapshot, entries: Vec::new(), last: end.index, term: end.term })
 }
 
-fn preview(me: &str, state: &ClusterState, gone: &[Gone]) -> String {
-    let names: Vec<&str> = gone.iter().map(|gone| gone.member.name.as_str()).collect();
+fn render_preview(node_name: &str, state: &ClusterState, removed: &[RemovedNode]) -> String {
+    let names: Vec<&str> = removed.iter().map(|removed| removed.member.name.as_str()).collect();
     let header = &state.cib.header;
     let version = header.version;
     let written = header.other.iter().find(|(name, _)| name == "cib-last-written");
     let written = written.map(|(_, date)| format!(" (last changed {date})")).unwrap_or_default();
-    let lost = lost_attributes(gone).map(|lost| format!("{lost}\n\n")).unwrap_or_default();
+    let lost =
+        attribute_restore_hint(removed).map(|lost| format!("{lost}\n\n")).unwrap_or_default();
     format!(
-        "{me} would continue alone, with configuration {}.{}.{}{written}. Nodes to be removed: \
+        "{node_name} would continue alone, with configuration {}.{}.{}{written}. Nodes to be removed: \
          {}.\n\nIf several hosts survive, recover the one with the highest configuration \
          version. The others must be powered off and stay off: two of them could form a \
          majority, start the resources and fence this host. To bring one back, run 'rota cluster \
@@ -125,38 +131,40 @@ fn preview(me: &str, state: &ClusterState, gone: &[Gone]) -> String {
 }
 
 /// A removed or isolated host sees the others as lost, and would create a second cluster.
-fn refuse_if_any_runs(gone: &[Gone]) -> Result<()> {
-    let others = config::roster(gone.iter().map(|gone| &gone.member)).members;
-    let runs: Vec<&str> = std::thread::scope(|scope| {
+fn ensure_peers_stopped(removed: &[RemovedNode]) -> Result<()> {
+    let others = config::build_roster(removed.iter().map(|removed| &removed.member)).members;
+    let running: Vec<&str> = std::thread::scope(|scope| {
         let probes: Vec<_> =
-            others.iter().map(|other| (other, scope.spawn(|| runs(other)))).collect();
-        let runs = probes.into_iter().filter_map(|(other, look)| {
-            look.join().unwrap_or(false).then_some(other.name.as_str())
+            others.iter().map(|other| (other, scope.spawn(|| is_daemon_running(other)))).collect();
+        let running = probes.into_iter().filter_map(|(other, probe)| {
+            probe.join().unwrap_or(false).then_some(other.name.as_str())
         });
-        runs.collect()
+        running.collect()
     });
-    let Some(first) = runs.first() else { return Ok(()) };
+    let Some(first) = running.first() else { return Ok(()) };
     bail!(
         "recovery is refused, because the cluster is still running: rotad answers on {}. A second cluster would \
          run the same resources twice.\n- To rejoin the running cluster: run 'rota cluster destroy' here and \
          'rota cluster token' on {first}, then join with that token.\n- To recover anyway: first run 'rota \
          cluster stop' on {first}.\n- If that daemon belongs to another cluster: use --force",
-        runs.join(", ")
+        running.join(", ")
     )
 }
 
-fn runs(other: &Member) -> bool {
-    (0..PROBE_ATTEMPTS).any(|look| {
-        if look > 0 {
+fn is_daemon_running(member: &Member) -> bool {
+    (0..PROBE_ATTEMPTS).any(|attempt| {
+        if attempt > 0 {
             std::thread::sleep(POLL_INTERVAL);
         }
-        other.look() == Seen::Runs
+        member.probe_daemon() == DaemonLiveness::Runs
     })
 }
 
 /// The commands that restore the attributes of the removed nodes.
-fn lost_attributes(gone: &[Gone]) -> Option<String> {
-    said::lost(gone.iter().filter_map(|gone| gone.entry.as_ref()))
+fn attribute_restore_hint(removed: &[RemovedNode]) -> Option<String> {
+    removed_node_settings::removal_notice(
+        removed.iter().filter_map(|removed| removed.entry.as_ref()),
+    )
 }
 
 /// Completes a non-atomic swap that a power cut interrupted. Opening a missing store would create
@@ -179,7 +187,7 @@ fn finish_interrupted_recovery(state_dir: &Path) -> Result<()> {
 /// Replaces the store with one that starts from `state`, and returns where the old one is kept. The
 /// old one stays in place until the new one is complete.
 fn bootstrap_log(
-    directory: &Directory,
+    directory: &ConfigDir,
     settings: &Settings,
     state: Vec<u8>,
     old: (LogIndex, Term),
@@ -200,28 +208,28 @@ fn bootstrap_log(
         old.1,
     )?);
     let log = settings.state_dir.join("log");
-    let kept = replace(&log, &staging.join("log"))?;
+    let backup = swap_stores(&log, &staging.join("log"))?;
     std::fs::remove_dir(&staging)?;
-    Ok(kept)
+    Ok(backup)
 }
 
 /// Swaps the stores atomically where possible, so that a daemon never finds none and creates an
 /// empty one.
-fn replace(log: &Path, new: &Path) -> Result<PathBuf> {
-    let kept = rota_store::place_aside(log, "before-recovery")?;
-    std::fs::rename(new, &kept)?;
-    match renameat2(AT_FDCWD, log, AT_FDCWD, &kept, RenameFlags::RENAME_EXCHANGE) {
+fn swap_stores(log: &Path, new: &Path) -> Result<PathBuf> {
+    let backup = rota_store::next_backup_path(log, "before-recovery")?;
+    std::fs::rename(new, &backup)?;
+    match renameat2(AT_FDCWD, log, AT_FDCWD, &backup, RenameFlags::RENAME_EXCHANGE) {
         Ok(()) => {}
         // Some file systems cannot (ZFS before 2.2, NFS).
         Err(Errno::EINVAL | Errno::ENOSYS | Errno::EOPNOTSUPP) => {
-            std::fs::rename(&kept, new)?;
-            std::fs::rename(log, &kept)?;
+            std::fs::rename(&backup, new)?;
+            std::fs::rename(log, &backup)?;
             std::fs::rename(new, log)?;
         }
         Err(error) => return Err(error).context("could not replace the Raft log"),
     }
     File::open(log.parent().unwrap_or(log))?.sync_all()?;
-    Ok(kept)
+    Ok(backup)
 }
 
 #[cfg(test)]
@@ -254,9 +262,9 @@ mod tests {
             for n in 1..=20 {
                 std::fs::create_dir(&new).unwrap();
                 std::fs::write(new.join(n.to_string()), "").unwrap();
-                let kept = replace(&log, &new).unwrap();
+                let backup = swap_stores(&log, &new).unwrap();
                 assert!(log.join(n.to_string()).exists() && !new.exists());
-                std::fs::remove_dir_all(kept).unwrap();
+                std::fs::remove_dir_all(backup).unwrap();
             }
             ended.store(true, std::sync::atomic::Ordering::SeqCst);
             probes.join().unwrap()

@@ -7,35 +7,36 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use anyhow::{Context, Result, anyhow, ensure};
 use rota_ids::{Incarnation, NodeName, Text};
 use rota_node::entry::{Entry, Member};
-use rota_node::level::LEVEL;
+use rota_node::level::LATEST;
 use rota_node::state::ClusterState;
 use rota_replica::Error::{Diverged, Inconsistent};
 use rota_replica::{Replica, StoreId};
-use rota_settings::{Directory, Settings};
-use rota_store::{BackgroundLog, LoadedLog, Opened};
+use rota_settings::{ConfigDir, Settings};
+use rota_store::{BackgroundLog, LoadedLog, OpenOutcome};
 
 use crate::storage::consistency;
 use rota_host::clock::now;
 use rota_host::files;
 
 /// The store that the daemon uses.
-pub fn active(state_dir: &Path) -> PathBuf {
+pub fn active_store_dir(state_dir: &Path) -> PathBuf {
     state_dir.join("log")
 }
 
 /// Opens the Raft store, or creates an empty one.
-pub fn open(directory: &Directory, settings: &Settings) -> Result<Opened<LoadedLog>> {
+pub fn open(directory: &ConfigDir, settings: &Settings) -> Result<OpenOutcome<LoadedLog>> {
     let since_1970 = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     // Larger than any earlier store of this node, as long as its clock does not go back.
-    let fresh = StoreId(u64::try_from(since_1970.as_millis()).unwrap_or(u64::MAX));
-    let dir = active(&settings.state_dir);
+    let new_store_id = StoreId(u64::try_from(since_1970.as_millis()).unwrap_or(u64::MAX));
+    let dir = active_store_dir(&settings.state_dir);
     if !dir.exists() {
         // The old key may have been lost with the old log.
-        directory.make_store_key()?;
+        directory.ensure_store_key()?;
     }
-    let opened = LoadedLog::open(&dir, fresh, directory.store_key()?.map(Into::into).as_ref())
-        .with_context(|| format!("could not open the Raft log in {}", dir.display()))?;
-    if let Opened::Damaged { why, moved_to, .. } = &opened {
+    let opened =
+        LoadedLog::open(&dir, new_store_id, directory.store_key()?.map(Into::into).as_ref())
+            .with_context(|| format!("could not open the Raft log in {}", dir.display()))?;
+    if let OpenOutcome::Damaged { why, moved_to, .. } = &opened {
         tracing::error!(
             "the Raft log was damaged ({why}) and was moved to {}; this node does not count towards quorum until \
              it has copied the state from the other nodes",
@@ -47,10 +48,10 @@ pub fn open(directory: &Directory, settings: &Settings) -> Result<Opened<LoadedL
 
 /// Opens the replica. Only the node that created the cluster bootstraps a log, and only once.
 pub fn open_replica(
-    directory: &Directory,
+    directory: &ConfigDir,
     settings: &Settings,
-    life: Incarnation,
-    opened: Opened<LoadedLog>,
+    incarnation: Incarnation,
+    opened: OpenOutcome<LoadedLog>,
     start: impl FnOnce(LoadedLog) -> Result<BackgroundLog>,
 ) -> Result<Replica<BackgroundLog>> {
     let config = rota_replica::Config::new(settings.node_id);
@@ -58,7 +59,7 @@ pub fn open_replica(
     // cluster.
     let marker = directory.path().join("log-began");
     let had_a_log = marker.exists();
-    let is_replaced = had_a_log && matches!(opened, Opened::Fresh(_));
+    let is_replaced = had_a_log && matches!(opened, OpenOutcome::Fresh(_));
     if is_replaced && has_store_set_aside(&settings.state_dir) {
         tracing::warn!(
             "this node starts with an empty Raft log, and does not count towards quorum until it has copied the \
@@ -76,7 +77,7 @@ pub fn open_replica(
     let store = start(opened.into_store())?;
     let is_empty = rota_replica::LogStore::bounds(&store).last == 0;
     let replica = if settings.founder && !had_a_log && is_empty {
-        Replica::bootstrap(config, store, initial_state(settings, life)?)?
+        Replica::bootstrap(config, store, initial_state(settings, incarnation)?)?
     } else {
         Replica::open(config, store)?
     };
@@ -95,15 +96,15 @@ fn has_store_set_aside(state_dir: &Path) -> bool {
 }
 
 /// The state of a new cluster with this node as its only member.
-fn initial_state(settings: &Settings, life: Incarnation) -> Result<Vec<u8>> {
+fn initial_state(settings: &Settings, incarnation: Incarnation) -> Result<Vec<u8>> {
     let member = Member {
         id: settings.node_id,
         name: NodeName::from(settings.node.as_str()),
         links: settings.links.clone(),
     };
     let cluster = settings.cluster.as_str().into();
-    let entry = Entry::Found { cluster, member, life };
-    Ok(ClusterState::founded_at_level(&entry, now().wall, LEVEL).encode()?)
+    let entry = Entry::Found { cluster, member, life: incarnation };
+    Ok(ClusterState::bootstrap_at_level(&entry, now().wall, LATEST).encode()?)
 }
 
 /// Sets the store aside if `error` shows that its log contradicts the leader's; the next daemon
@@ -111,7 +112,7 @@ fn initial_state(settings: &Settings, life: Incarnation) -> Result<Vec<u8>> {
 ///
 /// # Errors
 /// When the store cannot be renamed.
-pub fn set_aside_after(error: &anyhow::Error, state_dir: &Path) -> Result<()> {
+pub fn set_aside_on_conflict(error: &anyhow::Error, state_dir: &Path) -> Result<()> {
     let cause = match error.downcast_ref() {
         Some(rota_node::Error::Replica(cause)) => Some(cause),
         _ => error.downcast_ref(),
@@ -129,17 +130,17 @@ pub fn set_aside_after(error: &anyhow::Error, state_dir: &Path) -> Result<()> {
         ),
         _ => return Ok(()),
     };
-    let kept = rota_store::set_aside_as(&active(state_dir), suffix)?;
+    let moved_to = rota_store::set_aside_as(&active_store_dir(state_dir), suffix)?;
     tracing::error!(
         "{problem}. The Raft log was moved to {}; this node does not count towards quorum until it has copied the \
          state from the other nodes",
-        kept.display()
+        moved_to.display()
     );
     Ok(())
 }
 
 /// The stores that hold committed entries which the cluster's log lacks.
-pub fn forked(state_dir: &Path) -> Vec<Text> {
+pub fn forked_store_paths(state_dir: &Path) -> Vec<Text> {
     let is_forked = |name: &str| {
         name.strip_prefix("log.forked-").is_some_and(|number| number.parse::<u32>().is_ok())
     };
@@ -155,29 +156,29 @@ pub fn forked(state_dir: &Path) -> Vec<Text> {
 /// # Errors
 /// When the replica has not diverged, or the daemon is running.
 pub fn resync(config: &Path) -> Result<ExitCode> {
-    let directory = Directory::at(config);
+    let directory = ConfigDir::new(config);
     let settings = directory.base_settings()?;
-    let (node, path) = (&settings.node, active(&settings.state_dir));
+    let (node, path) = (&settings.node, active_store_dir(&settings.state_dir));
     ensure!(
         consistency::is_diverged(&settings.state_dir),
         "the state on {node} has not diverged; its store is left as it is"
     );
     // The lock keeps a daemon from opening the store meanwhile.
     let _locked = open_existing(&directory, &path)?;
-    let kept = rota_store::set_aside_as(&path, "diverged")?;
+    let moved_to = rota_store::set_aside_as(&path, "diverged")?;
     println!(
         "The Raft log of {node} was moved to {}.\nRun 'rota cluster start' while all \
              other nodes are online: {node} then copies the state from the DC.",
-        kept.display()
+        moved_to.display()
     );
     Ok(ExitCode::SUCCESS)
 }
 
 /// Loads a store that must exist, and locks it.
-pub fn open_existing(directory: &Directory, path: &Path) -> Result<LoadedLog> {
+pub fn open_existing(directory: &ConfigDir, path: &Path) -> Result<LoadedLog> {
     let key = directory.store_key()?.map(Into::into);
     LoadedLog::open_existing(path, key.as_ref()).map_err(|error| match error {
-        rota_store::Error::InUse => in_use(path),
+        rota_store::Error::InUse => in_use_error(path),
         rota_store::Error::OtherKey => {
             anyhow!(
                 "the Raft log is encrypted with another key than this host's store.key; run the \
@@ -188,6 +189,6 @@ pub fn open_existing(directory: &Directory, path: &Path) -> Result<LoadedLog> {
     })
 }
 
-fn in_use(path: &Path) -> anyhow::Error {
+fn in_use_error(path: &Path) -> anyhow::Error {
     anyhow!("rotad is using {}; run 'rota cluster stop' first", path.display())
 }

@@ -10,13 +10,16 @@ use rota_node::state::ClusterState;
 use rota_replica::LogStore;
 use rota_replica::record::EntryType;
 use rota_settings::formats::{CONFIG, Formats, RUN, STATE};
-use rota_settings::{Directory, Settings};
-use rota_store::{LoadedLog, Opened};
+use rota_settings::{ConfigDir, Settings};
+use rota_store::{LoadedLog, OpenOutcome};
 
-use crate::exit::NEEDS_OPERATOR;
+use crate::exit_codes::NEEDS_OPERATOR;
 use rota_host::files;
 
-fn directories<'a>(directory: &'a Directory, settings: &'a Settings) -> [(Formats, &'a Path); 3] {
+fn versioned_directories<'a>(
+    directory: &'a ConfigDir,
+    settings: &'a Settings,
+) -> [(Formats, &'a Path); 3] {
     [(CONFIG, directory.path()), (STATE, &settings.state_dir), (RUN, &settings.run_dir)]
 }
 
@@ -24,15 +27,15 @@ fn directories<'a>(directory: &'a Directory, settings: &'a Settings) -> [(Format
 ///
 /// # Errors
 /// When a later release has changed one of them.
-pub fn check_formats(directory: &Directory, settings: &Settings) -> Result<()> {
-    Ok(directories(directory, settings)
+pub fn check_formats(directory: &ConfigDir, settings: &Settings) -> Result<()> {
+    Ok(versioned_directories(directory, settings)
         .iter()
         .try_for_each(|(formats, path)| formats.check(path))?)
 }
 
 /// Records the format versions of this host's files.
-pub fn record_formats(directory: &Directory, settings: &Settings) {
-    for (formats, path) in directories(directory, settings) {
+pub fn record_formats(directory: &ConfigDir, settings: &Settings) {
+    for (formats, path) in versioned_directories(directory, settings) {
         if let Err(error) = formats.record(path) {
             tracing::warn!(%error, "could not write the version numbers of Rota's on-disk formats to {}", path.display());
         }
@@ -41,12 +44,12 @@ pub fn record_formats(directory: &Directory, settings: &Settings) {
 
 /// Makes the next daemon verify the Raft log before it sends heartbeats.
 pub fn mark_unreadable(state_dir: &Path) -> Result<()> {
-    files::replace(&marker(state_dir), b"the last daemon could not read what is here\n")
+    files::replace(&unreadable_marker(state_dir), b"the last daemon could not read what is here\n")
 }
 
 /// Whether the previous daemon found data that was too new, or encrypted with another key.
 pub fn is_marked_unreadable(state_dir: &Path) -> bool {
-    marker(state_dir).exists()
+    unreadable_marker(state_dir).exists()
 }
 
 /// Whether the error means that the data was written by a newer release.
@@ -59,7 +62,7 @@ pub fn is_too_new(error: &anyhow::Error) -> bool {
 }
 
 /// Logs the error, marks the store, and returns the exit code.
-pub fn give_up(state_dir: &Path, error: &anyhow::Error) -> Result<ExitCode> {
+pub fn report_too_new(state_dir: &Path, error: &anyhow::Error) -> Result<ExitCode> {
     mark_unreadable(state_dir)?;
     tracing::error!(
         "{error:#}. Rota on this host is older than the cluster's: install the version of the \
@@ -69,11 +72,11 @@ pub fn give_up(state_dir: &Path, error: &anyhow::Error) -> Result<ExitCode> {
 }
 
 /// Decodes all committed data, and removes the marker if that succeeds.
-pub fn verify(state_dir: &Path, opened: &Opened<LoadedLog>) -> Result<()> {
-    if let Opened::Ready(store) = opened {
-        read_all(store.content())?;
+pub fn verify_readable(state_dir: &Path, opened: &OpenOutcome<LoadedLog>) -> Result<()> {
+    if let OpenOutcome::Ready(store) = opened {
+        decode_committed(store.content())?;
     }
-    let marker = marker(state_dir);
+    let marker = unreadable_marker(state_dir);
     std::fs::remove_file(&marker).with_context(|| format!("could not remove {}", marker.display()))
 }
 
@@ -87,22 +90,24 @@ pub fn record_level(state_dir: &Path, level: u32) {
     }
 }
 
-/// Fails if the cluster's feature level is above `own`: this release would apply the log
+/// Fails if the cluster's feature level is above `supported`: this release would apply the log
 /// differently.
-pub fn check_level(state_dir: &Path, own: u32) -> Result<()> {
+pub fn check_level(state_dir: &Path, supported: u32) -> Result<()> {
     let stored = std::fs::read_to_string(state_dir.join(LEVEL_FILE)).unwrap_or_default();
     match stored.trim().parse() {
-        Ok(reached) if reached > own => Err(rota_node::Error::Level { reached, own }.into()),
+        Ok(reached) if reached > supported => {
+            Err(rota_node::Error::Level { reached, own: supported }.into())
+        }
         _ => Ok(()),
     }
 }
 
-fn read_all(store: &impl LogStore) -> Result<()> {
+fn decode_committed(store: &impl LogStore) -> Result<()> {
     let bounds = store.bounds();
     if store.snapshot_meta().index > 0 {
-        let held = rota_replica::salvage(store)?;
-        if !held.snapshot.is_empty() {
-            ClusterState::decode(&held.snapshot).map_err(rota_node::Error::from)?;
+        let salvaged = rota_replica::salvage(store)?;
+        if !salvaged.snapshot.is_empty() {
+            ClusterState::decode(&salvaged.snapshot).map_err(rota_node::Error::from)?;
         }
     }
     for index in bounds.first..=bounds.last.min(store.hard_state().commit) {
@@ -119,7 +124,7 @@ fn read_all(store: &impl LogStore) -> Result<()> {
 
 const LEVEL_FILE: &str = "level";
 
-fn marker(state_dir: &Path) -> PathBuf {
+fn unreadable_marker(state_dir: &Path) -> PathBuf {
     state_dir.join("too-new")
 }
 
@@ -140,10 +145,10 @@ mod tests {
     #[test]
     fn a_committed_entry_of_a_newer_release_is_detected() {
         let newer = b"\x81\xa5entry\xa7Unheard";
-        let error = read_all(&log_with(newer, 1)).unwrap_err();
+        let error = decode_committed(&log_with(newer, 1)).unwrap_err();
         assert!(is_too_new(&error), "{error:#}");
-        assert!(read_all(&log_with(newer, 0)).is_ok(), "it may never be committed");
-        assert!(read_all(&log_with(b"", 1)).is_ok(), "a new leader's entry");
+        assert!(decode_committed(&log_with(newer, 0)).is_ok(), "it may never be committed");
+        assert!(decode_committed(&log_with(b"", 1)).is_ok(), "a new leader's entry");
     }
 
     #[test]
@@ -161,6 +166,6 @@ mod tests {
         let state = ClusterState::default().encode().unwrap();
         let config = rota_replica::Config::new(rota_ids::NodeId(1));
         let replica = Replica::bootstrap(config, MemStore::new(StoreId(1)), state).unwrap();
-        read_all(replica.store()).unwrap();
+        decode_committed(replica.store()).unwrap();
     }
 }

@@ -6,11 +6,11 @@ use rota_ids::Moment;
 use rota_instance::IntentId;
 use rota_transition::ResourceOp;
 
-use crate::row::Instance;
+use crate::instance_row::Instance;
 
-struct Timer {
+struct MonitorTimer {
     monitor: IntentId,
-    due: Moment,
+    due_at: Moment,
     interval: Duration,
     /// The DC waits for the first result.
     has_reported: bool,
@@ -18,23 +18,23 @@ struct Timer {
 }
 
 #[derive(Default)]
-pub(super) struct Schedule(Vec<Timer>);
+pub(super) struct MonitorSchedule(Vec<MonitorTimer>);
 
-impl Schedule {
+impl MonitorSchedule {
     /// Keeps a timer for exactly the monitors of this row.
-    pub fn follow(&mut self, now: Moment, instance: &Instance) {
+    pub fn sync_timers(&mut self, now: Moment, instance: &Instance) {
         self.0.retain(|timer| instance.intent(timer.monitor).is_some());
         for monitor in &instance.monitors {
             let (id, has_reported) = (monitor.intent.id, monitor.last.is_some());
             if let Some(timer) = self.0.iter_mut().find(|timer| timer.monitor == id) {
                 timer.has_reported |= has_reported;
             } else if let Some(op) = monitor.intent.payload.operation() {
-                let delay = if has_reported { phase_ms(op) } else { op.start_delay_ms };
-                let due = now + Duration::from_millis(delay);
+                let delay = if has_reported { stagger_ms(op) } else { op.start_delay_ms };
+                let due_at = now + Duration::from_millis(delay);
                 let interval = Duration::from_millis(op.interval.into());
-                self.0.push(Timer {
+                self.0.push(MonitorTimer {
                     monitor: id,
-                    due,
+                    due_at,
                     interval,
                     has_reported,
                     has_begun: has_reported,
@@ -44,32 +44,35 @@ impl Schedule {
     }
 
     pub fn next_due(&self) -> Option<Moment> {
-        self.0.iter().map(|timer| timer.due).min()
+        self.0.iter().map(|timer| timer.due_at).min()
     }
 
     /// The monitor to run now. Intervals count from start to start.
     pub fn take_due(&mut self, now: Moment) -> Option<IntentId> {
-        let timer = self.0.iter_mut().filter(|it| it.due <= now).min_by_key(|it| it.due)?;
-        timer.due = timer.due.max(now - timer.interval) + timer.interval;
+        let timer = self.0.iter_mut().filter(|it| it.due_at <= now).min_by_key(|it| it.due_at)?;
+        timer.due_at = timer.due_at.max(now - timer.interval) + timer.interval;
         timer.has_begun = true;
         Some(timer.monitor)
     }
 
     /// Makes all monitors due, except during their start delay.
-    pub fn hurry(&mut self, now: Moment) {
-        self.0.iter_mut().filter(|timer| timer.has_begun).for_each(|it| it.due = it.due.min(now));
+    pub fn make_all_due(&mut self, now: Moment) {
+        self.0
+            .iter_mut()
+            .filter(|timer| timer.has_begun)
+            .for_each(|it| it.due_at = it.due_at.min(now));
     }
 
     /// An action has ended. The transition gets an interval for its next step.
-    pub fn restart(&mut self, now: Moment) {
+    pub fn reset_timers(&mut self, now: Moment) {
         for timer in self.0.iter_mut().filter(|timer| timer.has_begun) {
-            timer.due = if timer.has_reported { now + timer.interval } else { now };
+            timer.due_at = if timer.has_reported { now + timer.interval } else { now };
         }
     }
 }
 
 /// A fixed part of the interval, so that monitors do not run in step after a restart of the daemon.
-fn phase_ms(op: &ResourceOp) -> u64 {
+fn stagger_ms(op: &ResourceOp) -> u64 {
     let mix = |hash: u32, byte: u8| (hash ^ u32::from(byte)).wrapping_mul(0x9E37_79B1);
     (u64::from(op.interval) * u64::from(op.resource.bytes().fold(0, mix))) >> 32
 }

@@ -2,9 +2,9 @@
 
 use rota_cib::codec::{DecodeError, EncodeError};
 
-use super::{Downstream, Gateway, Saved, Upstream};
+use super::{DownstreamMessage, Gateway, RemoteSavedState, UpstreamMessage};
 
-rota_cib::impl_codec!(Upstream, Downstream, Saved);
+rota_cib::impl_codec!(UpstreamMessage, DownstreamMessage, RemoteSavedState);
 
 impl Gateway {
     /// Encodes the list of gateways for a node that joins.

@@ -13,21 +13,21 @@ use rota_instance::ProbeCause;
 use serde::{Deserialize, Serialize};
 
 use crate::definition::Definition;
+use crate::instance_row::Instance;
 use crate::report::Report;
-use crate::row::Instance;
 
 /// How often a gateway with quorum pings its remote nodes.
 pub const PING_INTERVAL: Duration = Duration::from_secs(1);
 
 /// After this time without a message, either end gives the stream up.
-pub const SILENCE: Duration = Duration::from_millis(2_500);
+pub const IDLE_TIMEOUT: Duration = Duration::from_millis(2_500);
 
 /// From a remote node to its gateway.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub enum Upstream {
+pub enum UpstreamMessage {
     /// Asks for a session.
     Hello(Box<Hello>),
-    /// The answer to [`Downstream::Ping`].
+    /// The answer to [`DownstreamMessage::Ping`].
     Pong,
     /// The outcome of an intent.
     Report(Box<Report>),
@@ -53,7 +53,7 @@ pub struct Hello {
 
 /// From a gateway to a remote node.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub enum Downstream {
+pub enum DownstreamMessage {
     /// The gateway is alive and has quorum.
     Ping,
     /// Repeat the [`Hello`] with this epoch.
@@ -78,7 +78,7 @@ pub enum Downstream {
         committed: Option<(Text, i64)>,
     },
     /// The members to connect to.
-    Directory(Directory),
+    Directory(GatewayDirectory),
     /// The node may not join now, for this reason.
     Refused(Text),
     /// The session has ended; connect again.
@@ -89,7 +89,7 @@ pub enum Downstream {
     Fenced,
 }
 
-impl Downstream {
+impl DownstreamMessage {
     /// Whether the gateway closes the stream after it.
     pub const fn is_final(&self) -> bool {
         matches!(self, Self::Refused(_) | Self::Close | Self::Left | Self::Fenced)
@@ -98,7 +98,7 @@ impl Downstream {
 
 /// The members that a remote node can connect to.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Directory {
+pub struct GatewayDirectory {
     /// Best first.
     pub gateways: Vec<Gateway>,
     /// Whether the first one is better than the sender.

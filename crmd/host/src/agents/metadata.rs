@@ -14,28 +14,28 @@ use tokio::task::JoinHandle;
 const METADATA_WAIT: Duration = Duration::from_secs(1);
 
 /// A metadata lookup in progress.
-pub type Lookup = JoinHandle<Result<Arc<Metadata>, MetadataError>>;
+pub type MetadataLookup = JoinHandle<Result<Arc<Metadata>, MetadataError>>;
 
 /// Runs an agent, and fetches its metadata concurrently.
 pub async fn run_with_params(runner: &Runner, request: Request) -> (Outcome, Option<AgentParams>) {
-    let lookup = fetch(runner, Some(&request.agent));
+    let lookup = start_lookup(runner, Some(&request.agent));
     let outcome = runner.run(request).await;
-    (outcome, params(lookup).await)
+    (outcome, await_params(lookup).await)
 }
 
 /// Starts a lookup. It continues if nobody waits for it, so that it fills the cache or kills a
 /// hanging agent.
-pub fn fetch(runner: &Runner, agent: Option<&Agent>) -> Option<Lookup> {
+pub fn start_lookup(runner: &Runner, agent: Option<&Agent>) -> Option<MetadataLookup> {
     let agent = agent.filter(|agent| agent.class() == Class::Ocf)?.clone();
     let runner = runner.clone();
     Some(tokio::spawn(async move { runner.metadata(&agent).await }))
 }
 
 /// The result of a lookup; `None` if it fails or is late.
-pub async fn params(lookup: Option<Lookup>) -> Option<AgentParams> {
+pub async fn await_params(lookup: Option<MetadataLookup>) -> Option<AgentParams> {
     let metadata = tokio::time::timeout(METADATA_WAIT, lookup?).await.ok()?.ok()?.ok()?;
-    let fixed = metadata.fixed().map(|names| names.map(Text::from).collect());
-    Some(AgentParams { fixed, secret: metadata.secrets().map(Text::from).collect() })
+    let fixed = metadata.restart_parameters().map(|names| names.map(Text::from).collect());
+    Some(AgentParams { fixed, secret: metadata.secret_parameters().map(Text::from).collect() })
 }
 
 #[cfg(test)]
@@ -49,7 +49,7 @@ mod tests {
     use super::*;
 
     /// An agent on a busy host: the start is slow, and so is `meta-data`.
-    const BUSY: &str = r#"#!/bin/sh
+    const SLOW_AGENT: &str = r#"#!/bin/sh
 cd "${0%/*}" || exit 1
 case $1 in
 start) sleep 1.5; touch started ;;
@@ -66,7 +66,7 @@ esac
         let host = tempfile::tempdir().expect("test set-up");
         let agents = host.path().join("resource.d/test");
         std::fs::create_dir_all(&agents).expect("test set-up");
-        write_program(&agents.join("busy"), BUSY);
+        write_program(&agents.join("busy"), SLOW_AGENT);
         let config = Config { ocf_root: host.path().into(), ..Config::default() };
         let (runner, _) = Runner::open(config).expect("test set-up");
         let request = Request {

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 /// Links the tools in the run directory to the `rota` beside `daemon`. Logs a failure.
-pub fn install(daemon: &Path, run_dir: &Path) -> Option<PathBuf> {
+pub fn install_tools(daemon: &Path, run_dir: &Path) -> Option<PathBuf> {
     let rota = daemon.with_file_name("rota");
     let dir = run_dir.join("tools");
     let result = Command::new(&rota)

@@ -5,7 +5,7 @@ use std::io::{self, Write};
 use tracing::{Level, Metadata};
 use tracing_subscriber::fmt::MakeWriter;
 
-use super::output::Output;
+use super::output::LogWriter;
 
 /// Standard output, when it is connected to the journal.
 pub struct Journal;
@@ -36,11 +36,11 @@ impl Write for EventWriter {
         // Each line becomes a journal entry of its own.
         let lines = event.split_inclusive(|byte| *byte == b'\n');
         let parts: Vec<&[u8]> = lines.flat_map(|line| [prefix, line]).collect();
-        Output.write_all(&parts.concat())?;
+        LogWriter.write_all(&parts.concat())?;
         Ok(event.len())
     }
 
     fn flush(&mut self) -> io::Result<()> {
-        Output.flush()
+        LogWriter.flush()
     }
 }

@@ -12,23 +12,23 @@ const QUEUE_MAX: usize = 8_192;
 
 const FLUSH_TIMEOUT: Duration = Duration::from_millis(200);
 
-enum Item {
+enum QueueItem {
     Message(Vec<u8>),
     Flush(Sender<()>),
 }
 
-static QUEUE: OnceLock<SyncSender<Item>> = OnceLock::new();
-static DROPPED: AtomicU64 = AtomicU64::new(0);
+static QUEUE: OnceLock<SyncSender<QueueItem>> = OnceLock::new();
+static DROPPED_MESSAGES: AtomicU64 = AtomicU64::new(0);
 
 /// Writes one message per call.
-pub(super) struct Output;
+pub(super) struct LogWriter;
 
-impl Write for Output {
+impl Write for LogWriter {
     fn write(&mut self, message: &[u8]) -> io::Result<usize> {
         match QUEUE.get() {
             Some(queue) => {
-                let is_dropped = queue.try_send(Item::Message(message.to_vec())).is_err();
-                DROPPED.fetch_add(is_dropped.into(), Ordering::Relaxed);
+                let is_dropped = queue.try_send(QueueItem::Message(message.to_vec())).is_err();
+                DROPPED_MESSAGES.fetch_add(is_dropped.into(), Ordering::Relaxed);
             }
             None => io::stdout().write_all(message)?,
         }
@@ -48,11 +48,11 @@ pub fn write_in_background() -> io::Result<()> {
             for item in std::iter::once(first).chain(queue.try_iter()) {
                 match item {
                     // There is nowhere to report a failure.
-                    Item::Message(message) => drop(io::stdout().write_all(&message)),
-                    Item::Flush(done) => drop(done),
+                    QueueItem::Message(message) => drop(io::stdout().write_all(&message)),
+                    QueueItem::Flush(done) => drop(done),
                 }
             }
-            if let dropped @ 1.. = DROPPED.swap(0, Ordering::Relaxed) {
+            if let dropped @ 1.. = DROPPED_MESSAGES.swap(0, Ordering::Relaxed) {
                 tracing::warn!("dropped {dropped} log messages while the daemon log was blocked");
             }
         }
@@ -64,7 +64,7 @@ pub fn write_in_background() -> io::Result<()> {
 /// Waits briefly until the queued messages are written.
 pub fn flush() {
     let (done, flushed) = channel();
-    if QUEUE.get().is_some_and(|queue| queue.try_send(Item::Flush(done)).is_ok()) {
+    if QUEUE.get().is_some_and(|queue| queue.try_send(QueueItem::Flush(done)).is_ok()) {
         let _written_or_stalled = flushed.recv_timeout(FLUSH_TIMEOUT);
     }
 }

@@ -2,14 +2,14 @@
 
 use rota_ids::NodeId;
 use rota_instance::Role::{Promoted, Started, Stopped};
-use rota_instance::probe::{Next, Probe};
+use rota_instance::probe::{Probe, ProbeStep};
 use rota_instance::{
     ActiveLimit, Event, Instance, Instances, Intent, IntentId, Key, Limits, OcfCode, Op, Outcome,
     ProbeCause, Role, RoleSet,
 };
 use stateright::{Model, Property};
 
-use super::weakening::Weakening;
+use super::weakened_rules::WeakenedRule;
 
 pub type Definition = u8;
 pub type Table = Instances<Definition, ()>;
@@ -17,15 +17,15 @@ pub type Table = Instances<Definition, ()>;
 const HOSTS: [usize; 2] = [0, 1];
 
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub enum Kind {
+pub enum ResourceKind {
     Promotable,
     Migratable,
 }
 
-pub struct Cluster {
-    pub kind: Kind,
-    pub faults: u8,
-    pub weakening: Option<Weakening>,
+pub struct ClusterModel {
+    pub kind: ResourceKind,
+    pub max_faults: u8,
+    pub weakening: Option<WeakenedRule>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Hash)]
@@ -36,7 +36,7 @@ enum Presence {
 }
 
 #[derive(Clone, Debug, PartialEq, Hash)]
-struct Run {
+struct AgentRun {
     id: IntentId,
     op: Op,
     definitions: Vec<Definition>,
@@ -48,20 +48,20 @@ struct Run {
 
 #[derive(Clone, Debug, PartialEq, Hash)]
 enum Report {
-    Of(IntentId, Outcome<Definition>),
+    Completed(IntentId, Outcome<Definition>),
     Declined(IntentId),
-    StoppedAlone,
+    StoppedWithoutQuorum,
 }
 
 #[derive(Clone, Debug, PartialEq, Hash)]
 struct Host {
     presence: Presence,
     /// The true role under each definition: an agent sees only the copy that it addresses.
-    copies: [Role; 2],
-    run: Option<Run>,
+    actual_roles: [Role; 2],
+    run: Option<AgentRun>,
     reports: Vec<Report>,
     /// Changed by hand, and not probed since.
-    is_tampered: bool,
+    is_manually_changed: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Hash)]
@@ -70,14 +70,14 @@ pub struct State {
     hosts: [Host; 2],
     /// None once the resource is deleted.
     configured: Option<Definition>,
-    faults: u8,
+    faults_left: u8,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Action {
     Dispatch(usize, Op),
     Finish(usize),
-    Log(usize),
+    LogReport(usize),
     Join(usize),
     Fault(Fault),
 }
@@ -90,13 +90,13 @@ pub enum Fault {
     /// A report is logged, and later once more.
     Duplicate(usize),
     /// The executor loses its runs and reports, and runs the pending intents again.
-    LoseMemory(usize),
+    LoseExecutorState(usize),
     /// The executor reports no outcome for its next intent.
     Decline(usize),
-    StopAlone(usize),
+    StopWithoutQuorum(usize),
     Refresh,
     /// An administrator makes this host the only holder, and refreshes.
-    SwitchByHand(usize),
+    ManualSwitchover(usize),
     Edit,
     Delete,
     Leave(usize),
@@ -110,30 +110,36 @@ pub enum Fault {
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Step([bool; 2], Action);
 
-pub fn key(host: usize) -> Key {
+pub fn instance_key(host: usize) -> Key {
     Key { node: NodeId(host as u32), name: "r".into() }
 }
 
 impl Host {
     fn new(presence: Presence) -> Self {
-        Self { presence, copies: [Stopped; 2], run: None, reports: Vec::new(), is_tampered: false }
+        Self {
+            presence,
+            actual_roles: [Stopped; 2],
+            run: None,
+            reports: Vec::new(),
+            is_manually_changed: false,
+        }
     }
 }
 
-impl Cluster {
+impl ClusterModel {
     fn exclusive_role(&self) -> Role {
-        if self.kind == Kind::Promotable { Promoted } else { Started }
+        if self.kind == ResourceKind::Promotable { Promoted } else { Started }
     }
 
     fn limits(&self, state: &State) -> Limits {
         let members = HOSTS.into_iter().filter(|h| state.hosts[*h].presence == Presence::Member);
         let members =
-            members.filter(|_| self.weakening != Some(Weakening::NoProbeBeforeActivation));
-        let probed_on = members.map(|host| key(host).node).collect();
+            members.filter(|_| self.weakening != Some(WeakenedRule::NoProbeBeforeActivation));
+        let probed_on = members.map(|host| instance_key(host).node).collect();
         let (active, promoted) = match (state.configured, self.kind) {
             (None, _) => return Limits::default(),
-            (_, Kind::Promotable) => (ActiveLimit::OnePerNode, 1),
-            (_, Kind::Migratable) => (ActiveLimit::Total(1), 0),
+            (_, ResourceKind::Promotable) => (ActiveLimit::OnePerNode, 1),
+            (_, ResourceKind::Migratable) => (ActiveLimit::Total(1), 0),
         };
         Limits { active, promoted, probed_on, disregarded: Vec::new() }
     }
@@ -141,7 +147,7 @@ impl Cluster {
     fn step(&self, state: &mut State, host: usize, event: Event<Definition, ()>) {
         match self.weakening {
             Some(weakening) => weakening.step(&mut state.table, host, event),
-            None => drop(state.table.step(&key(host), event)),
+            None => drop(state.table.step(&instance_key(host), event)),
         }
     }
 
@@ -153,7 +159,7 @@ impl Cluster {
             _ => rows().map(|row| row.pending.len()).sum::<usize>() < 2,
         };
         let has_target = !matches!(op, Op::MigrateTo(_)) || is_member(1 - host);
-        let refusal = state.table.admit(&key(host), op, &self.limits(state)).err();
+        let refusal = state.table.admit(&instance_key(host), op, &self.limits(state)).err();
         is_bounded
             && is_member(host)
             && has_target
@@ -162,7 +168,8 @@ impl Cluster {
     }
 
     fn dispatch(&self, state: &mut State, host: usize, op: Op) -> Option<()> {
-        let retained = state.table.rows.get(&key(host)).and_then(|row| row.definitions.first());
+        let retained =
+            state.table.rows.get(&instance_key(host)).and_then(|row| row.definitions.first());
         let definition = match op {
             Op::Start | Op::Monitor { .. } => Some(state.configured?),
             Op::Probe { .. } => state.configured.or(retained.copied()),
@@ -177,49 +184,50 @@ impl Cluster {
         Some(())
     }
 
-    fn begin(&self, state: &mut State, host: usize) -> Option<()> {
+    fn begin_next_intent(&self, state: &mut State, host: usize) -> Option<()> {
         let is_peer_fenced = state.hosts[1 - host].presence == Presence::Off;
-        let (own, row) = (&mut state.hosts[host], state.table.rows.get(&key(host))?);
+        let (own, row) = (&mut state.hosts[host], state.table.rows.get(&instance_key(host))?);
         (own.presence == Presence::Member && own.run.is_none() && own.reports.is_empty())
             .then_some(())?;
-        let hasty =
-            row.pending.first().filter(|_| self.weakening == Some(Weakening::RunDuringDelivery));
+        let premature =
+            row.pending.first().filter(|_| self.weakening == Some(WeakenedRule::RunDuringDelivery));
         let monitor = row.monitors.first().filter(|_| row.pending.is_empty());
-        let intent = row.next_intent().or(hasty).or(monitor.map(|monitor| &monitor.intent))?;
+        let intent = row.next_intent().or(premature).or(monitor.map(|monitor| &monitor.intent))?;
         let mut row = row.clone();
         match (self.weakening, intent.op) {
-            (Some(Weakening::StopConfiguredOnly), Op::Stop)
-            | (Some(Weakening::ProbeConfiguredOnly), Op::Probe { .. }) => {
+            (Some(WeakenedRule::StopConfiguredOnly), Op::Stop)
+            | (Some(WeakenedRule::ProbeConfiguredOnly), Op::Probe { .. }) => {
                 row.definitions = state.configured.into_iter().collect();
             }
             _ => {}
         }
-        let probe = intent.op.observes().then(|| Probe::new(&row, intent.definition));
+        let probe = intent.op.is_probe_or_monitor().then(|| Probe::new(&row, intent.definition));
         let definitions = match intent.op {
             Op::Start => intent.definition.into_iter().collect(),
             _ => row.definitions,
         };
-        own.run = Some(Run {
+        own.run = Some(AgentRun {
             id: intent.id,
             op: intent.op,
             definitions,
             probe,
             is_declined: intent.is_withdrawn()
-                && self.weakening != Some(Weakening::LateMigrationRuns),
+                && self.weakening != Some(WeakenedRule::LateMigrationRuns),
             began_after_fencing: is_peer_fenced && matches!(intent.op, Op::MigrateTo(_)),
         });
         Some(())
     }
 
-    fn log(&self, state: &mut State, host: usize, report: Report) -> Option<()> {
+    fn log_report(&self, state: &mut State, host: usize, report: Report) -> Option<()> {
         (state.hosts[host].presence == Presence::Member).then_some(())?;
         let event = match report {
-            Report::Of(id, outcome) => Event::Reported(id, outcome),
+            Report::Completed(id, outcome) => Event::Reported(id, outcome),
             Report::Declined(id) => Event::Abandoned(id),
-            Report::StoppedAlone => Event::RanAlone(Op::Stop, OcfCode::Success),
+            Report::StoppedWithoutQuorum => Event::RanAlone(Op::Stop, OcfCode::Success),
         };
         self.step(state, host, event);
-        state.hosts[host].is_tampered &= state.table.rows[&key(host)].probe_due.is_some();
+        state.hosts[host].is_manually_changed &=
+            state.table.rows[&instance_key(host)].probe_due.is_some();
         Some(())
     }
 
@@ -231,46 +239,48 @@ impl Cluster {
         }
     }
 
-    fn fault(&self, state: &mut State, fault: Fault) -> Option<()> {
-        let is_tampered = state.hosts.iter().any(|host| host.is_tampered);
+    fn inject_fault(&self, state: &mut State, fault: Fault) -> Option<()> {
+        let is_tampered = state.hosts.iter().any(|host| host.is_manually_changed);
         let member =
             |host: usize| Some(&state.hosts[host]).filter(|it| it.presence == Presence::Member);
         let idle = |host: usize| member(host).filter(|it| it.run.is_none());
         match fault {
             Fault::Fail(host, has_effect) => {
-                self.begin(state, host);
-                state.finish(host, Some(has_effect))?;
+                self.begin_next_intent(state, host);
+                state.finish_run(host, Some(has_effect))?;
             }
-            Fault::Crash(host) => state.hosts[host].copies = [Stopped; 2],
+            Fault::Crash(host) => state.hosts[host].actual_roles = [Stopped; 2],
             Fault::Duplicate(host) => {
                 let report = member(host)?.reports.first()?.clone();
-                self.log(state, host, report)?;
+                self.log_report(state, host, report)?;
             }
-            Fault::LoseMemory(host) => {
+            Fault::LoseExecutorState(host) => {
                 member(host)?;
                 (state.hosts[host].run, state.hosts[host].reports) = (None, Vec::new());
                 self.step(state, host, Event::Invalidated(ProbeCause::Unknown));
             }
             Fault::Decline(host) => {
                 idle(host).filter(|it| it.reports.is_empty())?;
-                let id = state.table.rows.get(&key(host))?.next_intent()?.id;
+                let id = state.table.rows.get(&instance_key(host))?.next_intent()?.id;
                 self.step(state, host, Event::Abandoned(id));
             }
-            Fault::StopAlone(host) => {
-                idle(host).filter(|it| !it.is_tampered && it.reports.len() < 2)?;
-                state.hosts[host].copies = [Stopped; 2];
-                state.hosts[host].reports.push(Report::StoppedAlone);
+            Fault::StopWithoutQuorum(host) => {
+                idle(host).filter(|it| !it.is_manually_changed && it.reports.len() < 2)?;
+                state.hosts[host].actual_roles = [Stopped; 2];
+                state.hosts[host].reports.push(Report::StoppedWithoutQuorum);
             }
             Fault::Refresh => self.refresh(state),
-            Fault::SwitchByHand(host) => {
+            Fault::ManualSwitchover(host) => {
                 // The resource is unmanaged: only probes and monitors are in flight.
                 let mut pending = state.table.rows.values().flat_map(|row| &row.pending);
-                member(host).filter(|_| pending.all(|intent| intent.op.observes()))?;
-                let lower = if self.kind == Kind::Promotable { Started } else { Stopped };
-                state.hosts[1 - host].copies = state.hosts[1 - host].copies.map(|it| it.min(lower));
-                state.hosts[host].copies = [Stopped; 2];
-                state.hosts[host].copies[usize::from(state.configured?)] = self.exclusive_role();
-                state.hosts[host].is_tampered = true;
+                member(host).filter(|_| pending.all(|intent| intent.op.is_probe_or_monitor()))?;
+                let lower = if self.kind == ResourceKind::Promotable { Started } else { Stopped };
+                state.hosts[1 - host].actual_roles =
+                    state.hosts[1 - host].actual_roles.map(|it| it.min(lower));
+                state.hosts[host].actual_roles = [Stopped; 2];
+                state.hosts[host].actual_roles[usize::from(state.configured?)] =
+                    self.exclusive_role();
+                state.hosts[host].is_manually_changed = true;
                 self.refresh(state);
             }
             // A manual change cannot be discovered once its node or its definition is gone.
@@ -284,23 +294,23 @@ impl Cluster {
             }
             Fault::Fence(host) => {
                 state.hosts[host] = Host::new(Presence::Off);
-                state.table.remove(&key(host));
+                state.table.remove(&instance_key(host));
             }
         }
         Some(())
     }
 
-    fn act(&self, state: &mut State, action: Action) -> Option<()> {
+    fn apply_action(&self, state: &mut State, action: Action) -> Option<()> {
         match action {
             Action::Dispatch(host, op) => self.dispatch(state, host, op)?,
 
             Action::Finish(host) => {
-                self.begin(state, host);
-                state.finish(host, None)?;
+                self.begin_next_intent(state, host);
+                state.finish_run(host, None)?;
             }
-            Action::Log(host) => {
+            Action::LogReport(host) => {
                 let report = state.hosts[host].reports.first()?.clone();
-                self.log(state, host, report)?;
+                self.log_report(state, host, report)?;
                 state.hosts[host].reports.remove(0);
             }
             Action::Join(host) => {
@@ -309,19 +319,19 @@ impl Cluster {
                     Presence::Departed => {
                         self.step(state, host, Event::Invalidated(ProbeCause::Refresh))
                     }
-                    Presence::Off if self.weakening == Some(Weakening::RebootEndsDelivery) => {}
-                    Presence::Off => drop(state.table.rebooted(key(host).node)),
+                    Presence::Off if self.weakening == Some(WeakenedRule::RebootEndsDelivery) => {}
+                    Presence::Off => drop(state.table.on_node_rebooted(instance_key(host).node)),
                 }
             }
-            Action::Fault(fault) => self.fault(state, fault)?,
+            Action::Fault(fault) => self.inject_fault(state, fault)?,
         }
-        state.renumber();
+        state.normalize_intent_ids();
         state.merge_equivalents();
         Some(())
     }
 
     /// Work in flight can proceed. After it, probing and stopping everything admits a start.
-    fn can_settle(&self, state: &State) -> bool {
+    fn can_converge(&self, state: &State) -> bool {
         let rows = || state.table.rows.values();
         if state.hosts.iter().any(|host| host.run.is_some() || !host.reports.is_empty()) {
             return true;
@@ -331,23 +341,24 @@ impl Cluster {
         }
         let mut state = State { configured: state.configured.or(Some(0)), ..state.clone() };
         for host in HOSTS {
-            self.act(&mut state, Action::Join(host));
+            self.apply_action(&mut state, Action::Join(host));
             for op in [Op::Probe { at_most: self.exclusive_role() }, Op::Stop] {
-                for action in [Action::Dispatch(host, op), Action::Finish(host), Action::Log(host)]
+                for action in
+                    [Action::Dispatch(host, op), Action::Finish(host), Action::LogReport(host)]
                 {
-                    self.act(&mut state, action);
+                    self.apply_action(&mut state, action);
                 }
             }
         }
-        state.hosts.iter().all(|host| host.copies == [Stopped; 2])
-            && state.table.admit(&key(0), Op::Start, &self.limits(&state)).is_ok()
+        state.hosts.iter().all(|host| host.actual_roles == [Stopped; 2])
+            && state.table.admit(&instance_key(0), Op::Start, &self.limits(&state)).is_ok()
     }
 }
 
 impl State {
     /// The agent runs. With `failure` it returns an error, after its effect if that is true.
-    fn finish(&mut self, host: usize, failure: Option<bool>) -> Option<()> {
-        let Run { id, op, definitions, probe, is_declined, began_after_fencing } =
+    fn finish_run(&mut self, host: usize, failure: Option<bool>) -> Option<()> {
+        let AgentRun { id, op, definitions, probe, is_declined, began_after_fencing } =
             self.hosts[host].run.take()?;
         if is_declined {
             self.hosts[host].reports.push(Report::Declined(id));
@@ -358,28 +369,28 @@ impl State {
         let outcome = match probe {
             Some(mut probe) => loop {
                 match probe.next() {
-                    Next::Call(definition) => {
-                        let role = self.hosts[host].copies[usize::from(definition)];
-                        probe.record(or_error(OcfCode::of(role)));
+                    ProbeStep::Call(definition) => {
+                        let role = self.hosts[host].actual_roles[usize::from(definition)];
+                        probe.record(or_error(OcfCode::for_role(role)));
                     }
-                    Next::Report { outcome, .. } => break outcome,
+                    ProbeStep::Report { outcome, .. } => break outcome,
                 }
             },
             None if failure == Some(false) => OcfCode::Error.into(),
-            None => or_error(self.take_effect(host, op, &definitions, is_peer_up)).into(),
+            None => or_error(self.apply_operation(host, op, &definitions, is_peer_up)).into(),
         };
-        self.hosts[host].reports.push(Report::Of(id, outcome));
+        self.hosts[host].reports.push(Report::Completed(id, outcome));
         Some(())
     }
 
-    fn take_effect(
+    fn apply_operation(
         &mut self,
         host: usize,
         op: Op,
         definitions: &[Definition],
         is_peer_up: bool,
     ) -> OcfCode {
-        let copies = &mut self.hosts[host].copies;
+        let copies = &mut self.hosts[host].actual_roles;
         let first = definitions.first().copied().map(usize::from);
         match (op, first) {
             (Op::Stop, _) => definitions.iter().for_each(|it| copies[usize::from(*it)] = Stopped),
@@ -390,7 +401,7 @@ impl State {
             (Op::Demote, Some(it)) => copies[it] = Started,
             (Op::MigrateTo(_), _) if !is_peer_up => return OcfCode::Error,
             (Op::MigrateTo(_), Some(it)) => {
-                self.hosts[1 - host].copies[it] = std::mem::replace(&mut copies[it], Stopped);
+                self.hosts[1 - host].actual_roles[it] = std::mem::replace(&mut copies[it], Stopped);
             }
             _ => {}
         }
@@ -398,15 +409,15 @@ impl State {
     }
 
     /// Identities are only compared, so numbering them by position keeps the state space finite.
-    fn renumber(&mut self) {
+    fn normalize_intent_ids(&mut self) {
         for (at, host) in self.hosts.iter_mut().enumerate() {
-            let row = self.table.rows.get_mut(&key(at)).into_iter();
+            let row = self.table.rows.get_mut(&instance_key(at)).into_iter();
             let intents = row.flat_map(|row| {
                 row.pending.iter_mut().chain(row.monitors.iter_mut().map(|it| &mut it.intent))
             });
             let reported = host.reports.iter_mut().filter_map(|report| match report {
-                Report::Of(id, _) | Report::Declined(id) => Some(id),
-                Report::StoppedAlone => None,
+                Report::Completed(id, _) | Report::Declined(id) => Some(id),
+                Report::StoppedWithoutQuorum => None,
             });
             let running = host.run.iter_mut().map(|run| &mut run.id);
             let mut seen = [None; 6];
@@ -428,44 +439,55 @@ impl State {
     }
 
     fn is_covered_by_table(&self) -> bool {
-        self.hosts.iter().enumerate().filter(|(_, host)| !host.is_tampered).all(|(at, host)| {
-            (0..).zip(host.copies).filter(|(_, role)| *role > Stopped).all(|(definition, role)| {
-                self.table.rows.get(&key(at)).is_some_and(|row| {
-                    row.possible().highest() >= role
-                        && row.possible_definitions().any(|known| *known == definition)
-                })
-            })
-        })
+        self.hosts.iter().enumerate().filter(|(_, host)| !host.is_manually_changed).all(
+            |(at, host)| {
+                (0..).zip(host.actual_roles).filter(|(_, role)| *role > Stopped).all(
+                    |(definition, role)| {
+                        self.table.rows.get(&instance_key(at)).is_some_and(|row| {
+                            row.possible_roles().highest() >= role
+                                && row.possible_definitions().any(|known| *known == definition)
+                        })
+                    },
+                )
+            },
+        )
     }
 
-    fn holders(&self, role: Role) -> usize {
-        self.hosts.iter().flat_map(|host| host.copies).filter(|own| *own >= role).count()
+    fn count_with_role(&self, role: Role) -> usize {
+        self.hosts.iter().flat_map(|host| host.actual_roles).filter(|own| *own >= role).count()
     }
 }
 
-impl Model for Cluster {
+impl Model for ClusterModel {
     type State = State;
     type Action = Step;
 
     fn init_states(&self) -> Vec<State> {
         let hosts = [Host::new(Presence::Member), Host::new(Presence::Member)];
-        vec![State { table: Table::default(), hosts, configured: Some(0), faults: self.faults }]
+        vec![State {
+            table: Table::default(),
+            hosts,
+            configured: Some(0),
+            faults_left: self.max_faults,
+        }]
     }
 
     fn actions(&self, state: &State, steps: &mut Vec<Step>) {
         let mut actions = Vec::new();
         let pending: usize = state.table.rows.values().map(|row| row.pending.len()).sum();
         for host in HOSTS {
-            let (role, peer, own) = (self.exclusive_role(), key(1 - host).node, &state.hosts[host]);
+            let (role, peer, own) =
+                (self.exclusive_role(), instance_key(1 - host).node, &state.hosts[host]);
             // The monitor of the lower role is the one whose result frees the exclusive role.
             let (special, expects) = match self.kind {
-                Kind::Promotable => ([Op::Promote, Op::Demote], Started),
-                Kind::Migratable => ([Op::MigrateTo(peer), Op::MigrateFrom(peer)], Stopped),
+                ResourceKind::Promotable => ([Op::Promote, Op::Demote], Started),
+                ResourceKind::Migratable => ([Op::MigrateTo(peer), Op::MigrateFrom(peer)], Stopped),
             };
             let common = [Op::Probe { at_most: role }, Op::Start, Op::Stop, Op::Reload];
             let ops = common.into_iter().chain(special).filter(|_| pending < 2);
             // The executor declines these for a stopped instance.
-            let runs = state.table.rows.get(&key(host)).is_some_and(Instance::may_be_active);
+            let runs =
+                state.table.rows.get(&instance_key(host)).is_some_and(Instance::may_be_active);
             let ops = ops.filter(|op| runs || !matches!(op, Op::Demote | Op::Reload));
             let monitor = Some(Op::Monitor { expects }).filter(|_| pending == 0 && host == 0);
             let admitted = ops.chain(monitor).filter(|op| self.admits(state, host, *op));
@@ -473,26 +495,36 @@ impl Model for Cluster {
             actions.push(match own {
                 _ if own.presence != Presence::Member => Action::Join(host),
                 _ if own.reports.is_empty() => Action::Finish(host),
-                _ => Action::Log(host),
+                _ => Action::LogReport(host),
             });
-            if state.faults > 0 {
+            if state.faults_left > 0 {
                 use Fault::{
-                    Crash, Decline, Duplicate, Fence, Leave, LoseMemory, StopAlone, SwitchByHand,
+                    Crash, Decline, Duplicate, Fence, Leave, LoseExecutorState, ManualSwitchover,
+                    StopWithoutQuorum,
                 };
-                let faults =
-                    [Crash, Duplicate, LoseMemory, Decline, StopAlone, SwitchByHand, Leave, Fence];
+                let faults = [
+                    Crash,
+                    Duplicate,
+                    LoseExecutorState,
+                    Decline,
+                    StopWithoutQuorum,
+                    ManualSwitchover,
+                    Leave,
+                    Fence,
+                ];
                 actions.extend(faults.map(|fault| Action::Fault(fault(host))));
                 actions
                     .extend([false, true].map(|effect| Action::Fault(Fault::Fail(host, effect))));
             }
         }
-        if state.faults > 0 {
+        if state.faults_left > 0 {
             actions.extend([Fault::Refresh, Fault::Edit, Fault::Delete].map(Action::Fault));
         }
-        let is_target = |host| state.table.rows.get(&key(host)).is_some_and(Instance::is_receiving);
+        let is_target =
+            |host| state.table.rows.get(&instance_key(host)).is_some_and(Instance::is_receiving);
         for action in actions {
             let early: &[[bool; 2]] = match action {
-                Action::Fault(Fault::Refresh | Fault::SwitchByHand(_)) => {
+                Action::Fault(Fault::Refresh | Fault::ManualSwitchover(_)) => {
                     &[[true, false], [false, true], [true; 2]]
                 }
                 Action::Dispatch(host, Op::MigrateTo(_)) => &[[host == 1, host == 0]],
@@ -508,9 +540,9 @@ impl Model for Cluster {
         HOSTS
             .into_iter()
             .filter(|host| early[*host])
-            .try_for_each(|host| self.begin(&mut next, host))?;
-        self.act(&mut next, action).filter(|()| next != *state)?;
-        next.faults -= u8::from(matches!(action, Action::Fault(_)));
+            .try_for_each(|host| self.begin_next_intent(&mut next, host))?;
+        self.apply_action(&mut next, action).filter(|()| next != *state)?;
+        next.faults_left -= u8::from(matches!(action, Action::Fault(_)));
         Some(next)
     }
 
@@ -520,17 +552,17 @@ impl Model for Cluster {
                 state.is_covered_by_table()
             }),
             Property::<Self>::always("at most one holder", |model, state| {
-                state.holders(model.exclusive_role()) <= 1
+                state.count_with_role(model.exclusive_role()) <= 1
             }),
         ];
         if self.weakening.is_none() {
             properties.extend([
-                Property::<Self>::always("it can settle", Self::can_settle),
+                Property::<Self>::always("it can settle", Self::can_converge),
                 Property::<Self>::sometimes("it serves after all faults", |model, state| {
                     let host = &state.hosts[1];
-                    state.faults == 0
-                        && !host.is_tampered
-                        && host.copies[1] == model.exclusive_role()
+                    state.faults_left == 0
+                        && !host.is_manually_changed
+                        && host.actual_roles[1] == model.exclusive_role()
                 }),
             ]);
         }

@@ -5,21 +5,21 @@
 
 use std::time::Duration;
 
-use rota_fencing::two_node::{CLOUD_SLOT, SLOT, Turn};
+use rota_fencing::two_node::{CLOUD_SLOT, FenceSlotSchedule, SLOT};
 use stateright::{Checker, Model, Property};
 
 const STEP: Duration = Duration::from_millis(500);
 const DEVICE_STEPS: u32 = 4;
-const HORIZON: u32 = 400;
+const STEPS_MAX: u32 = 400;
 
 struct FenceRace {
     /// Whether each node owns the even slots.
-    even: [bool; 2],
+    owns_even_slots: [bool; 2],
 }
 
 #[derive(Clone, Debug, PartialEq, Hash)]
 struct State {
-    turns: [Turn; 2],
+    turns: [FenceSlotSchedule; 2],
     /// The steps since each node noticed the split.
     clocks: [u32; 2],
     /// The steps until each node's power-off has taken effect at the latest.
@@ -34,12 +34,13 @@ enum Action {
     Tick,
 }
 
-fn turns(even: bool) -> Vec<Turn> {
-    let of = |slot| {
-        let second = [0, 7, 20].map(|delay| Turn::second(even, slot, Duration::from_secs(delay)));
-        second.into_iter().chain([Turn::preferred(even, slot)])
+fn possible_turns(even: bool) -> Vec<FenceSlotSchedule> {
+    let turns_for = |slot| {
+        let second = [0, 7, 20]
+            .map(|delay| FenceSlotSchedule::non_preferred(even, slot, Duration::from_secs(delay)));
+        second.into_iter().chain([FenceSlotSchedule::preferred(even, slot)])
     };
-    of(SLOT).collect()
+    turns_for(SLOT).collect()
 }
 
 impl Model for FenceRace {
@@ -47,13 +48,19 @@ impl Model for FenceRace {
     type Action = Action;
 
     fn init_states(&self) -> Vec<State> {
-        let [own, peer] = self.even;
-        let mut pairs: Vec<[Turn; 2]> = turns(own)
+        let [own, peer] = self.owns_even_slots;
+        let mut pairs: Vec<[FenceSlotSchedule; 2]> = possible_turns(own)
             .into_iter()
-            .flat_map(|a| turns(peer).into_iter().map(move |b| [a, b]))
+            .flat_map(|a| possible_turns(peer).into_iter().map(move |b| [a, b]))
             .collect();
-        pairs.push([Turn::preferred(own, CLOUD_SLOT), Turn::preferred(peer, SLOT)]);
-        pairs.push([Turn::preferred(own, SLOT), Turn::preferred(peer, CLOUD_SLOT)]);
+        pairs.push([
+            FenceSlotSchedule::preferred(own, CLOUD_SLOT),
+            FenceSlotSchedule::preferred(peer, SLOT),
+        ]);
+        pairs.push([
+            FenceSlotSchedule::preferred(own, SLOT),
+            FenceSlotSchedule::preferred(peer, CLOUD_SLOT),
+        ]);
         let state =
             |turns, clocks| State { turns, clocks, in_flight: [None; 2], is_off: [false; 2] };
         pairs
@@ -81,7 +88,7 @@ impl Model for FenceRace {
                 next.is_off[1 - node] = true;
             }
             Action::Tick => {
-                (state.clocks[0] < HORIZON && state.is_off == [false; 2]).then_some(())?;
+                (state.clocks[0] < STEPS_MAX && state.is_off == [false; 2]).then_some(())?;
                 for node in 0..2 {
                     next.clocks[node] += 1;
                     if let Some(left) = &mut next.in_flight[node] {
@@ -104,14 +111,14 @@ impl Model for FenceRace {
 
 #[test]
 fn a_fence_race_never_powers_off_both_nodes() {
-    let checker = FenceRace { even: [true, false] }.checker().spawn_bfs().join();
+    let checker = FenceRace { owns_even_slots: [true, false] }.checker().spawn_bfs().join();
     checker.assert_properties();
     println!("fence race: {} states", checker.unique_state_count());
 }
 
 #[test]
 fn nodes_that_share_their_slots_power_each_other_off() {
-    FenceRace { even: [true; 2] }
+    FenceRace { owns_even_slots: [true; 2] }
         .checker()
         .spawn_bfs()
         .join()

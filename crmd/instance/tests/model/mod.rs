@@ -8,20 +8,20 @@
 mod cluster;
 mod fence_race;
 mod two_nodes;
-mod weakening;
+mod weakened_rules;
 
 use stateright::{Checker, HasDiscoveries, Model};
 
-use cluster::{Cluster, Kind};
-use weakening::Weakening;
+use cluster::{ClusterModel, ResourceKind};
+use weakened_rules::WeakenedRule;
 
 /// The most faults in one execution. Each further fault multiplies the number of states.
-fn faults() -> u8 {
+fn max_faults() -> u8 {
     std::env::var("ROTA_MODEL_FAULTS").map_or(1, |faults| faults.parse().expect("a number"))
 }
 
-fn check(kind: Kind) {
-    let model = Cluster { kind, faults: faults(), weakening: None };
+fn check_model(kind: ResourceKind) {
+    let model = ClusterModel { kind, max_faults: max_faults(), weakening: None };
     let checker = model.checker().finish_when(HasDiscoveries::AnyFailures).spawn_bfs().join();
     checker.assert_properties();
     println!("{kind:?}: {} states, depth {}", checker.unique_state_count(), checker.max_depth());
@@ -29,19 +29,19 @@ fn check(kind: Kind) {
 
 #[test]
 fn a_promotable_clone_never_has_two_promoted_instances() {
-    check(Kind::Promotable);
+    check_model(ResourceKind::Promotable);
 }
 
 #[test]
 fn a_migrating_resource_is_never_active_twice() {
-    check(Kind::Migratable);
+    check_model(ResourceKind::Migratable);
 }
 
 #[test]
 fn weakening_any_rule_gives_a_counterexample() {
-    let is_harmless = |(weakening, kind): &(Weakening, Kind)| {
-        (0..=2).all(|faults| {
-            let model = Cluster { kind: *kind, faults, weakening: Some(*weakening) };
+    let is_harmless = |(weakening, kind): &(WeakenedRule, ResourceKind)| {
+        (0..=2).all(|max_faults| {
+            let model = ClusterModel { kind: *kind, max_faults, weakening: Some(*weakening) };
             let checker = model.checker().finish_when(HasDiscoveries::AnyFailures).spawn_bfs();
             let Some((property, path)) = checker.join().discoveries().into_iter().next() else {
                 return true;
@@ -50,5 +50,5 @@ fn weakening_any_rule_gives_a_counterexample() {
             false
         })
     };
-    assert_eq!(Vec::from_iter(Weakening::ALL.into_iter().filter(is_harmless)), []);
+    assert_eq!(Vec::from_iter(WeakenedRule::ALL.into_iter().filter(is_harmless)), []);
 }

@@ -17,8 +17,8 @@ enum Weakening {
     RecoverWithoutFencing,
 }
 
-struct TwoNodes {
-    faults: u8,
+struct TwoNodeModel {
+    max_faults: u8,
     weakening: Option<Weakening>,
 }
 
@@ -36,7 +36,7 @@ enum Phase {
     Stopped,
     Running,
     /// The only voter, and past the restart check.
-    InCharge,
+    SoleLeader,
 }
 
 #[derive(Clone, Debug, PartialEq, Hash)]
@@ -56,9 +56,9 @@ struct State {
     /// A verdict that may be committed once more.
     verdict: Option<(usize, Incarnation)>,
     /// A change was acknowledged, and no restore has destroyed it beyond detection.
-    is_promised: bool,
+    has_acked_change: bool,
     was_restored: bool,
-    faults: u8,
+    faults_left: u8,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -66,8 +66,8 @@ enum Action {
     Start,
     CheckRestart,
     Admit,
-    GiveVote,
-    NoteLoss,
+    RestoreVoter,
+    RecordLoss,
     Fence,
     Promote,
     Write,
@@ -88,7 +88,7 @@ enum Fault {
 
 impl State {
     fn is_up(&self, host: usize) -> bool {
-        matches!(self.hosts[host].phase, Phase::Running | Phase::InCharge)
+        matches!(self.hosts[host].phase, Phase::Running | Phase::SoleLeader)
     }
 
     fn is_connected(&self) -> bool {
@@ -96,13 +96,14 @@ impl State {
     }
 
     /// The state of `node` in the log of `host`.
-    fn seen_by(&self, host: usize, node: usize) -> NodeState {
+    fn logged_node_state(&self, host: usize, node: usize) -> NodeState {
         self.hosts[host].log.records[node].state
     }
 
-    fn is_together(&self) -> bool {
-        let is_member =
-            |node: usize| self.seen_by(0, node) == NodeState::Member(self.hosts[node].incarnation);
+    fn both_in_sync(&self) -> bool {
+        let is_member = |node: usize| {
+            self.logged_node_state(0, node) == NodeState::Member(self.hosts[node].incarnation)
+        };
         self.is_connected()
             && self.hosts[0].log == self.hosts[1].log
             && is_member(0)
@@ -110,7 +111,7 @@ impl State {
     }
 
     fn has_quorum(&self, host: usize) -> bool {
-        self.hosts[host].phase == Phase::InCharge || self.is_together()
+        self.hosts[host].phase == Phase::SoleLeader || self.both_in_sync()
     }
 
     /// Commits an entry, and replicates it if the peer follows.
@@ -129,7 +130,7 @@ impl State {
 
     /// The membership takes in the current incarnation of `node`.
     fn join(&mut self, host: usize, is_replicated: bool, node: usize) {
-        let (old, new) = (self.seen_by(host, node), self.hosts[node].incarnation);
+        let (old, new) = (self.logged_node_state(host, node), self.hosts[node].incarnation);
         let event = match old {
             NodeState::Member(old) if old.boot == new.boot => NodeEvent::Restarted(new),
             _ => NodeEvent::Joined(new),
@@ -139,7 +140,7 @@ impl State {
 
     fn become_sole_voter(&mut self, host: usize) {
         let own = &mut self.hosts[host];
-        (own.phase, own.term) = (Phase::InCharge, Term(own.term.0 + 1));
+        (own.phase, own.term) = (Phase::SoleLeader, Term(own.term.0 + 1));
         self.commit(host, false, |log| log.sole_voter = Some(host));
     }
 
@@ -152,13 +153,13 @@ impl State {
         LogState {
             last: log.last,
             is_sole_voter: log.sole_voter == Some(host),
-            is_in_charge: *phase == Phase::InCharge,
+            is_in_charge: *phase == Phase::SoleLeader,
         }
     }
 }
 
-impl TwoNodes {
-    fn is(&self, weakening: Weakening) -> bool {
+impl TwoNodeModel {
+    fn has_weakening(&self, weakening: Weakening) -> bool {
         self.weakening == Some(weakening)
     }
 
@@ -168,7 +169,7 @@ impl TwoNodes {
         own.incarnation = match own.phase {
             Phase::Off => Incarnation { boot: BootId(boot.0 + 1), start: StartId(1) },
             Phase::Stopped => Incarnation { boot, start: StartId(start.0 + 1) },
-            Phase::Running | Phase::InCharge => return None,
+            Phase::Running | Phase::SoleLeader => return None,
         };
         own.phase = Phase::Running;
         // The daemon decides this before it answers its peer.
@@ -186,12 +187,12 @@ impl TwoNodes {
         (own.phase == Phase::Running && own.log.sole_voter == Some(host)).then_some(())?;
         if peer.phase == Phase::Off {
             // Nothing can reveal the newer log of a host without power.
-            state.is_promised &= own.log.has_change || !state.was_restored;
+            state.has_acked_change &= own.log.has_change || !state.was_restored;
         } else {
             let supersedes = state.log_state(host).supersedes(state.log_state(1 - host), host == 0);
-            let is_cleared =
-                state.is_connected() && (supersedes || self.is(Weakening::IgnoreLogOfPeer));
-            (is_cleared || self.is(Weakening::NoRestartCheck)).then_some(())?;
+            let is_cleared = state.is_connected()
+                && (supersedes || self.has_weakening(Weakening::IgnoreLogOfPeer));
+            (is_cleared || self.has_weakening(Weakening::NoRestartCheck)).then_some(())?;
         }
         state.become_sole_voter(host);
         state.join(host, false, host);
@@ -201,10 +202,10 @@ impl TwoNodes {
     /// The host leads, and both nodes become members.
     fn admit(state: &mut State, host: usize) -> Option<()> {
         let (own, peer) = (&state.hosts[host], &state.hosts[1 - host]);
-        (state.is_connected() && !state.is_together() && peer.phase != Phase::InCharge)
+        (state.is_connected() && !state.both_in_sync() && peer.phase != Phase::SoleLeader)
             .then_some(())?;
         let is_elected = own.log.sole_voter.is_none() && own.log.last >= peer.log.last;
-        (own.phase == Phase::InCharge || is_elected).then_some(())?;
+        (own.phase == Phase::SoleLeader || is_elected).then_some(())?;
         state.hosts[host].term = Term(own.term.max(peer.term).0 + 1);
         state.join(host, true, host);
         state.join(host, true, 1 - host);
@@ -214,12 +215,12 @@ impl TwoNodes {
     fn fence(&self, state: &mut State, host: usize) -> Option<()> {
         let (own, peer) = (&state.hosts[host], 1 - host);
         let target = state
-            .seen_by(host, peer)
+            .logged_node_state(host, peer)
             .live()
             .filter(|_| state.is_up(host) && !state.is_connected())?;
-        if own.phase != Phase::InCharge {
-            let is_allowed = may_take_over(state.seen_by(host, host), own.incarnation)
-                || self.is(Weakening::TakeOverAfterRestart);
+        if own.phase != Phase::SoleLeader {
+            let is_allowed = may_take_over(state.logged_node_state(host, host), own.incarnation)
+                || self.has_weakening(Weakening::TakeOverAfterRestart);
             (own.log.sole_voter.is_none() && is_allowed).then_some(())?;
             state.become_sole_voter(host);
         }
@@ -230,17 +231,17 @@ impl TwoNodes {
     }
 
     fn promote(&self, state: &mut State, host: usize) -> Option<()> {
-        let is_free = match state.seen_by(host, 1 - host) {
-            NodeState::Member(_) => state.is_together() && !state.hosts[1 - host].is_promoted,
-            NodeState::Lost(_) => self.is(Weakening::RecoverWithoutFencing),
+        let is_free = match state.logged_node_state(host, 1 - host) {
+            NodeState::Member(_) => state.both_in_sync() && !state.hosts[1 - host].is_promoted,
+            NodeState::Lost(_) => self.has_weakening(Weakening::RecoverWithoutFencing),
             NodeState::Unknown | NodeState::Left(_) | NodeState::Fenced(_) => true,
         };
         state.hosts[host].is_promoted |= is_free && state.has_quorum(host);
         Some(())
     }
 
-    fn fault(&self, state: &mut State, host: usize, fault: Fault) -> Option<()> {
-        let (is_together, incarnation) = (state.is_together(), state.hosts[host].incarnation);
+    fn inject_fault(&self, state: &mut State, host: usize, fault: Fault) -> Option<()> {
+        let (in_sync, incarnation) = (state.both_in_sync(), state.hosts[host].incarnation);
         match fault {
             Fault::Split => state.is_split = true,
             Fault::PowerCut => state.power_off(host),
@@ -249,10 +250,10 @@ impl TwoNodes {
             }
             Fault::Leave => {
                 state.has_quorum(host).then_some(())?;
-                let is_sole_voter = state.hosts[host].phase == Phase::InCharge;
+                let is_sole_voter = state.hosts[host].phase == Phase::SoleLeader;
                 (state.hosts[host].phase, state.hosts[host].is_promoted) = (Phase::Stopped, false);
                 if is_sole_voter {
-                    state.record(host, is_together, host, NodeEvent::Left(incarnation));
+                    state.record(host, in_sync, host, NodeEvent::Left(incarnation));
                 } else {
                     state.become_sole_voter(1 - host);
                     state.record(1 - host, false, host, NodeEvent::Left(incarnation));
@@ -261,60 +262,64 @@ impl TwoNodes {
             Fault::Restore => {
                 let (_, log) = state.backup.take().filter(|(of, _)| *of == host)?;
                 state.power_off(host);
-                state.is_promised &= log.has_change || state.hosts[1 - host].log.has_change;
+                state.has_acked_change &= log.has_change || state.hosts[1 - host].log.has_change;
                 (state.hosts[host].term, state.hosts[host].log, state.was_restored) =
                     (log.last.0, log, true);
             }
             Fault::LateVerdict => {
                 let (target, old) =
                     state.verdict.filter(|it| it.0 != host && state.has_quorum(host))?;
-                let now = state.seen_by(host, target).live();
-                let ended =
-                    now.filter(|_| self.is(Weakening::LateVerdictEndsAnyBoot)).unwrap_or(old);
-                state.record(host, is_together, target, NodeEvent::Fenced(ended));
+                let now = state.logged_node_state(host, target).live();
+                let ended = now
+                    .filter(|_| self.has_weakening(Weakening::LateVerdictEndsAnyBoot))
+                    .unwrap_or(old);
+                state.record(host, in_sync, target, NodeEvent::Fenced(ended));
             }
         }
         Some(())
     }
 
-    fn act(&self, state: &mut State, host: usize, action: Action) -> Option<()> {
-        let (is_together, is_in_charge) =
-            (state.is_together(), state.hosts[host].phase == Phase::InCharge);
+    fn apply_action(&self, state: &mut State, host: usize, action: Action) -> Option<()> {
+        let (in_sync, is_sole_leader) =
+            (state.both_in_sync(), state.hosts[host].phase == Phase::SoleLeader);
         match action {
             Action::Start => self.start(state, host)?,
             Action::CheckRestart => self.check_restart(state, host)?,
             Action::Admit => Self::admit(state, host)?,
-            Action::GiveVote => {
-                (is_in_charge && is_together).then_some(())?;
+            Action::RestoreVoter => {
+                (is_sole_leader && in_sync).then_some(())?;
                 state.hosts[host].phase = Phase::Running;
                 state.commit(host, true, |log| log.sole_voter = None);
             }
-            Action::NoteLoss => {
-                let NodeState::Member(peer) = state.seen_by(host, 1 - host) else { return None };
-                (is_in_charge && !state.is_connected()).then_some(())?;
+            Action::RecordLoss => {
+                let NodeState::Member(peer) = state.logged_node_state(host, 1 - host) else {
+                    return None;
+                };
+                (is_sole_leader && !state.is_connected()).then_some(())?;
                 state.record(host, false, 1 - host, NodeEvent::Lost(peer));
             }
             Action::Fence => self.fence(state, host)?,
             Action::Promote => self.promote(state, host)?,
             Action::Write => {
-                (state.has_quorum(host) && !state.is_promised && !state.was_restored)
+                (state.has_quorum(host) && !state.has_acked_change && !state.was_restored)
                     .then_some(())?;
-                state.commit(host, is_together, |log| log.has_change = true);
-                state.is_promised = true;
+                state.commit(host, in_sync, |log| log.has_change = true);
+                state.has_acked_change = true;
             }
             Action::Backup => {
                 // A restore would need a fault that is no longer available.
-                (state.backup.is_none() && !state.was_restored && state.faults > 0).then_some(())?;
+                (state.backup.is_none() && !state.was_restored && state.faults_left > 0)
+                    .then_some(())?;
                 state.backup = Some((host, state.hosts[host].log.clone()));
             }
             Action::Heal => state.is_split = false,
-            Action::Fault(fault) => self.fault(state, host, fault)?,
+            Action::Fault(fault) => self.inject_fault(state, host, fault)?,
         }
         Some(())
     }
 }
 
-impl Model for TwoNodes {
+impl Model for TwoNodeModel {
     type State = State;
     type Action = (usize, Action);
 
@@ -334,29 +339,40 @@ impl Model for TwoNodes {
             is_split: false,
             backup: None,
             verdict: None,
-            is_promised: false,
+            has_acked_change: false,
             was_restored: false,
-            faults: self.faults,
+            faults_left: self.max_faults,
         }]
     }
 
     fn actions(&self, state: &State, actions: &mut Vec<Self::Action>) {
         use Action::{
-            Admit, Backup, CheckRestart, Fence, GiveVote, Heal, NoteLoss, Promote, Start, Write,
+            Admit, Backup, CheckRestart, Fence, Heal, Promote, RecordLoss, RestoreVoter, Start,
+            Write,
         };
         use Fault::{Crash, LateVerdict, Leave, PowerCut, Restore, Split};
-        let normal =
-            [Start, CheckRestart, Admit, GiveVote, NoteLoss, Fence, Promote, Write, Backup, Heal];
+        let normal = [
+            Start,
+            CheckRestart,
+            Admit,
+            RestoreVoter,
+            RecordLoss,
+            Fence,
+            Promote,
+            Write,
+            Backup,
+            Heal,
+        ];
         let faults = [Split, PowerCut, Crash, Leave, Restore, LateVerdict].map(Action::Fault);
-        let all = normal.into_iter().chain(faults.into_iter().filter(|_| state.faults > 0));
+        let all = normal.into_iter().chain(faults.into_iter().filter(|_| state.faults_left > 0));
         actions.extend(all.flat_map(|action| [(0, action), (1, action)]));
     }
 
     fn next_state(&self, state: &State, (host, action): Self::Action) -> Option<State> {
         let mut next = state.clone();
-        self.act(&mut next, host, action).filter(|()| next != *state)?;
-        next.faults -= u8::from(matches!(action, Action::Fault(_)));
-        next.backup.take_if(|_| next.faults == 0);
+        self.apply_action(&mut next, host, action).filter(|()| next != *state)?;
+        next.faults_left -= u8::from(matches!(action, Action::Fault(_)));
+        next.backup.take_if(|_| next.faults_left == 0);
         Some(next)
     }
 
@@ -366,25 +382,25 @@ impl Model for TwoNodes {
                 !state.hosts.iter().all(|host| host.is_promoted)
             }),
             Property::<Self>::always("at most one node is the only voter", |_, state| {
-                !state.hosts.iter().all(|host| host.phase == Phase::InCharge)
+                !state.hosts.iter().all(|host| host.phase == Phase::SoleLeader)
             }),
             Property::<Self>::always("a quorum has the acknowledged change", |_, state| {
                 let has_lost_it =
                     |host: usize| state.has_quorum(host) && !state.hosts[host].log.has_change;
-                !(state.is_promised && (has_lost_it(0) || has_lost_it(1)))
+                !(state.has_acked_change && (has_lost_it(0) || has_lost_it(1)))
             }),
         ];
         properties.extend(self.weakening.is_none().then(|| {
             Property::<Self>::sometimes("a restored node rejoins", |_, state| {
-                state.was_restored && state.is_promised && state.is_together()
+                state.was_restored && state.has_acked_change && state.both_in_sync()
             })
         }));
         properties
     }
 }
 
-fn check(faults: u8, weakening: Option<Weakening>) -> impl Checker<TwoNodes> {
-    TwoNodes { faults, weakening }
+fn check_model(max_faults: u8, weakening: Option<Weakening>) -> impl Checker<TwoNodeModel> {
+    TwoNodeModel { max_faults, weakening }
         .checker()
         .finish_when(HasDiscoveries::AnyFailures)
         .spawn_bfs()
@@ -394,7 +410,7 @@ fn check(faults: u8, weakening: Option<Weakening>) -> impl Checker<TwoNodes> {
 #[test]
 fn a_two_node_cluster_never_has_two_masters_and_keeps_its_changes() {
     // A restore takes three faults to become dangerous.
-    let checker = check(super::faults().max(2) + 1, None);
+    let checker = check_model(super::max_faults().max(2) + 1, None);
     checker.assert_properties();
     println!("two nodes: {} states, depth {}", checker.unique_state_count(), checker.max_depth());
 }
@@ -412,6 +428,7 @@ fn weakening_any_two_node_rule_gives_a_counterexample() {
         LateVerdictEndsAnyBoot,
         RecoverWithoutFencing,
     ];
-    let is_harmless = |weakening: &Weakening| check(3, Some(*weakening)).discoveries().is_empty();
+    let is_harmless =
+        |weakening: &Weakening| check_model(3, Some(*weakening)).discoveries().is_empty();
     assert_eq!(Vec::from_iter(all.into_iter().filter(is_harmless)), []);
 }

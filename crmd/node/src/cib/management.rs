@@ -33,7 +33,7 @@ pub fn management_change<'c>(then: &'c Cib, now: &'c Cib) -> Option<ManagementCh
         return None;
     }
     let mut refers = false;
-    now.config.all_sets(|kind, _, set| {
+    now.config.for_each_set(|kind, _, set| {
         let by_reference = set.id_ref.is_some() || set.pairs.iter().any(|p| p.id_ref.is_some());
         refers |= by_reference && matches!(kind, SetKind::Meta | SetKind::ResourceDefaults);
     });
@@ -72,7 +72,7 @@ fn words(cib: &Cib) -> Vec<Word<'_>> {
     const NAMES: [&str; 4] =
         ["maintenance-mode", "maintenance", "is-managed", "is-managed-default"];
     let mut sets: Vec<(SetKind, &str, &NvSet)> = Vec::new();
-    cib.config.all_sets(|kind, owner, set| sets.push((kind, owner, set)));
+    cib.config.for_each_set(|kind, owner, set| sets.push((kind, owner, set)));
     for state in &cib.status.nodes {
         let of_node = |set| (SetKind::NodeAttributes, state.uname.as_str(), set);
         sets.extend(state.attributes.iter().map(of_node));

@@ -1,6 +1,6 @@
 //! Queries on the CIB, and the changes that record events in it.
 
-mod keys;
+mod action_keys;
 mod management;
 mod nodes;
 mod promotion;
@@ -17,7 +17,7 @@ use rota_cib::{Cib, Config, Header};
 use rota_ids::{NodeId, Text, WallTime};
 use rota_transition::executor::Limits;
 
-pub use keys::*;
+pub use action_keys::*;
 pub use management::*;
 pub use nodes::*;
 pub use promotion::*;
@@ -35,7 +35,7 @@ const INFINITY: &str = "INFINITY";
 
 /// The Cib of a new cluster. Stickiness is above zero: users expect that nothing moves without
 /// need (and `pcs cluster setup` does the same).
-pub fn first_cib(cluster: &Text) -> Cib {
+pub fn initial_cib(cluster: &Text) -> Cib {
     let header = Header {
         validate_with: "pacemaker-3.9".into(),
         crm_feature_set: Some(FEATURE_SET.into()),
@@ -68,11 +68,15 @@ pub fn first_cib(cluster: &Text) -> Cib {
 }
 
 /// The transient node attribute that holds the time of unfencing ("Pacemaker Explained", unfencing).
-pub const LET_IN: &str = "#node-unfenced";
+pub const UNFENCED_ATTRIBUTE: &str = "#node-unfenced";
 
 /// Records that a node was unfenced.
-pub fn let_in(node: NodeId, now: WallTime) -> Change {
-    set_attribute(uuid(node), LET_IN.into(), NewValue::Set(now.0.to_string().into()))
+pub fn mark_unfenced(node: NodeId, now: WallTime) -> Change {
+    set_attribute(
+        node_uuid(node),
+        UNFENCED_ATTRIBUTE.into(),
+        NewValue::Set(now.0.to_string().into()),
+    )
 }
 
 fn set_attribute(node: Text, name: Text, value: NewValue) -> Change {
@@ -87,7 +91,7 @@ fn set_attribute(node: Text, name: Text, value: NewValue) -> Change {
 }
 
 /// Limits of the executor, as far as the properties set them.
-pub fn limits(cib: &Cib, now: WallTime, zone: &Zone) -> Option<Limits> {
-    let limit = property(cib, "node-action-limit", now, zone)?;
+pub fn executor_limits(cib: &Cib, now: WallTime, zone: &Zone) -> Option<Limits> {
+    let limit = cluster_property(cib, "node-action-limit", now, zone)?;
     Some(Limits { per_node: limit.parse().ok().filter(|n| *n > 0)? })
 }

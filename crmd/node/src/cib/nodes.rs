@@ -1,78 +1,80 @@
 //! Node entries and node states in the CIB.
 
 use rota_cib::Cib;
-use rota_cib::change::{Change, Configure, Edit, Item, List, NewValue, NodeUpdate, Place};
+use rota_cib::change::{
+    Change, ConfigSection, Configure, Edit, InsertPosition, Item, NewValue, NodeUpdate,
+};
 use rota_cib::node::Node as NodeEntry;
 use rota_cib::status::NodeState;
 use rota_ids::{NodeId, NodeName, WallTime};
 
-use super::{set_attribute, standby, uuid};
+use super::{node_uuid, set_attribute, witness_attributes};
 
 /// in_ccm, crmd, join, expected.
-pub(super) type Words = [&'static str; 4];
+pub(super) type MembershipFields = [&'static str; 4];
 
-pub(super) const MEMBER: Words = ["true", "online", "member", "member"];
+pub(super) const MEMBER: MembershipFields = ["true", "online", "member", "member"];
 
-pub(super) const LOST: Words = ["false", "offline", "down", "member"];
+pub(super) const LOST: MembershipFields = ["false", "offline", "down", "member"];
 
-pub(super) const GONE: Words = ["false", "offline", "down", "down"];
+pub(super) const CLEANLY_DOWN: MembershipFields = ["false", "offline", "down", "down"];
 
 /// Adds a node. It has never run a resource, so it needs no `startup-fencing`. A witness starts in standby.
-pub fn node_enrolled(id: NodeId, name: &NodeName, is_witness: bool) -> Vec<Change> {
+pub fn add_node(id: NodeId, name: &NodeName, is_witness: bool) -> Vec<Change> {
     let node = NodeEntry {
-        id: uuid(id),
+        id: node_uuid(id),
         uname: name.0.clone(),
-        attributes: is_witness.then(|| standby(id)).into_iter().collect(),
+        attributes: is_witness.then(|| witness_attributes(id)).into_iter().collect(),
         ..NodeEntry::default()
     };
-    let edit = Edit::Put { item: Box::new(Item::Node(node)), place: Place::Same };
-    vec![configure(vec![edit]), node_state(id, name, GONE)]
+    let edit = Edit::Put { item: Box::new(Item::Node(node)), place: InsertPosition::Same };
+    vec![forced_change(vec![edit]), node_state_change(id, name, CLEANLY_DOWN)]
 }
 
 /// Removes a node.
-pub fn node_removed(id: NodeId) -> Vec<Change> {
-    let id = uuid(id);
-    let edit = Edit::Remove { list: List::Nodes, id: id.clone() };
-    vec![Change::NodeGone { node: id }, configure(vec![edit])]
+pub fn remove_node(id: NodeId) -> Vec<Change> {
+    let id = node_uuid(id);
+    let edit = Edit::Remove { list: ConfigSection::Nodes, id: id.clone() };
+    vec![Change::NodeGone { node: id }, forced_change(vec![edit])]
 }
 
 /// Forces the edits, so that errors elsewhere in the configuration cannot block them.
-pub(super) fn configure(edits: Vec<Edit>) -> Change {
+pub(super) fn forced_change(edits: Vec<Edit>) -> Change {
     Change::Configure(Configure { edits, force: true, ..Configure::default() })
 }
 
-/// Marks a node as a member. Its history and transient attributes are cleared unless `past_holds`.
-pub fn node_joined(id: NodeId, name: &NodeName, past_holds: bool) -> Vec<Change> {
+/// Marks a node as a member. Its history and transient attributes are cleared unless `keeps_history`.
+pub fn mark_node_joined(id: NodeId, name: &NodeName, keeps_history: bool) -> Vec<Change> {
     let mut changes = Vec::new();
-    if !past_holds {
-        changes.push(forget_everything(id));
+    if !keeps_history {
+        changes.push(clear_node_status(id));
     }
     // A join cancels an earlier shutdown request.
-    changes.push(set_attribute(uuid(id), "shutdown".into(), NewValue::Unset));
-    changes.push(node_state(id, name, MEMBER));
+    changes.push(set_attribute(node_uuid(id), "shutdown".into(), NewValue::Unset));
+    changes.push(node_state_change(id, name, MEMBER));
     changes
 }
 
-/// Marks a node as lost. It is unclean (an expected member that is offline) unless `is_proven`.
-pub fn node_lost(id: NodeId, name: &NodeName, is_proven: bool) -> Vec<Change> {
-    if is_proven {
-        return node_ended(id, name);
+/// Marks a node as lost. It is unclean (an expected member that is offline) unless `is_confirmed_down`.
+pub fn mark_node_lost(id: NodeId, name: &NodeName, is_confirmed_down: bool) -> Vec<Change> {
+    if is_confirmed_down {
+        return mark_node_down(id, name);
     }
-    vec![node_state(id, name, LOST)]
+    vec![node_state_change(id, name, LOST)]
 }
 
 /// Marks a node as cleanly down, with no active resources.
-pub fn node_ended(id: NodeId, name: &NodeName) -> Vec<Change> {
-    vec![forget_everything(id), node_state(id, name, GONE)]
+pub fn mark_node_down(id: NodeId, name: &NodeName) -> Vec<Change> {
+    vec![clear_node_status(id), node_state_change(id, name, CLEANLY_DOWN)]
 }
 
-pub(super) fn node_state(
+pub(super) fn node_state_change(
     id: NodeId,
     name: &NodeName,
-    [in_ccm, crmd, join, expected]: Words,
+    [in_ccm, crmd, join, expected]: MembershipFields,
 ) -> Change {
     Change::NodeState(NodeUpdate {
-        id: uuid(id),
+        id: node_uuid(id),
         uname: Some(name.0.clone()),
         in_ccm: Some(in_ccm.into()),
         crmd: Some(crmd.into()),
@@ -82,37 +84,44 @@ pub(super) fn node_state(
     })
 }
 
-pub(super) fn forget_everything(id: NodeId) -> Change {
-    Change::ClearTransient { node: uuid(id), attributes: true, history: true }
+pub(super) fn clear_node_status(id: NodeId) -> Change {
+    Change::ClearTransient { node: node_uuid(id), attributes: true, history: true }
 }
 
 /// Requests the shutdown of a node.
-pub fn wants_to_leave(node: NodeId, at: WallTime) -> Change {
-    set_attribute(uuid(node), "shutdown".into(), NewValue::Set(at.0.to_string().into()))
+pub fn request_shutdown(node: NodeId, at: WallTime) -> Change {
+    set_attribute(node_uuid(node), "shutdown".into(), NewValue::Set(at.0.to_string().into()))
 }
 
-/// Whether a change is [`wants_to_leave`] of this node.
-pub fn is_wish_to_leave(change: &Change, node: NodeId) -> bool {
-    matches!(change, Change::SetAttribute(asked) if asked.name == "shutdown" && asked.node == uuid(node))
+/// Whether a change is [`request_shutdown`] of this node.
+pub fn is_shutdown_request(change: &Change, node: NodeId) -> bool {
+    matches!(change, Change::SetAttribute(request) if request.name == "shutdown" && request.node == node_uuid(node))
 }
 
 /// Whether the CIB has a shutdown request for a node.
-pub fn is_asked_to_leave(cib: &Cib, node: NodeId) -> bool {
-    let own = cib.status.node(&uuid(node)).into_iter();
-    let mut asked = own.flat_map(|state| &state.attributes).filter_map(|set| set.get("shutdown"));
-    asked.any(|at| at != "0")
+pub fn has_shutdown_request(cib: &Cib, node: NodeId) -> bool {
+    let own = cib.status.node(&node_uuid(node)).into_iter();
+    let mut request = own.flat_map(|state| &state.attributes).filter_map(|set| set.get("shutdown"));
+    request.any(|at| at != "0")
 }
 
 /// [`super::node_attribute`] by node id, which needs no search through all nodes.
-pub fn attribute_of<'c>(cib: &'c Cib, node: NodeId, name: &str) -> Option<&'c rota_cib::Text> {
-    let (id, entries) = (uuid(node), &cib.config.nodes);
+pub fn node_attribute_by_id<'c>(
+    cib: &'c Cib,
+    node: NodeId,
+    name: &str,
+) -> Option<&'c rota_cib::Text> {
+    let (id, entries) = (node_uuid(node), &cib.config.nodes);
     let transient = cib.status.node(&id).map(|state| &state.attributes);
     let permanent =
-        rota_cib::node::position(entries, &id, |it| &it.id).map(|at| &entries[at].attributes);
+        rota_cib::node::position_by_id(entries, &id, |it| &it.id).map(|at| &entries[at].attributes);
     transient.into_iter().chain(permanent).flatten().find_map(|set| set.get(name))
 }
 
-pub(super) fn set_words(state: &mut NodeState, [in_ccm, crmd, join, expected]: Words) {
+pub(super) fn set_membership_fields(
+    state: &mut NodeState,
+    [in_ccm, crmd, join, expected]: MembershipFields,
+) {
     state.in_ccm = Some(in_ccm.into());
     state.crmd = Some(crmd.into());
     state.join = Some(join.into());

@@ -7,10 +7,10 @@ use rota_cib::resource::{Operation, Primitive};
 use rota_cib::status::{NodeState, ResourceHistory};
 use rota_cib::value::lenient_score;
 use rota_cib::{Cib, Config, Score};
-use rota_ids::{NodeName, OpKind, Text, duration, leaf};
+use rota_ids::{NodeName, OpKind, Text, duration, strip_instance_suffix};
 
 /// Higher than any score that agents set, and lower than an administrator's INFINITY.
-const FOR_NOW: &str = "500000";
+const NEW_PRIMARY_SCORE: &str = "500000";
 
 /// Gives the best promotion score to each instance that `awaits_monitor` after its promotion (by node ID and history).
 /// Returns these instances.
@@ -21,22 +21,23 @@ pub fn favour_new_primaries(
     cib: &mut Cib,
     awaits_monitor: impl Fn(&Text, &ResourceHistory) -> bool,
 ) -> BTreeSet<(NodeName, Text)> {
-    let watched = watched_when_promoted(&cib.config);
-    let mut settling = BTreeSet::new();
+    let monitored = resources_with_promoted_monitor(&cib.config);
+    let mut favoured = BTreeSet::new();
     for state in &mut cib.status.nodes {
         let is_new = |history: &&ResourceHistory| {
-            watched.contains(leaf(&history.id)) && awaits_monitor(&state.id, history)
+            monitored.contains(strip_instance_suffix(&history.id))
+                && awaits_monitor(&state.id, history)
         };
         let new: Vec<Text> =
             state.history.iter().filter(is_new).map(|history| history.id.clone()).collect();
         for id in new {
             let name = Text::from(format!("master-{id}"));
-            if score(&state.attributes, &name).is_some_and(|score| score.starts_with('-')) {
+            if find_score(&state.attributes, &name).is_some_and(|score| score.starts_with('-')) {
                 continue;
             }
             let pair = NvPair {
                 name: Some(name.clone()),
-                value: Some(FOR_NOW.into()),
+                value: Some(NEW_PRIMARY_SCORE.into()),
                 ..NvPair::default()
             };
             for set in &mut state.attributes {
@@ -46,18 +47,18 @@ pub fn favour_new_primaries(
                 Some(set) => set.pairs.push(pair),
                 None => state.attributes.push(NvSet { pairs: vec![pair], ..NvSet::default() }),
             }
-            settling.insert((NodeName(state.uname.clone()), id));
+            favoured.insert((NodeName(state.uname.clone()), id));
         }
     }
-    settling
+    favoured
 }
 
 /// Resources that have a monitor for the promoted role, directly or through their template.
-fn watched_when_promoted(config: &Config) -> BTreeSet<Text> {
-    let is_watch = |resource: &Primitive| {
-        let every = |op: &Operation| {
+fn resources_with_promoted_monitor(config: &Config) -> BTreeSet<Text> {
+    let defines_monitor = |resource: &Primitive| {
+        let interval = |op: &Operation| {
             duration::parse(&op.interval)
-                .filter(|every| op.kind() == OpKind::Monitor && !every.is_zero())
+                .filter(|interval| op.kind() == OpKind::Monitor && !interval.is_zero())
         };
         let ops = &resource.operations.ops;
         ops.iter().any(|op| {
@@ -68,28 +69,28 @@ fn watched_when_promoted(config: &Config) -> BTreeSet<Text> {
                 name == "enabled" && rota_cib::value::parse_bool(value) == Some(false)
             };
             // Monitors that share an interval are not run.
-            let alike = ops.iter().filter(|other| every(other) == every(op)).count();
-            every(op).is_some()
+            let alike = ops.iter().filter(|other| interval(other) == interval(op)).count();
+            interval(op).is_some()
                 && alike == 1
                 && op.attributes.iter().any(is_role)
                 && !op.attributes.iter().any(is_off)
         })
     };
-    let has_watch = |resource: &&Primitive| {
+    let has_monitor = |resource: &&Primitive| {
         let mut templates = config.templates.iter();
         let template = templates.find(|template| Some(&template.id) == resource.template.as_ref());
-        is_watch(resource) || template.is_some_and(is_watch)
+        defines_monitor(resource) || template.is_some_and(defines_monitor)
     };
     let resources = config.resources.iter().flat_map(|resource| resource.primitives());
-    resources.filter(has_watch).map(|resource| resource.id.clone()).collect()
+    resources.filter(has_monitor).map(|resource| resource.id.clone()).collect()
 }
 
-fn score<'s>(sets: &'s [NvSet], name: &str) -> Option<&'s Text> {
+fn find_score<'s>(sets: &'s [NvSet], name: &str) -> Option<&'s Text> {
     sets.iter().find_map(|set| set.get(name))
 }
 
 /// Whether an instance has no negative promotion score. Some agents set one only when the primary is gone.
-pub fn may_be_chosen(cib: &Cib, state: &NodeState, instance: &str) -> bool {
+pub fn is_promotion_candidate(cib: &Cib, state: &NodeState, instance: &str) -> bool {
     let name = format!("master-{instance}");
     let permanent = cib.config.nodes.iter().filter(|node| node.id == state.id);
     let sets = permanent.flat_map(|node| &node.attributes).chain(&state.attributes);
@@ -100,7 +101,7 @@ pub fn may_be_chosen(cib: &Cib, state: &NodeState, instance: &str) -> bool {
 
 /// The highest `promoted-max` under any rule.
 pub fn promoted_max(config: &Config, clone: &rota_cib::resource::Clone_) -> usize {
-    let values = config.clone_sets(clone).flat_map(|set| {
+    let values = config.clone_meta_sets(clone).flat_map(|set| {
         ["promoted-max", "master-max"].into_iter().filter_map(|name| set.get(name)?.parse().ok())
     });
     values.max().unwrap_or(1)

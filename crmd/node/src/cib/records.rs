@@ -1,16 +1,16 @@
 //! Records operation results and fail counts in the CIB.
 
-use rota_cib::change::{Change, NewValue, OperationFilter, Recorded};
+use rota_cib::change::{Change, NewValue, OperationFilter, RecordedOperation};
 use rota_cib::status::{OperationRecord, ResourceHistory};
 use rota_cib::{Cib, failures, zone};
 use rota_executor::OperationResult;
-use rota_ids::{NodeId, NodeName, OpKind, Text, WallTime, leaf};
+use rota_ids::{NodeId, NodeName, OpKind, Text, WallTime, strip_instance_suffix};
 use rota_transition::{ResourceOp, Task};
 
-use super::{INFINITY, is_unique, property, set_attribute, uuid};
+use super::{INFINITY, cluster_property, is_single_instance, node_uuid, set_attribute};
 
 /// The changes that record a result and, after a failure, the fail count.
-pub fn changes_of_result(cib: &Cib, node: NodeId, result: &OperationResult) -> Vec<Change> {
+pub fn changes_for_result(cib: &Cib, node: NodeId, result: &OperationResult) -> Vec<Change> {
     if !result.recorded {
         return Vec::new();
     }
@@ -21,7 +21,8 @@ pub fn changes_of_result(cib: &Cib, node: NodeId, result: &OperationResult) -> V
         agent: Some(result.agent.clone()),
         ..ResourceHistory::default()
     };
-    let recorded = Recorded { node: uuid(node), resource, record: result.record.clone() };
+    let recorded =
+        RecordedOperation { node: node_uuid(node), resource, record: result.record.clone() };
     let mut changes = vec![Change::RecordOperation(Box::new(recorded))];
     if result.is_failure() {
         changes.extend(count_failure(cib, node, result));
@@ -38,27 +39,27 @@ pub fn count_failure(cib: &Cib, node: NodeId, result: &OperationResult) -> [Chan
     let is_fatal = match OpKind::from_name(operation) {
         OpKind::Stop => true,
         // UTC, so that all replicas agree.
-        OpKind::Start => property(cib, "start-failure-is-fatal", WallTime(at), &zone::UTC)
+        OpKind::Start => cluster_property(cib, "start-failure-is-fatal", WallTime(at), &zone::UTC)
             .and_then(|value| rota_cib::value::parse_bool(&value))
             .unwrap_or(true),
         _ => false,
     };
     let value = if is_fatal { NewValue::Set(INFINITY.into()) } else { NewValue::Add(1) };
-    let count = failures::count_name(&result.resource, operation, interval);
-    let time = failures::time_name(&result.resource, operation, interval);
+    let count = failures::fail_count_name(&result.resource, operation, interval);
+    let time = failures::last_failure_name(&result.resource, operation, interval);
     [
-        set_attribute(uuid(node), count, value),
-        set_attribute(uuid(node), time, NewValue::Set(at.to_string().into())),
+        set_attribute(node_uuid(node), count, value),
+        set_attribute(node_uuid(node), time, NewValue::Set(at.to_string().into())),
     ]
 }
 
 /// The changes for a task that only edits the CIB.
-pub fn changes_of_task(task: &Task, node: Option<NodeId>, cib: &Cib) -> Vec<Change> {
-    let node = node.map(uuid);
+pub fn changes_for_task(task: &Task, node: Option<NodeId>, cib: &Cib) -> Vec<Change> {
+    let node = node.map(node_uuid);
     let forget = |resource: &Text, filter: OperationFilter| {
         // Instances of a unique clone have their own fail counts, even if the clone is anonymous by now.
         let states = cib.status.nodes.iter().filter(|state| node.as_ref() == Some(&state.id));
-        let instances = states.flat_map(|state| failures::counted_instances(state, resource));
+        let instances = states.flat_map(|state| failures::instances_with_failures(state, resource));
         let names = instances.chain([resource.clone()]);
         let forgets = |resource| {
             let (node, filter) = (node.clone(), filter.clone());
@@ -93,25 +94,31 @@ pub fn changes_of_task(task: &Task, node: Option<NodeId>, cib: &Cib) -> Vec<Chan
 }
 
 /// The time since which a stop during shutdown locks its resource to the node (`shutdown-lock`).
-pub fn shutdown_lock(cib: &Cib, node: NodeId, result: &OperationResult) -> Option<i64> {
+pub fn shutdown_lock_time(cib: &Cib, node: NodeId, result: &OperationResult) -> Option<i64> {
     if result.record.kind() != OpKind::Stop || result.is_unexpected() || result.class == "stonith" {
         return None;
     }
-    let id = uuid(node);
+    let id = node_uuid(node);
     let own = cib.status.nodes.iter().filter(|state| state.id == id);
-    let asked = own.flat_map(|state| &state.attributes).find_map(|set| set.get("shutdown"));
-    let since = asked?.parse::<i64>().ok().filter(|at| *at > 0)?;
+    let requested_at = own.flat_map(|state| &state.attributes).find_map(|set| set.get("shutdown"));
+    let since = requested_at?.parse::<i64>().ok().filter(|at| *at > 0)?;
     // UTC, so that all replicas agree.
-    let locks =
-        rota_cib::value::parse_bool(&property(cib, "shutdown-lock", WallTime(since), &zone::UTC)?)?;
-    (locks && is_unique(cib, &leaf(&result.resource).into())).then_some(since)
+    let locks = rota_cib::value::parse_bool(&cluster_property(
+        cib,
+        "shutdown-lock",
+        WallTime(since),
+        &zone::UTC,
+    )?)?;
+    (locks && is_single_instance(cib, &strip_instance_suffix(&result.resource).into()))
+        .then_some(since)
 }
 
 /// Whether an operation is on record with other parameters than the scheduler assumed.
-pub fn is_recorded_otherwise(cib: &Cib, node: &NodeName, op: &ResourceOp) -> bool {
+pub fn has_different_digest(cib: &Cib, node: &NodeName, op: &ResourceOp) -> bool {
     let states = cib.status.nodes.iter().filter(|state| state.uname == node.0);
-    let histories = states.flat_map(|state| &state.history).filter(|one| one.id == op.resource);
-    histories.flat_map(|one| &one.operations).any(|record| {
+    let histories =
+        states.flat_map(|state| &state.history).filter(|history| history.id == op.resource);
+    histories.flat_map(|history| &history.operations).any(|record| {
         record.operation == op.operation && record.digest.as_ref() != Some(&op.digests.all)
     })
 }

@@ -4,34 +4,34 @@ use rota_cib::node::Node as NodeEntry;
 use rota_cib::resource::Resource;
 use rota_cib::status::{NodeState, OperationRecord, ResourceHistory};
 use rota_cib::{Cib, Config};
-use rota_ids::{NodeName, OpKind, leaf};
+use rota_ids::{NodeName, OpKind, strip_instance_suffix};
 use rota_instance::{OcfCode, Role};
 
-use super::nodes::{GONE, MEMBER, set_words};
+use super::nodes::{CLEANLY_DOWN, MEMBER, set_membership_fields};
 
 /// The highest role that a resource is configured to have.
 pub fn highest_role(config: &Config, resource: &str) -> Role {
-    match config.resource_holding(leaf(resource)) {
+    match config.top_level_resource(strip_instance_suffix(resource)) {
         Some(Resource::Clone(clone)) if config.is_promotable(clone) => Role::Promoted,
         _ => Role::Started,
     }
 }
 
 /// A history of one probe that found the resource in this role.
-pub fn found_as(role: Role, what: ResourceHistory) -> ResourceHistory {
-    let found = OperationRecord {
-        id: format!("{}_last_0", what.id).into(),
-        key: Some(format!("{}_monitor_0", what.id).into()),
+pub fn history_with_probe(role: Role, resource: ResourceHistory) -> ResourceHistory {
+    let probe = OperationRecord {
+        id: format!("{}_last_0", resource.id).into(),
+        key: Some(format!("{}_monitor_0", resource.id).into()),
         operation: OpKind::Monitor.into(),
-        rc: OcfCode::of(role).number(),
+        rc: OcfCode::for_role(role).number(),
         call_id: 1,
         ..OperationRecord::default()
     };
-    ResourceHistory { operations: vec![found], ..what }
+    ResourceHistory { operations: vec![probe], ..resource }
 }
 
 /// Replaces the history of a resource on a node, and adds the node if it is unknown.
-pub fn replace_history(cib: &mut Cib, node: &NodeName, what: ResourceHistory) {
+pub fn replace_history(cib: &mut Cib, node: &NodeName, resource: ResourceHistory) {
     let (id, uname) = (node.0.clone(), node.0.clone());
     if !cib.config.nodes.iter().any(|entry| entry.uname == node.0) {
         let entry = NodeEntry { id: id.clone(), uname: uname.clone(), ..NodeEntry::default() };
@@ -42,13 +42,13 @@ pub fn replace_history(cib: &mut Cib, node: &NodeName, what: ResourceHistory) {
         states.push(NodeState { id, uname, ..NodeState::default() });
         states.len() - 1
     });
-    states[at].history.retain(|history| history.id != what.id);
-    states[at].history.push(what);
+    states[at].history.retain(|history| history.id != resource.id);
+    states[at].history.push(resource);
 }
 
 /// Removes a node's shutdown request. Like Pacemaker's, the scheduler would assume that a lost node with such a request
 /// shut down cleanly, but in Rota a node confirms its shutdown explicitly.
-pub fn forget_that_it_leaves(cib: &mut Cib, node: &NodeName) {
+pub fn clear_shutdown_request(cib: &mut Cib, node: &NodeName) {
     let state = cib.status.nodes.iter_mut().find(|state| state.uname == node.0);
     for set in state.into_iter().flat_map(|state| &mut state.attributes) {
         set.pairs.retain(|pair| pair.name.as_deref() != Some("shutdown"));
@@ -56,16 +56,16 @@ pub fn forget_that_it_leaves(cib: &mut Cib, node: &NodeName) {
 }
 
 /// Removes `no-quorum-policy`, so that the default, `stop`, applies.
-pub fn stop_without_quorum(cib: &mut Cib) {
+pub fn reset_no_quorum_policy(cib: &mut Cib) {
     for set in &mut cib.config.properties {
         set.pairs.retain(|pair| pair.name.as_deref() != Some("no-quorum-policy"));
     }
 }
 
 /// Marks all other nodes as cleanly down, so that nothing waits for their fencing.
-pub fn leave_only(cib: &mut Cib, name: &NodeName) {
+pub fn mark_other_nodes_down(cib: &mut Cib, name: &NodeName) {
     for state in &mut cib.status.nodes {
-        let words = if state.uname == name.0 { MEMBER } else { GONE };
-        set_words(state, words);
+        let fields = if state.uname == name.0 { MEMBER } else { CLEANLY_DOWN };
+        set_membership_fields(state, fields);
     }
 }

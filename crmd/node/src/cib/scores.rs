@@ -8,10 +8,14 @@ use rota_ids::{NodeId, Text};
 ///
 /// The PostgreSQL agent updates only the scores of online nodes. A former primary could otherwise return with the best
 /// score and be promoted with old data.
-pub fn forget_scores(cib: &Cib, resource: &str, is_here: impl Fn(NodeId) -> bool) -> Vec<Change> {
+pub fn clear_offline_scores(
+    cib: &Cib,
+    resource: &str,
+    is_online: impl Fn(NodeId) -> bool,
+) -> Vec<Change> {
     let name = Text::from(format!("master-{resource}"));
-    let is_away = |id: &Text| id.parse().is_ok_and(|id| !is_here(NodeId(id)));
-    let absent = cib.config.nodes.iter().filter(|node| is_away(&node.id));
+    let is_offline = |id: &Text| id.parse().is_ok_and(|id| !is_online(NodeId(id)));
+    let absent = cib.config.nodes.iter().filter(|node| is_offline(&node.id));
     let scored = absent.filter(|node| node.attributes.iter().any(|set| set.get(&name).is_some()));
     let forget = |node: &rota_cib::node::Node| {
         Change::SetAttribute(AttributeChange {

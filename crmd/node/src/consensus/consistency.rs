@@ -13,7 +13,7 @@ use rota_ids::{Incarnation, Moment, NodeId};
 use rota_replica::Members;
 
 use crate::event::Effect;
-use crate::protocol::level::VALIDATED;
+use crate::protocol::level::LEADER_VALIDATION;
 use crate::protocol::message::Message;
 pub use crate::protocol::message::{ReplicaStatus, StateDigest};
 use crate::state::ClusterState;
@@ -31,7 +31,7 @@ const RETRY_AFTER: Duration = Duration::from_millis(500);
 pub(crate) type Reachable = BTreeMap<NodeId, Incarnation>;
 
 /// One comparison.
-struct Round {
+struct Comparison {
     leader: NodeId,
     index: u64,
     began: Moment,
@@ -50,91 +50,106 @@ enum Phase {
 
 /// This replica's status, those of its peers, and the current comparison.
 pub(crate) struct Consistency {
-    me: NodeId,
-    own: ReplicaStatus,
+    own_id: NodeId,
+    own_status: ReplicaStatus,
     peers: BTreeMap<NodeId, ReplicaStatus>,
     /// To which incarnation of each peer the current status was sent, and when.
-    sent: BTreeMap<NodeId, (Incarnation, Moment)>,
-    round: Option<Round>,
+    status_sent: BTreeMap<NodeId, (Incarnation, Moment)>,
+    round: Option<Comparison>,
     /// Whether this incarnation has compared its state with a quorum.
     was_compared: bool,
     /// Comparisons begun until then. Each waits longer, in case disks are slow.
     attempts: u32,
     /// The reachable peers at the last verdict, until a new status or comparison could change it.
-    settled: Option<Reachable>,
+    peers_at_verdict: Option<Reachable>,
 }
 
 impl Consistency {
     /// A replica that has just started.
-    pub fn new(me: NodeId, incarnation: Incarnation) -> Self {
-        let own = ReplicaStatus::new(incarnation);
-        let (peers, sent) = Default::default();
-        Self { me, own, peers, sent, round: None, was_compared: false, attempts: 0, settled: None }
+    pub fn new(own_id: NodeId, incarnation: Incarnation) -> Self {
+        let own_status = ReplicaStatus::new(incarnation);
+        let (peers, status_sent) = Default::default();
+        Self {
+            own_id,
+            own_status,
+            peers,
+            status_sent,
+            round: None,
+            was_compared: false,
+            attempts: 0,
+            peers_at_verdict: None,
+        }
     }
 
     /// This replica's status.
-    pub const fn own(&self) -> &ReplicaStatus {
-        &self.own
+    pub const fn own_status(&self) -> &ReplicaStatus {
+        &self.own_status
     }
 
     /// Changes this replica's status; the peers are told at the next [`Self::publish`].
     pub fn update(&mut self, change: impl FnOnce(&mut ReplicaStatus)) {
-        change(&mut self.own);
-        self.own.serial += 1;
-        self.settled = None;
-        self.sent.clear();
+        change(&mut self.own_status);
+        self.own_status.serial += 1;
+        self.peers_at_verdict = None;
+        self.status_sent.clear();
     }
 
     /// Whether decisions may be based on this replica's state.
     pub const fn is_trusted(&self) -> bool {
-        self.own.level < VALIDATED || self.was_compared && !self.own.diverged
+        self.own_status.level < LEADER_VALIDATION || self.was_compared && !self.own_status.diverged
     }
 
     /// Whether the last status of any node, reachable or not, reports a stalled disk.
     pub fn has_stalled_disk(&self) -> bool {
-        self.own.disk_stalled || self.peers.values().any(|status| status.disk_stalled)
+        self.own_status.disk_stalled || self.peers.values().any(|status| status.disk_stalled)
     }
 
     /// The status of this incarnation of a peer.
-    pub fn of(&self, peer: NodeId, incarnation: Incarnation) -> Option<&ReplicaStatus> {
+    pub fn peer_status(&self, peer: NodeId, incarnation: Incarnation) -> Option<&ReplicaStatus> {
         self.peers.get(&peer).filter(|status| status.incarnation == incarnation)
     }
 
     /// The statuses of this replica and its reachable peers.
-    pub fn all<'a>(
+    pub fn statuses<'a>(
         &'a self,
         reachable: &'a Reachable,
     ) -> impl Iterator<Item = (NodeId, &'a ReplicaStatus)> {
-        let peers = reachable.iter().filter_map(|(id, life)| Some((*id, self.of(*id, *life)?)));
-        peers.chain([(self.me, &self.own)])
+        let peers = reachable.iter().filter_map(|(id, peer_incarnation)| {
+            Some((*id, self.peer_status(*id, *peer_incarnation)?))
+        });
+        peers.chain([(self.own_id, &self.own_status)])
     }
 
     /// Takes a peer's status. One of a past incarnation only causes another request.
     pub fn receive(&mut self, from: NodeId, status: ReplicaStatus, wants_reply: bool) {
         if wants_reply {
-            self.sent.remove(&from);
+            self.status_sent.remove(&from);
         }
-        if self.of(from, status.incarnation).is_none_or(|known| known.serial <= status.serial) {
+        if self
+            .peer_status(from, status.incarnation)
+            .is_none_or(|known| known.serial <= status.serial)
+        {
             self.peers.insert(from, status);
-            self.settled = None;
+            self.peers_at_verdict = None;
         }
     }
 
     /// Sends this replica's status to the peers that may lack it.
-    pub fn publish(&mut self, now: Moment, reachable: &Reachable, todo: &mut Vec<Effect>) {
+    pub fn publish(&mut self, now: Moment, reachable: &Reachable, effects: &mut Vec<Effect>) {
         for (&to, &incarnation) in reachable {
             // The message that reports the beginning or the end of a stall may get lost.
-            let wants_reply = self.own.disk_stalled
-                || self.of(to, incarnation).is_none_or(|status| status.disk_stalled);
+            let wants_reply = self.own_status.disk_stalled
+                || self.peer_status(to, incarnation).is_none_or(|status| status.disk_stalled);
             let pause = if wants_reply { RETRY_AFTER } else { COMPARE_EVERY };
-            let last = self.sent.get(&to).filter(|(receiver, _)| *receiver == incarnation);
+            let last = self.status_sent.get(&to).filter(|(receiver, _)| *receiver == incarnation);
             // A reply that asked for another one would never end.
-            let wants_reply = wants_reply && (last.is_some() || self.of(to, incarnation).is_none());
+            let wants_reply =
+                wants_reply && (last.is_some() || self.peer_status(to, incarnation).is_none());
             if last.is_none_or(|(_, at)| now.since(*at) >= pause) {
-                self.sent.insert(to, (incarnation, now));
-                let status = Box::new(self.own.clone());
+                self.status_sent.insert(to, (incarnation, now));
+                let status = Box::new(self.own_status.clone());
                 let message = Message::ReplicaStatus { status, wants_reply };
-                todo.push(Effect::Peer { to, message });
+                effects.push(Effect::Peer { to, message });
             }
         }
     }
@@ -143,10 +158,10 @@ impl Consistency {
     pub fn is_due(&self, now: Moment, reachable: &Reachable) -> bool {
         let Some(round) = &self.round else { return true };
         let age = now.since(round.began);
-        let has_newcomer = || self.all(reachable).any(|(_, status)| status.digest.is_none());
+        let has_newcomer = || self.statuses(reachable).any(|(_, status)| status.digest.is_none());
         age >= COMPARE_EVERY
             || !self.was_compared
-                && (round.leader != self.me || age > COMPARE_TIMEOUT * self.attempts)
+                && (round.leader != self.own_id || age > COMPARE_TIMEOUT * self.attempts)
             || self.was_compared
                 && round.phase == Phase::Done
                 && age >= RETRY_AFTER
@@ -156,19 +171,19 @@ impl Consistency {
     /// Begins the comparison that `leader` asked for.
     pub fn begin(&mut self, now: Moment, leader: NodeId, index: u64) {
         self.attempts =
-            self.attempts.saturating_add(u32::from(leader == self.me && !self.was_compared));
-        self.settled = None;
-        self.round = Some(Round { leader, index, began: now, phase: Phase::Applying });
+            self.attempts.saturating_add(u32::from(leader == self.own_id && !self.was_compared));
+        self.peers_at_verdict = None;
+        self.round = Some(Comparison { leader, index, began: now, phase: Phase::Applying });
     }
 
     /// Abandons a comparison whose index a snapshot has skipped.
-    pub fn restored(&mut self, index: u64) {
+    pub fn snapshot_restored(&mut self, index: u64) {
         self.round.take_if(|round| round.phase == Phase::Applying && round.index < index);
     }
 
     /// The job for the current comparison, once `state` includes its index. Call this before each
     /// entry is applied, with the index before that entry.
-    pub fn capture(&mut self, applied: u64, state: &ClusterState) -> Option<Effect> {
+    pub fn digest_job(&mut self, applied: u64, state: &ClusterState) -> Option<Effect> {
         let round = self.round.as_mut()?;
         (round.phase == Phase::Applying && round.index <= applied).then(|| {
             round.phase = Phase::Collecting;
@@ -177,29 +192,31 @@ impl Consistency {
     }
 
     /// Judges this replica by the digests at hand. Returns whether it is diverged, if that changed.
-    pub fn judge(
+    pub fn check_divergence(
         &mut self,
         now: Moment,
         all: &Reachable,
         voters: &Members,
         state: &ClusterState,
     ) -> Option<bool> {
-        let round = self.round.as_ref().filter(|_| self.settled.as_ref() != Some(all))?;
+        let round = self.round.as_ref().filter(|_| self.peers_at_verdict.as_ref() != Some(all))?;
         let ballot = |(node, status): (NodeId, &ReplicaStatus)| {
             let digest = status.digest.filter(|digest| digest.index == round.index)?.value;
             Some((node, Ballot { digest, diverged: status.diverged, leads: node == round.leader }))
         };
-        let ballots: BTreeMap<NodeId, Ballot> = self.all(all).filter_map(ballot).collect();
+        let ballots: BTreeMap<NodeId, Ballot> = self.statuses(all).filter_map(ballot).collect();
         // Peers of an older release never answer.
         let is_older = |peer| {
-            let status = all.get(&peer).and_then(|incarnation| self.of(peer, *incarnation));
-            state.reached < VALIDATED && status.is_none()
+            let status =
+                all.get(&peer).and_then(|incarnation| self.peer_status(peer, *incarnation));
+            state.reached < LEADER_VALIDATION && status.is_none()
         };
-        let has_answered = |node| node == self.me || ballots.contains_key(&node) || is_older(node);
+        let has_answered =
+            |node| node == self.own_id || ballots.contains_key(&node) || is_older(node);
         let all_answered = all.keys().copied().all(has_answered);
         let is_complete = all_answered || now.since(round.began) >= COMPARE_TIMEOUT;
-        let own = ballots.get(&self.me).map(|own| own.digest);
-        let reference = verdict::reference(&ballots, state.roster.len(), is_complete);
+        let own = ballots.get(&self.own_id).map(|own| own.digest);
+        let reference = verdict::reference_digest(&ballots, state.roster.len(), is_complete);
         let diverged = own.zip(reference).map(|(own, reference)| own != reference);
         // A timeout proves nothing, so it never makes this replica trusted.
         let agrees = |node| match ballots.get(&node) {
@@ -209,15 +226,15 @@ impl Consistency {
         let is_decided = all_answered && diverged.is_some() && voters.is_quorum(has_answered);
         // In a mixed cluster, silent peers count as agreeing; the others have to answer first.
         let is_confirmed = voters.is_quorum(agrees)
-            && (state.reached >= VALIDATED || all_answered || diverged.is_some());
+            && (state.reached >= LEADER_VALIDATION || all_answered || diverged.is_some());
         self.was_compared |= is_decided || is_confirmed;
-        self.settled = (self.was_compared && is_complete).then(|| all.clone());
+        self.peers_at_verdict = (self.was_compared && is_complete).then(|| all.clone());
         if let Some(round) = self.round.as_mut().filter(|it| it.phase == Phase::Collecting)
             && is_complete
             && own.is_some()
         {
             round.phase = Phase::Done;
         }
-        diverged.filter(|diverged| *diverged != self.own.diverged)
+        diverged.filter(|diverged| *diverged != self.own_status.diverged)
     }
 }

@@ -6,16 +6,16 @@ use rota_ids::{Incarnation, Moment, NodeId};
 use rota_replica::{LogStore, Replica};
 use rota_transition::ActionId;
 
-use crate::consensus::validation::Validation;
+use crate::consensus::validation::ValidationQueue;
 use crate::event::{Effect, Now, RequestId};
 use crate::limits::RESEND_PROPOSAL;
 use crate::protocol::entry::{Entry, Proposal, ProposalId};
 use crate::protocol::message::Message;
-use rota_executor::order::OrderId;
+use rota_executor::action_request::ActionRequestId;
 
 /// What to do when the proposal is committed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Purpose {
+pub enum ProposalPurpose {
     /// Answer this client.
     Client(RequestId),
     /// This action of this transition is complete.
@@ -33,9 +33,9 @@ pub enum Purpose {
         action: ActionId,
     },
     /// It deletes the history that this request concerns, after which the request is abandoned.
-    Void(OrderId),
+    Void(ActionRequestId),
     /// It logs this action request.
-    Dispatch(OrderId),
+    Dispatch(ActionRequestId),
     /// It declares a lost node down without fencing.
     AssumeDown(NodeId),
     /// It begins sessions of remote nodes with this gateway.
@@ -54,105 +54,114 @@ pub enum Purpose {
     Plain,
 }
 
-struct Waiting {
+struct PendingProposal {
     proposal: Proposal,
-    purpose: Purpose,
-    since: Moment,
-    sent: Option<Moment>,
-    times: u32,
+    purpose: ProposalPurpose,
+    submitted_at: Moment,
+    sent_at: Option<Moment>,
+    send_count: u32,
 }
 
 /// The uncommitted proposals of this incarnation.
 pub struct Proposals {
-    me: NodeId,
-    life: Incarnation,
-    next: u64,
-    waiting: BTreeMap<u64, Waiting>,
+    own_id: NodeId,
+    incarnation: Incarnation,
+    next_number: u64,
+    pending: BTreeMap<u64, PendingProposal>,
 }
 
 impl Proposals {
     /// No proposals yet.
-    pub fn new(me: NodeId, life: Incarnation) -> Self {
-        Self { me, life, next: 1, waiting: BTreeMap::new() }
+    pub fn new(own_id: NodeId, incarnation: Incarnation) -> Self {
+        Self { own_id, incarnation, next_number: 1, pending: BTreeMap::new() }
     }
 
     /// Makes a proposal; it is sent by the next [`Self::send`].
-    pub fn submit(&mut self, now: Now, entry: Entry, purpose: Purpose) {
-        let number = self.next;
-        self.next += 1;
-        let id = ProposalId { node: self.me, life: self.life, number };
+    pub fn submit(&mut self, now: Now, entry: Entry, purpose: ProposalPurpose) {
+        let number = self.next_number;
+        self.next_number += 1;
+        let id = ProposalId { node: self.own_id, life: self.incarnation, number };
         let proposal = Proposal { id, settled_below: 0, at: now.wall, entry };
-        self.waiting
-            .insert(number, Waiting { proposal, purpose, since: now.moment, sent: None, times: 0 });
+        self.pending.insert(
+            number,
+            PendingProposal {
+                proposal,
+                purpose,
+                submitted_at: now.moment,
+                sent_at: None,
+                send_count: 0,
+            },
+        );
     }
 
     /// Removes a committed proposal. Returns its purpose if it was pending here.
-    pub fn settle(&mut self, id: ProposalId) -> Option<Purpose> {
-        if id.node != self.me || id.life != self.life {
+    pub fn mark_committed(&mut self, id: ProposalId) -> Option<ProposalPurpose> {
+        if id.node != self.own_id || id.life != self.incarnation {
             return None;
         }
-        self.waiting.remove(&id.number).map(|waiting| waiting.purpose)
+        self.pending.remove(&id.number).map(|pending| pending.purpose)
     }
 
     /// Whether this proposal is pending and was sent exactly once.
     pub fn was_sent_once(&self, id: ProposalId) -> bool {
-        let is_own = id.node == self.me && id.life == self.life;
-        is_own && self.waiting.get(&id.number).is_some_and(|waiting| waiting.times == 1)
+        let is_own = id.node == self.own_id && id.life == self.incarnation;
+        is_own && self.pending.get(&id.number).is_some_and(|pending| pending.send_count == 1)
     }
 
     /// The number of pending client proposals.
-    pub fn of_clients(&self) -> usize {
-        let is_asked = |waiting: &&Waiting| matches!(waiting.purpose, Purpose::Client(_));
-        self.waiting.values().filter(is_asked).count()
+    pub fn client_count(&self) -> usize {
+        let is_from_client =
+            |pending: &&PendingProposal| matches!(pending.purpose, ProposalPurpose::Client(_));
+        self.pending.values().filter(is_from_client).count()
     }
 
     /// Whether no proposal is pending.
     pub fn is_empty(&self) -> bool {
-        self.waiting.is_empty()
+        self.pending.is_empty()
     }
 
     /// Whether a proposal with this purpose is pending.
-    pub fn waits_for(&self, purpose: Purpose) -> bool {
-        self.waiting.values().any(|waiting| waiting.purpose == purpose)
+    pub fn has_pending(&self, purpose: ProposalPurpose) -> bool {
+        self.pending.values().any(|pending| pending.purpose == purpose)
     }
 
     /// Marks all proposals for resending, because the previous leader may have lost them.
     pub fn leader_changed(&mut self) {
-        for waiting in self.waiting.values_mut() {
-            waiting.sent = None;
+        for pending in self.pending.values_mut() {
+            pending.sent_at = None;
         }
     }
 
     /// Drops the decisions that this node made as the DC of a past term. The new DC makes its own, and restarts the
     /// transition numbers.
-    pub fn forget_decisions(&mut self) {
-        self.waiting.retain(|_, waiting| match waiting.purpose {
-            Purpose::View
-            | Purpose::Action { .. }
-            | Purpose::Before { .. }
-            | Purpose::Void(_)
-            | Purpose::Dispatch(_)
-            | Purpose::AssumeDown(_)
-            | Purpose::Remotes
-            | Purpose::Starving => false,
-            Purpose::Sessions
-            | Purpose::Client(_)
-            | Purpose::Itself
-            | Purpose::Watchdog
-            | Purpose::Plain => true,
+    pub fn drop_dc_decisions(&mut self) {
+        self.pending.retain(|_, pending| match pending.purpose {
+            ProposalPurpose::View
+            | ProposalPurpose::Action { .. }
+            | ProposalPurpose::Before { .. }
+            | ProposalPurpose::Void(_)
+            | ProposalPurpose::Dispatch(_)
+            | ProposalPurpose::AssumeDown(_)
+            | ProposalPurpose::Remotes
+            | ProposalPurpose::Starving => false,
+            ProposalPurpose::Sessions
+            | ProposalPurpose::Client(_)
+            | ProposalPurpose::Itself
+            | ProposalPurpose::Watchdog
+            | ProposalPurpose::Plain => true,
         });
     }
 
-    /// Withdraws the client proposals that `over` selects by entry and submission time. Returns their requests.
-    pub fn give_up(&mut self, over: impl Fn(&Entry, Moment) -> bool) -> Vec<RequestId> {
-        let mut whose = Vec::new();
-        self.waiting.retain(|_, waiting| {
-            let Purpose::Client(request) = waiting.purpose else { return true };
-            let is_over = over(&waiting.proposal.entry, waiting.since);
-            whose.extend(is_over.then_some(request));
-            !is_over
+    /// Withdraws the client proposals that `select` selects by entry and submission time. Returns their requests.
+    pub fn withdraw_requests(&mut self, select: impl Fn(&Entry, Moment) -> bool) -> Vec<RequestId> {
+        let mut requests = Vec::new();
+        self.pending.retain(|_, pending| {
+            let ProposalPurpose::Client(request) = pending.purpose else { return true };
+            let is_selected = select(&pending.proposal.entry, pending.submitted_at);
+            requests.extend(is_selected.then_some(request));
+            !is_selected
         });
-        whose
+        requests
     }
 
     /// Replaces the selected entries, and withdraws those without a replacement. Returns the client
@@ -163,12 +172,12 @@ impl Proposals {
         replacement: impl Fn(&Entry) -> Option<Entry>,
     ) -> Vec<RequestId> {
         let mut withdrawn = Vec::new();
-        self.waiting.retain(|_, Waiting { proposal, purpose, .. }| {
+        self.pending.retain(|_, PendingProposal { proposal, purpose, .. }| {
             if !select(&proposal.entry) {
                 return true;
             }
             let new = replacement(&proposal.entry);
-            if let (None, Purpose::Client(request)) = (&new, purpose) {
+            if let (None, ProposalPurpose::Client(request)) = (&new, purpose) {
                 withdrawn.push(*request);
             }
             new.map(|new| proposal.entry = new).is_some()
@@ -178,15 +187,16 @@ impl Proposals {
 
     /// Since when the oldest action request or operation result has waited.
     pub fn oldest_recovery_step(&self) -> Option<Moment> {
-        let is_step = |it: &&Waiting| {
-            matches!(it.purpose, Purpose::Dispatch(_)) || it.proposal.result_of().is_some()
+        let is_step = |it: &&PendingProposal| {
+            matches!(it.purpose, ProposalPurpose::Dispatch(_))
+                || it.proposal.reported_instance().is_some()
         };
-        self.waiting.values().find(is_step).map(|waiting| waiting.since)
+        self.pending.values().find(is_step).map(|pending| pending.submitted_at)
     }
 
     /// Whether an operation result waits.
     pub fn has_results(&self) -> bool {
-        self.waiting.values().any(|waiting| waiting.proposal.result_of().is_some())
+        self.pending.values().any(|pending| pending.proposal.reported_instance().is_some())
     }
 
     /// Sends new and overdue proposals to the leader, or appends them if this node leads. Returns whether anything was
@@ -198,59 +208,61 @@ impl Proposals {
         &mut self,
         now: Now,
         replica: &mut Replica<S>,
-        validation: &mut Validation,
+        validation: &mut ValidationQueue,
         is_introduced: bool,
-        todo: &mut Vec<Effect>,
+        effects: &mut Vec<Effect>,
     ) -> bool {
         let Some(leader) = replica.leader() else { return false };
         let mut proposed = false;
-        let settled_below = self.waiting.keys().next().copied().unwrap_or(self.next);
+        let settled_below = self.pending.keys().next().copied().unwrap_or(self.next_number);
         // The results of one resource must be committed in order, even if messages are lost.
-        let mut told_of = BTreeSet::new();
-        for waiting in self.waiting.values_mut() {
-            let is_due = waiting.sent.is_none_or(|sent| now.moment.since(sent) >= RESEND_PROPOSAL);
-            let is_next = waiting
+        let mut seen_resources = BTreeSet::new();
+        for pending in self.pending.values_mut() {
+            let is_due =
+                pending.sent_at.is_none_or(|sent| now.moment.since(sent) >= RESEND_PROPOSAL);
+            let is_next = pending
                 .proposal
-                .result_of()
-                .is_none_or(|(node, id)| told_of.insert((node.clone(), id.clone())));
-            if !is_due || (!is_next && leader != self.me) {
+                .reported_instance()
+                .is_none_or(|(node, id)| seen_resources.insert((node.clone(), id.clone())));
+            if !is_due || (!is_next && leader != self.own_id) {
                 continue;
             }
-            let is_of_old =
-                waiting.purpose == Purpose::Itself || waiting.proposal.result_of().is_some();
-            if is_of_old && !is_introduced {
+            let concerns_past = pending.purpose == ProposalPurpose::Itself
+                || pending.proposal.reported_instance().is_some();
+            if concerns_past && !is_introduced {
                 continue;
             }
-            waiting.proposal.settled_below = settled_below;
-            waiting.proposal.at = now.wall;
-            if leader == self.me && Validation::covers(&waiting.proposal.entry) {
-                validation.enqueue(waiting.proposal.clone());
-                waiting.sent = Some(now.moment);
-                waiting.times += 1;
+            pending.proposal.settled_below = settled_below;
+            pending.proposal.at = now.wall;
+            if leader == self.own_id && ValidationQueue::is_required_for(&pending.proposal.entry) {
+                validation.enqueue(pending.proposal.clone());
+                pending.sent_at = Some(now.moment);
+                pending.send_count += 1;
                 continue;
             }
             // Encoding cannot fail. If it did, the proposal would stay pending and show in the status.
-            let Ok(bytes) = waiting.proposal.encode() else { continue };
-            if leader == self.me {
+            let Ok(bytes) = pending.proposal.encode() else { continue };
+            if leader == self.own_id {
                 // If the leader is busy or deposed, the proposal is retried later.
                 if replica.propose(bytes).is_ok() {
-                    waiting.sent = Some(now.moment);
-                    waiting.times += 1;
+                    pending.sent_at = Some(now.moment);
+                    pending.send_count += 1;
                     proposed = true;
                 }
             } else {
-                let may_be_so = matches!(
-                    waiting.proposal.entry,
+                let may_be_no_op = matches!(
+                    pending.proposal.entry,
                     Entry::Change(_) | Entry::Private { .. } | Entry::Dampened(_)
                 );
-                let is_change = may_be_so && matches!(waiting.purpose, Purpose::Client(_));
-                let message = match waiting.times {
+                let is_change =
+                    may_be_no_op && matches!(pending.purpose, ProposalPurpose::Client(_));
+                let message = match pending.send_count {
                     0 if is_change => Message::Ask(bytes),
                     _ => Message::Propose(bytes),
                 };
-                todo.push(Effect::Peer { to: leader, message });
-                waiting.sent = Some(now.moment);
-                waiting.times += 1;
+                effects.push(Effect::Peer { to: leader, message });
+                pending.sent_at = Some(now.moment);
+                pending.send_count += 1;
             }
         }
         proposed

@@ -6,11 +6,11 @@
 use std::collections::VecDeque;
 
 use rota_cib::{Cib, change};
-use rota_ids::{WallTime, leaf};
+use rota_ids::{WallTime, strip_instance_suffix};
 use rota_replica::{LogIndex, LogStore, Replica};
 
 use crate::protocol::entry::{Entry, Proposal, ProposalId};
-use crate::protocol::level::VALIDATED;
+use crate::protocol::level::LEADER_VALIDATION;
 use crate::state::{ApplyError, ClusterState};
 
 /// Proposals beyond this are dropped; their proposers resend them.
@@ -18,7 +18,7 @@ const QUEUE_MAX: usize = 1_024;
 
 /// Proposals that wait for validation on the leader.
 #[derive(Default)]
-pub(crate) struct Validation {
+pub(crate) struct ValidationQueue {
     queue: VecDeque<Proposal>,
     /// Validation waits until this index is applied, so that it sees every earlier edit: two edits
     /// that are each valid may be invalid together.
@@ -27,9 +27,9 @@ pub(crate) struct Validation {
     appended: Option<ProposalId>,
 }
 
-impl Validation {
+impl ValidationQueue {
     /// Whether an entry must go through [`Self::enqueue`] instead of straight into the log.
-    pub fn covers(entry: &Entry) -> bool {
+    pub fn is_required_for(entry: &Entry) -> bool {
         match entry {
             Entry::Change(change) => change.edits_configuration(),
             other => matches!(other, Entry::Finalize { .. }),
@@ -67,10 +67,10 @@ impl Validation {
         replica: &mut Replica<S>,
     ) -> bool {
         if let Entry::Change(change) = &proposal.entry
-            && state.reached >= VALIDATED
+            && state.reached >= LEADER_VALIDATION
             && let Err(why) = validate(state, change, proposal.at)
         {
-            proposal.entry = Entry::Rejected { why: shortened(&why.to_string()) };
+            proposal.entry = Entry::Rejected { why: truncate_reason(&why.to_string()) };
         }
         let position = proposal.encode().ok().and_then(|bytes| replica.propose(bytes).ok());
         self.appended = position.map(|_| proposal.id);
@@ -82,18 +82,18 @@ fn validate(state: &ClusterState, change: &change::Change, at: WallTime) -> Resu
     let mut cib = Cib::clone(&state.cib);
     change::apply_live(&mut cib, change, at)?;
     let (before, after) = (&state.cib.config, &cib.config);
-    if let Some(why) = state.why_not_these_remotes(after, at) {
+    if let Some(why) = state.remote_config_refusal(after, at) {
         return Err(why.into());
     }
     // A stopped node cannot be probed, so nothing would find its service under a new name.
-    for (node, services) in state.left_running() {
+    for (node, services) in state.resources_left_running() {
         let removed = before.all_primitives().filter(|old| {
-            services.iter().any(|it| leaf(&it.id) == old.id)
-                && after.resource_holding(&old.id).is_none()
+            services.iter().any(|it| strip_instance_suffix(&it.id) == old.id)
+                && after.top_level_resource(&old.id).is_none()
         });
         for old in removed {
             let mut similar = after.all_primitives().filter(|new| new.agent == old.agent);
-            if let Some(new) = similar.find(|new| before.resource_holding(&new.id).is_none()) {
+            if let Some(new) = similar.find(|new| before.top_level_resource(&new.id).is_none()) {
                 return Err(ApplyError::RenameWhileLeftRunning {
                     old: old.id.clone(),
                     new: new.id.clone(),
@@ -106,7 +106,7 @@ fn validate(state: &ClusterState, change: &change::Change, at: WallTime) -> Resu
 }
 
 /// The findings of a large change can exceed the size limit of a log entry.
-fn shortened(reason: &str) -> rota_ids::Text {
+fn truncate_reason(reason: &str) -> rota_ids::Text {
     const CHARS_MAX: usize = 65_536;
     reason.chars().take(CHARS_MAX).collect()
 }

@@ -6,69 +6,73 @@ use std::sync::Arc;
 use rota_cib::remote::Kind;
 use rota_cib::zone::Zone;
 use rota_executor::Definition;
-use rota_executor::order::{Order, OrderTask};
-use rota_ids::{NodeId, Text, leaf};
+use rota_executor::action_request::{ActionRequest, RequestedAction};
+use rota_ids::{NodeId, Text, strip_instance_suffix};
 use rota_instance::{ActiveLimit, Limits, Op};
 use rota_transition::ResourceOp;
 
-use super::limits::Configured;
-use super::{Desk, limits};
+use super::admission_limits::ConfiguredLimits;
+use super::{ControllerContext, admission_limits};
 use crate::cib;
-use crate::protocol::entry::{Entry, Member, Request};
-use crate::state::{ClusterState, Remote};
+use crate::protocol::entry::{DispatchRequest, Entry, Member};
+use crate::state::{ClusterState, RemoteNode};
 
 #[derive(Default)]
 pub(super) struct Dispatcher {
-    /// The epochs of the configuration that `configured` was read from.
-    epochs: Option<(u64, u64)>,
-    configured: BTreeMap<Text, Configured>,
+    /// The epochs of the configuration that `configured_limits` was read from.
+    config_epochs: Option<(u64, u64)>,
+    configured_limits: BTreeMap<Text, ConfiguredLimits>,
     /// The latest refusal of the admission check, by resource.
-    refusals: BTreeMap<Text, Text>,
+    admission_refusals: BTreeMap<Text, Text>,
 }
 
 impl Dispatcher {
-    pub fn refusals(&self) -> impl Iterator<Item = &Text> {
-        self.refusals.values()
+    pub fn admission_refusals(&self) -> impl Iterator<Item = &Text> {
+        self.admission_refusals.values()
     }
 
-    pub fn forget_refusals(&mut self) {
-        self.refusals.clear();
+    pub fn clear_refusals(&mut self) {
+        self.admission_refusals.clear();
     }
 
     pub fn record_refusal(&mut self, resource: Text, message: Text) {
-        self.refusals.insert(resource, message);
+        self.admission_refusals.insert(resource, message);
     }
 
-    fn configured(&mut self, state: &ClusterState, resource: &str) -> Option<Configured> {
+    fn configured_limits(
+        &mut self,
+        state: &ClusterState,
+        resource: &str,
+    ) -> Option<ConfiguredLimits> {
         let header = &state.cib.header;
         let epochs = (header.version.admin_epoch, header.edited.unwrap_or(header.version.epoch));
-        if self.epochs.replace(epochs) != Some(epochs) {
-            self.configured = limits::read(&state.cib.config);
+        if self.config_epochs.replace(epochs) != Some(epochs) {
+            self.configured_limits = admission_limits::read_limits(&state.cib.config);
         }
-        self.configured.get(leaf(resource)).copied()
+        self.configured_limits.get(strip_instance_suffix(resource)).copied()
     }
 
     /// The log entry for a request; `None` if it has to be sent as a message. `migrate_from` completes a migration.
     pub fn log_entry(
         &mut self,
         member: &Member,
-        order: &Order,
+        action_request: &ActionRequest,
         migrate_from: Option<&ResourceOp>,
         zone: &Zone,
-        desk: &Desk<'_>,
+        context: &ControllerContext<'_>,
     ) -> Option<Entry> {
-        Some(match &order.task {
-            _ if desk.state.table().is_none() => return None,
-            OrderTask::Leave => return None,
-            OrderTask::Cancel { resource, operation, interval } => Entry::Cancelled {
+        Some(match &action_request.task {
+            _ if context.state.instance_table().is_none() => return None,
+            RequestedAction::Leave => return None,
+            RequestedAction::Cancel { resource, operation, interval } => Entry::Cancelled {
                 node: member.name.clone(),
-                order: order.id,
+                order: action_request.id,
                 resource: resource.clone(),
                 operation: operation.clone(),
                 interval: *interval,
             },
-            OrderTask::Run(_) => {
-                match self.build_request(member.id, order, migrate_from, zone, desk) {
+            RequestedAction::Run(_) => {
+                match self.build_request(member.id, action_request, migrate_from, zone, context) {
                     Some(request) => Entry::Dispatch(Box::new(request)),
                     None => Entry::Rejected {
                         why: "the action names an unknown node or operation".into(),
@@ -81,81 +85,84 @@ impl Dispatcher {
     fn build_request(
         &mut self,
         node: NodeId,
-        order: &Order,
+        action_request: &ActionRequest,
         migrate_from: Option<&ResourceOp>,
         zone: &Zone,
-        desk: &Desk<'_>,
-    ) -> Option<Request> {
-        let state = desk.state;
-        let mut request =
-            Request::parse(node, order.clone(), |name| Some(state.node_named(name)?.id))?;
-        let configured = match order.operation()?.is_connection() {
-            true => Some(Configured::CONNECTION),
-            false => self.configured(state, &request.key.name),
+        context: &ControllerContext<'_>,
+    ) -> Option<DispatchRequest> {
+        let state = context.state;
+        let mut request = DispatchRequest::parse(node, action_request.clone(), |name| {
+            Some(state.node_named(name)?.id)
+        })?;
+        let configured = match action_request.operation()?.is_connection() {
+            true => Some(ConfiguredLimits::CONNECTION),
+            false => self.configured_limits(state, &request.key.name),
         };
         if let Op::MigrateTo(_) = request.intent.op {
-            let call = order.operation()?;
+            let call = action_request.operation()?;
             request.intent.definition =
-                Some(Arc::new(Definition::of(migrate_from.unwrap_or(call))));
+                Some(Arc::new(Definition::from_op(migrate_from.unwrap_or(call))));
         }
         if let Some(configured) =
             configured.filter(|it| it.is_fence_device || !state.is_witness(node))
         {
-            request.limits = Self::admission_limits(configured, &request, zone, desk);
+            request.limits = Self::admission_limits(configured, &request, zone, context);
         }
         Some(request)
     }
 
     fn admission_limits(
-        configured: Configured,
-        request: &Request,
+        configured: ConfiguredLimits,
+        request: &DispatchRequest,
         zone: &Zone,
-        desk: &Desk<'_>,
+        context: &ControllerContext<'_>,
     ) -> Limits {
-        let (state, op) = (desk.state, request.intent.op);
-        let Configured { active, promoted, .. } = configured;
-        let is_exclusive = op == Op::Promote || op.activates() && active != ActiveLimit::OnePerNode;
+        let (state, op) = (context.state, request.intent.op);
+        let ConfiguredLimits { active_limit, promoted_max, .. } = configured;
+        let is_exclusive =
+            op == Op::Promote || op.is_activation() && active_limit != ActiveLimit::OnePerNode;
         let absent =
             state.roster.keys().copied().filter(|node| !state.view.members.contains_key(node));
         // A remote node whose fencing is withheld is probably still running its resources.
-        let is_absent = |it: &&Remote| {
-            !state.is_online(it.node.id) && (it.is_given_up() || !state.is_lost(it.node.id))
+        let is_absent = |it: &&RemoteNode| {
+            !state.is_online(it.node.id) && (it.is_being_recovered() || !state.is_lost(it.node.id))
         };
         let remotes = state.remotes().take_while(|_| is_exclusive).filter(is_absent);
         let remotes = remotes
             .map(|it| it.node.id)
-            .filter(|it| state.table().is_some_and(|table| table.has_host(*it)));
+            .filter(|it| state.instance_table().is_some_and(|table| table.has_host(*it)));
         let mut disregarded: Vec<NodeId> = absent.filter(|_| is_exclusive).chain(remotes).collect();
         if !disregarded.is_empty()
             && configured.requires_fencing
-            && rota_policy::fences(&state.cib, desk.now.wall, zone)
+            && rota_policy::is_fencing_enabled(&state.cib, context.now.wall, zone)
         {
             disregarded.clear();
         }
         let is_probed = |node: &NodeId| {
             configured.is_probed_everywhere
                 && (is_exclusive || *node == request.key.node)
-                && state.table().is_some_and(|table| table.is_present(*node))
+                && state.instance_table().is_some_and(|table| table.is_present(*node))
                 && !state.is_witness(*node)
                 && !disregarded.contains(node)
         };
         let members = state.roster.keys().copied().filter(is_probed);
         let remotes = probed_remotes(request.key.node, is_exclusive, state).into_iter();
         let probed_on = members.chain(remotes.filter(is_probed)).collect();
-        Limits { active, promoted, probed_on, disregarded }
+        Limits { active: active_limit, promoted: promoted_max, probed_on, disregarded }
     }
 }
 
 /// The remote hosts that the scheduler probes: all of them, or only the target of the action. A guest
 /// is not probed before its first start.
-fn probed_remotes(target: NodeId, all: bool, state: &ClusterState) -> Vec<NodeId> {
-    const SWITCH: &str = "resource-discovery-enabled";
-    let hosts: Vec<&Remote> = match all {
+fn probed_remotes(target: NodeId, all_hosts: bool, state: &ClusterState) -> Vec<NodeId> {
+    const DISCOVERY_ATTRIBUTE: &str = "resource-discovery-enabled";
+    let hosts: Vec<&RemoteNode> = match all_hosts {
         true => state.remotes().collect(),
         false => state.remote(target).into_iter().collect(),
     };
-    let is_probed = |it: &&Remote| {
-        it.kind == Kind::Host && cib::attribute_of(&state.cib, it.node.id, SWITCH).is_none()
+    let is_probed = |it: &&RemoteNode| {
+        it.kind == Kind::Host
+            && cib::node_attribute_by_id(&state.cib, it.node.id, DISCOVERY_ATTRIBUTE).is_none()
     };
     hosts.into_iter().filter(is_probed).map(|it| it.node.id).collect()
 }

@@ -11,8 +11,8 @@ use rota_transition::{Action, Executor, Task};
 use super::MemberHealth;
 use super::transitions::is_fencing;
 use crate::cib;
-use crate::limits::MAY_HAVE_HIT;
-use crate::state::{ClusterState, FIRST_REMOTE};
+use crate::limits::CANCELLED_FENCING_GRACE;
+use crate::state::{ClusterState, FIRST_REMOTE_ID};
 
 /// The nodes that are being fenced.
 #[derive(Default)]
@@ -63,7 +63,7 @@ impl FencingTargets {
         now: Moment,
     ) {
         let is_cancelled =
-            |it: &&NodeName| state.last_of_fencing(it).is_some_and(HistoryEntry::is_taken_back);
+            |it: &&NodeName| state.last_fencing_entry(it).is_some_and(HistoryEntry::is_cancelled);
         let ended =
             self.manual.difference(&targets).filter(|it| !health.fencing_failed.contains(*it));
         self.cancelled_at.extend(ended.filter(is_cancelled).map(|it| (it.clone(), now)));
@@ -88,7 +88,7 @@ impl FencingTargets {
 
     /// Forgets cancelled fencing that is too old to take effect.
     pub fn expire_cancellations(&mut self, now: Moment) {
-        self.cancelled_at.retain(|_, at| now.since(*at) < MAY_HAVE_HIT);
+        self.cancelled_at.retain(|_, at| now.since(*at) < CANCELLED_FENCING_GRACE);
     }
 
     /// The guard for the current state.
@@ -109,10 +109,10 @@ impl FencingTargets {
         let remotes = planned.chain(&self.scheduled).filter_map(|name| state.remote_named(name));
         let remotes = remotes.filter(|remote| state.is_online(remote.node.id));
         online.extend(remotes.map(|remote| (remote.node.name.clone(), remote.node.id)));
-        let mut alive = online.clone();
-        alive.retain(|_, id| !health.unreachable.contains(id));
+        let mut live_nodes = online.clone();
+        live_nodes.retain(|_, id| !health.unreachable.contains(id));
         let target = |action: &Action| match &action.task {
-            Task::Fence { target, .. } if is_fencing(action) && alive.contains_key(target) => {
+            Task::Fence { target, .. } if is_fencing(action) && live_nodes.contains_key(target) => {
                 Some(target.clone())
             }
             _ => None,
@@ -122,21 +122,21 @@ impl FencingTargets {
         let is_in_progress =
             |target: &&NodeName| online.contains_key(*target) && !failed.contains(*target);
         // The previous DC may have fenced it for the same failed stop.
-        let unconfirmed = state.lost_with_a_failed_stop().filter(|lost| !failed.contains(*lost));
-        let is_leaving = |id: &&NodeId| cib::is_asked_to_leave(&state.cib, **id);
+        let unconfirmed = state.lost_with_failed_stop().filter(|lost| !failed.contains(*lost));
+        let is_leaving = |id: &&NodeId| cib::has_shutdown_request(&state.cib, **id);
         let waiting = executor.into_iter().flat_map(Executor::fencing_waiting);
         let manual_ids = manual.iter().filter(is_in_progress).filter_map(|name| online.get(name));
         let fencing = self.scheduled.iter().chain(manual).filter(is_in_progress);
         QuorumGuard {
-            fencing: fencing.chain(unconfirmed).cloned().collect(),
-            cancelled: self.cancelled_at.keys().filter(is_in_progress).cloned().collect(),
-            waiting: waiting.filter_map(target).collect(),
-            members: Arc::clone(&health.raft_members),
+            active_targets: fencing.chain(unconfirmed).cloned().collect(),
+            cancelled_targets: self.cancelled_at.keys().filter(is_in_progress).cloned().collect(),
+            waiting_targets: waiting.filter_map(target).collect(),
+            raft_members: Arc::clone(&health.raft_members),
             dc: state.name_of(dc).cloned(),
-            has_fenced: self.fenced_in_transition.is_some(),
-            not_counted: health.lagging.iter().chain(manual_ids).copied().collect(),
-            leaving: alive.values().filter(is_leaving).copied().collect(),
-            alive,
+            has_fenced_in_transition: self.fenced_in_transition.is_some(),
+            excluded_from_quorum: health.lagging.iter().chain(manual_ids).copied().collect(),
+            leaving_nodes: live_nodes.values().filter(is_leaving).copied().collect(),
+            live_nodes,
         }
     }
 }
@@ -144,74 +144,83 @@ impl FencingTargets {
 /// Decides whether live members may be fenced, and in which order.
 pub(super) struct QuorumGuard {
     /// The nodes that are being fenced after a failure or on request, unless all their devices have failed.
-    fencing: BTreeSet<NodeName>,
+    active_targets: BTreeSet<NodeName>,
     /// Members whose fencing was cancelled, perhaps too late.
-    cancelled: BTreeSet<NodeName>,
+    cancelled_targets: BTreeSet<NodeName>,
     /// Live members whose scheduled fencing has not begun.
-    waiting: BTreeSet<NodeName>,
-    alive: BTreeMap<NodeName, NodeId>,
+    waiting_targets: BTreeSet<NodeName>,
+    live_nodes: BTreeMap<NodeName, NodeId>,
     /// Live members that count towards no majority, for example because they lag behind the log.
-    not_counted: BTreeSet<NodeId>,
+    excluded_from_quorum: BTreeSet<NodeId>,
     /// Live members with a shutdown request.
-    leaving: BTreeSet<NodeId>,
+    leaving_nodes: BTreeSet<NodeId>,
     /// The Raft configuration. Members beyond the seventh are learners.
-    members: Arc<Members>,
+    raft_members: Arc<Members>,
     dc: Option<NodeName>,
     /// The current transition has fenced a node. The same failed stop must not cost another node, and only a new
     /// transition takes that into account.
-    has_fenced: bool,
+    has_fenced_in_transition: bool,
 }
 
 impl QuorumGuard {
     /// The guard after this member has been fenced.
     pub fn without_member(mut self, member: &NodeName) -> Self {
-        self.alive.remove(member);
+        self.live_nodes.remove(member);
         self
     }
 
     /// The members without which there would be no quorum, and the unreachable ones.
     pub fn into_needed_members(mut self, state: &ClusterState) -> BTreeSet<Text> {
         // A node that is being fenced does not count towards quorum.
-        let targets = self.fencing.iter().filter_map(|name| self.alive.get(name));
-        self.not_counted.extend(targets);
+        let targets = self.active_targets.iter().filter_map(|name| self.live_nodes.get(name));
+        self.excluded_from_quorum.extend(targets);
         let members = state.view.members.keys().filter(|id| !state.is_lost(**id));
         let names = members.filter_map(|id| state.name_of(*id));
-        let is_needed = |name: &&NodeName| !self.alive.contains_key(*name) || self.is_needed(name);
+        let is_needed = |name: &&NodeName| {
+            !self.live_nodes.contains_key(*name) || self.is_needed_for_quorum(name)
+        };
         names.filter(is_needed).map(|name| name.0.clone()).collect()
     }
 
     /// Whether losing this live member would cost quorum.
-    pub fn is_needed(&self, target: &NodeName) -> bool {
-        let Some(lost) = self.alive.get(target).filter(|it| **it < FIRST_REMOTE) else {
+    pub fn is_needed_for_quorum(&self, target: &NodeName) -> bool {
+        let Some(lost) = self.live_nodes.get(target).filter(|it| **it < FIRST_REMOTE_ID) else {
             return false;
         };
-        let is_there = |node| self.alive.values().any(|alive| *alive == node);
+        let is_alive = |node| self.live_nodes.values().any(|alive| *alive == node);
         // If the target is leaving too, leaving nodes still count: the whole cluster may be shutting down.
-        let stays = |node| self.leaving.contains(lost) || !self.leaving.contains(&node);
-        let is_left = |node| {
-            node != *lost && is_there(node) && stays(node) && !self.not_counted.contains(&node)
+        let stays = |node| self.leaving_nodes.contains(lost) || !self.leaving_nodes.contains(&node);
+        let remains = |node| {
+            node != *lost
+                && is_alive(node)
+                && stays(node)
+                && !self.excluded_from_quorum.contains(&node)
         };
-        let voters = &self.members.voters;
+        let voters = &self.raft_members.voters;
         // One of two voters can continue alone, unless a learner is about to become the third.
         let is_pair = voters.len() == 2
-            && !self.members.learners.iter().any(|node| is_there(*node))
-            && voters.iter().any(|node| is_left(*node));
-        !voters.is_empty() && !is_pair && !self.members.is_quorum(is_left)
+            && !self.raft_members.learners.iter().any(|node| is_alive(*node))
+            && voters.iter().any(|node| remains(*node));
+        !voters.is_empty() && !is_pair && !self.raft_members.is_quorum(remains)
     }
 
     /// Whether the fencing of a live member must wait: it is needed for quorum, another live member is being fenced or
     /// was in this transition, or it is the DC and other targets remain. A lost node is never spared.
-    pub fn must_delay(&mut self, target: &NodeName) -> bool {
-        if !self.alive.contains_key(target) {
+    pub fn must_delay_fencing(&mut self, target: &NodeName) -> bool {
+        if !self.live_nodes.contains_key(target) {
             return false;
         }
-        let is_last = self.waiting.iter().all(|other| other == target);
-        let must_delay = self.has_fenced
-            || self.fencing.iter().chain(&self.cancelled).any(|other| other != target)
-            || self.is_needed(target)
+        let is_last = self.waiting_targets.iter().all(|other| other == target);
+        let must_delay = self.has_fenced_in_transition
+            || self
+                .active_targets
+                .iter()
+                .chain(&self.cancelled_targets)
+                .any(|other| other != target)
+            || self.is_needed_for_quorum(target)
             || (self.dc.as_ref() == Some(target) && !is_last);
         if !must_delay {
-            self.fencing.insert(target.clone());
+            self.active_targets.insert(target.clone());
         }
         must_delay
     }
@@ -221,54 +230,57 @@ impl QuorumGuard {
 mod tests {
     use super::*;
 
-    fn name(id: u32) -> NodeName {
+    fn node_name(id: u32) -> NodeName {
         NodeName(format!("n{id}").into())
     }
 
     /// A guard for nine members, seven of them voters, of which these are alive.
-    fn nine(alive: impl IntoIterator<Item = u32>) -> QuorumGuard {
+    fn nine_node_guard(alive: impl IntoIterator<Item = u32>) -> QuorumGuard {
         let members = Members {
             voters: (1..=7).map(NodeId).collect(),
             learners: [8, 9].map(NodeId).into(),
             ..Members::default()
         };
         QuorumGuard {
-            fencing: BTreeSet::new(),
-            cancelled: BTreeSet::new(),
-            waiting: BTreeSet::new(),
-            alive: alive.into_iter().map(|id| (name(id), NodeId(id))).collect(),
-            members: Arc::new(members),
-            dc: Some(name(1)),
-            not_counted: BTreeSet::new(),
-            leaving: BTreeSet::new(),
-            has_fenced: false,
+            active_targets: BTreeSet::new(),
+            cancelled_targets: BTreeSet::new(),
+            waiting_targets: BTreeSet::new(),
+            live_nodes: alive.into_iter().map(|id| (node_name(id), NodeId(id))).collect(),
+            raft_members: Arc::new(members),
+            dc: Some(node_name(1)),
+            excluded_from_quorum: BTreeSet::new(),
+            leaving_nodes: BTreeSet::new(),
+            has_fenced_in_transition: false,
         }
     }
 
     #[test]
     fn a_leaving_member_does_not_count_towards_quorum() {
         let leaving = |ids: &[u32]| QuorumGuard {
-            leaving: ids.iter().copied().map(NodeId).collect(),
-            ..nine([1, 2, 3, 4, 5])
+            leaving_nodes: ids.iter().copied().map(NodeId).collect(),
+            ..nine_node_guard([1, 2, 3, 4, 5])
         };
-        assert!(!leaving(&[]).is_needed(&name(5)));
-        assert!(leaving(&[2]).is_needed(&name(5)));
-        assert!(!leaving(&[2, 5]).is_needed(&name(5)), "it leaves as well");
+        assert!(!leaving(&[]).is_needed_for_quorum(&node_name(5)));
+        assert!(leaving(&[2]).is_needed_for_quorum(&node_name(5)));
+        assert!(!leaving(&[2, 5]).is_needed_for_quorum(&node_name(5)), "it leaves as well");
     }
 
     #[test]
     fn a_learner_does_not_count_towards_quorum() {
         // Six of nine members, but only four of seven voters.
-        let mut guard = nine([1, 2, 3, 4, 8, 9]);
-        assert!(guard.must_delay(&name(4)));
-        assert!(!guard.must_delay(&name(9)), "a learner is not needed for quorum");
-        assert!(!nine([1, 2, 3, 4, 5]).must_delay(&name(4)));
+        let mut guard = nine_node_guard([1, 2, 3, 4, 8, 9]);
+        assert!(guard.must_delay_fencing(&node_name(4)));
+        assert!(!guard.must_delay_fencing(&node_name(9)), "a learner is not needed for quorum");
+        assert!(!nine_node_guard([1, 2, 3, 4, 5]).must_delay_fencing(&node_name(4)));
     }
 
     #[test]
     fn a_transition_fences_at_most_one_live_member() {
-        let guard = || nine([1, 2, 3, 4, 5, 6]);
-        assert!(!guard().must_delay(&name(6)));
-        assert!(QuorumGuard { has_fenced: true, ..guard() }.must_delay(&name(6)));
+        let guard = || nine_node_guard([1, 2, 3, 4, 5, 6]);
+        assert!(!guard().must_delay_fencing(&node_name(6)));
+        assert!(
+            QuorumGuard { has_fenced_in_transition: true, ..guard() }
+                .must_delay_fencing(&node_name(6))
+        );
     }
 }

@@ -2,47 +2,47 @@
 
 use std::collections::BTreeSet;
 
-use rota_executor::order::Token;
+use rota_executor::action_request::FencingToken;
 use rota_ids::{Moment, NodeId, Term};
 
-use super::Desk;
+use super::ControllerContext;
 use crate::event::Effect;
 use crate::limits::RESEND_SYNC;
+use crate::log_event::LogEvent;
 use crate::protocol::message::Message;
-use crate::story::Story;
 
 /// The progress of asking members for their in-flight actions.
 #[derive(Default)]
-pub(super) struct Handshake {
+pub(super) struct DcHandshake {
     /// Members that have answered in this term, and so accept no more requests from earlier DCs.
-    answered: BTreeSet<NodeId>,
-    unanswered: BTreeSet<NodeId>,
+    answered_nodes: BTreeSet<NodeId>,
+    unanswered_nodes: BTreeSet<NodeId>,
     last_asked_at: Option<Moment>,
     /// All nodes that were members at the start of the term have answered.
     has_completed_once: bool,
 }
 
-impl Handshake {
+impl DcHandshake {
     /// Returns whether the node had not answered before.
     pub fn record_answer(&mut self, node: NodeId) -> bool {
-        self.unanswered.remove(&node);
-        self.answered.insert(node)
+        self.unanswered_nodes.remove(&node);
+        self.answered_nodes.insert(node)
     }
 
     pub fn forget_answer(&mut self, node: NodeId) {
-        self.answered.remove(&node);
+        self.answered_nodes.remove(&node);
     }
 
     pub fn forget_answers_except(&mut self, local_node: NodeId) {
-        self.answered.retain(|node| *node == local_node);
+        self.answered_nodes.retain(|node| *node == local_node);
     }
 
     pub fn has_answered(&self, node: NodeId) -> bool {
-        self.answered.contains(&node)
+        self.answered_nodes.contains(&node)
     }
 
     pub fn unanswered_nodes(&self) -> &BTreeSet<NodeId> {
-        &self.unanswered
+        &self.unanswered_nodes
     }
 
     pub fn has_completed_once(&self) -> bool {
@@ -50,31 +50,37 @@ impl Handshake {
     }
 
     pub fn is_complete(&self) -> bool {
-        self.has_completed_once && self.unanswered.is_empty()
+        self.has_completed_once && self.unanswered_nodes.is_empty()
     }
 
     /// Asks each member for its in-flight actions once per term, including members that return during the term. A
     /// member that has answered accepts no more requests from earlier DCs.
-    pub fn query_members(&mut self, local_node: NodeId, term: Term, desk: &mut Desk<'_>) {
-        debug_assert!(self.answered.is_disjoint(&self.unanswered));
-        let (now, state) = (desk.now, desk.state);
+    pub fn query_members(
+        &mut self,
+        local_node: NodeId,
+        term: Term,
+        context: &mut ControllerContext<'_>,
+    ) {
+        debug_assert!(self.answered_nodes.is_disjoint(&self.unanswered_nodes));
+        let (now, state) = (context.now, context.state);
         let members = state.view.members.keys().copied();
-        let unanswered: BTreeSet<NodeId> =
-            members.filter(|node| *node != local_node && !self.answered.contains(node)).collect();
+        let unanswered: BTreeSet<NodeId> = members
+            .filter(|node| *node != local_node && !self.answered_nodes.contains(node))
+            .collect();
         if unanswered.is_empty() {
-            self.unanswered = unanswered;
+            self.unanswered_nodes = unanswered;
             if !std::mem::replace(&mut self.has_completed_once, true) {
-                desk.todo.push(Effect::Tale(Story::InCharge { term }));
+                context.todo.push(Effect::Tale(LogEvent::InCharge { term }));
             }
             return;
         }
-        let is_new = !unanswered.is_subset(&self.unanswered);
-        self.unanswered = unanswered;
+        let is_new = !unanswered.is_subset(&self.unanswered_nodes);
+        self.unanswered_nodes = unanswered;
         if is_new || self.last_asked_at.is_none_or(|sent| now.moment.since(sent) >= RESEND_SYNC) {
             self.last_asked_at = Some(now.moment);
-            let token = Token { term, view: state.view.id, transition: 0 };
-            for &to in &self.unanswered {
-                desk.todo.push(Effect::Peer { to, message: Message::Sync { token } });
+            let token = FencingToken { term, view: state.view.id, transition: 0 };
+            for &to in &self.unanswered_nodes {
+                context.todo.push(Effect::Peer { to, message: Message::Sync { token } });
             }
         }
     }

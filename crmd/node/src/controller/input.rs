@@ -3,14 +3,14 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use rota_executor::order::{Order, OrderId, Token};
+use rota_executor::action_request::{ActionRequest, ActionRequestId, FencingToken};
 use rota_ids::{NodeId, NodeName, Term, Text};
 use rota_replica::Members;
 use rota_transition::{AbortReason, ActionId};
 
-use super::{Controller, Desk};
-use crate::planner::PlanMade;
-use crate::state::{Answer, Ended};
+use super::{Controller, ControllerContext};
+use crate::planner::SchedulerResult;
+use crate::state::{OperationOutcome, ProposalOutcome};
 
 /// An event for the controller.
 pub(crate) enum Input<'a> {
@@ -29,21 +29,21 @@ pub(crate) enum Input<'a> {
     /// This node's event loop was stalled.
     Stalled,
     /// A scheduler run has ended.
-    Planned { result: Box<PlanMade>, may_act: bool },
+    Planned { result: Box<SchedulerResult>, may_act: bool },
     /// A member reports its in-flight actions.
-    Synced { from: NodeId, term: Term, in_flight: Vec<Order> },
+    Synced { from: NodeId, term: Term, in_flight: Vec<ActionRequest> },
     /// A node has these requests, and its logged intents, from earlier DCs.
-    Adopt { node: NodeId, in_flight: Vec<Order> },
+    Adopt { node: NodeId, in_flight: Vec<ActionRequest> },
     /// A node has acknowledged a request.
-    RequestAcknowledged(OrderId),
+    RequestAcknowledged(ActionRequestId),
     /// A node has refused a request because it has seen a newer token.
-    RequestRefused { id: OrderId, newest: Token },
+    RequestRefused { id: ActionRequestId, newest: FencingToken },
     /// A request is committed, and was admitted or refused.
-    RequestCommitted { id: OrderId, answer: Option<Answer> },
+    RequestCommitted { id: ActionRequestId, answer: Option<ProposalOutcome> },
     /// The result of a request will never be committed.
-    RequestAbandoned(OrderId),
+    RequestAbandoned(ActionRequestId),
     /// An operation result is committed.
-    OperationEnded { id: Option<OrderId>, key: &'a Text, outcome: Ended },
+    OperationEnded { id: Option<ActionRequestId>, key: &'a Text, outcome: OperationOutcome },
     /// The entry that carries out an action is committed.
     ActionCommitted { transition: u64, action: ActionId },
     /// The entry that must precede an action is committed.
@@ -83,44 +83,50 @@ pub(crate) struct MemberHealth {
 
 impl Controller {
     /// Handles one event.
-    pub(crate) fn step(&mut self, input: Input<'_>, desk: &mut Desk<'_>) {
+    pub(crate) fn step(&mut self, input: Input<'_>, context: &mut ControllerContext<'_>) {
         match input {
-            Input::Elected => self.adopt_remote_intents(desk.state),
-            Input::Advance { may_act } => self.advance(may_act, desk),
+            Input::Elected => self.adopt_remote_intents(context.state),
+            Input::Advance { may_act } => self.advance(may_act, context),
             Input::MemberHealth(health) => self.health = health,
             Input::ManualFencingTargets(targets) => {
-                self.set_manual_targets(targets, desk.state, desk.now.moment)
+                self.set_manual_fencing_targets(targets, context.state, context.now.moment)
             }
-            Input::Abort(reason) => self.stale(reason, desk),
-            Input::Invalidate => self.invalidate(desk),
-            Input::Stalled => self.has_overslept(desk),
-            Input::Planned { result, may_act } => self.planned(*result, may_act, desk),
-            Input::Synced { from, term, in_flight } => self.synced(from, term, in_flight, desk),
+            Input::Abort(reason) => self.abort_transition(reason, context),
+            Input::Invalidate => self.invalidate_schedule(context),
+            Input::Stalled => self.handle_event_loop_stall(context),
+            Input::Planned { result, may_act } => {
+                self.handle_scheduler_result(*result, may_act, context)
+            }
+            Input::Synced { from, term, in_flight } => {
+                self.handle_sync_reply(from, term, in_flight, context)
+            }
             Input::Adopt { node, in_flight } => {
-                self.take_over(node, in_flight);
-                self.adopt_intents(node, desk.state);
+                self.adopt_requests(node, in_flight);
+                self.adopt_intents(node, context.state);
             }
-            Input::RequestAcknowledged(id) => self.taken(id),
-            Input::RequestRefused { id, newest } => self.refused(id, newest),
-            Input::RequestCommitted { id, answer } => self.logged(id, answer, desk),
-            Input::RequestAbandoned(id) => self.end_is_void(id, desk),
+            Input::RequestAcknowledged(id) => self.handle_request_ack(id),
+            Input::RequestRefused { id, newest } => self.handle_request_refused(id, newest),
+            Input::RequestCommitted { id, answer } => {
+                self.handle_request_committed(id, answer, context)
+            }
+            Input::RequestAbandoned(id) => self.abandon_request(id, context),
             Input::OperationEnded { id, key, outcome } => {
-                self.operation_ended(id, key, outcome, desk)
+                self.handle_operation_result(id, key, outcome, context)
             }
             Input::ActionCommitted { transition, action } => {
-                self.change_made(transition, action, desk)
+                self.handle_action_committed(transition, action, context)
             }
             Input::PrerequisiteCommitted { transition, action } => {
-                self.may_begin(transition, action, desk)
+                self.handle_prerequisite_committed(transition, action, context)
             }
-            Input::TableChanged(nodes) => self.follow_table(nodes, desk),
-            Input::DaemonRegistered => self.resume(desk),
-            Input::DaemonRestarted(node) => self.daemon_restarted(node, desk.state),
-            Input::NodeLost(node) => self.node_lost(node, desk),
-            Input::NodeDown(node) => self.node_gone(node, desk),
-            Input::NodeFenced { name, id } => self.node_ended(name, id, desk),
-            Input::RemoteLeft(node) => self.remote_ended(node, desk),
-            Input::WaitForIdle { node, request } => self.tell_when_idle(node, request),
+            Input::TableChanged(nodes) => self.reconcile_with_table(nodes, context),
+            Input::DaemonRegistered => self.start_ready_actions(context),
+            Input::DaemonRestarted(node) => self.handle_daemon_restart(node, context.state),
+            Input::NodeLost(node) => self.handle_node_lost(node, context),
+            Input::NodeDown(node) => self.handle_node_down(node, context),
+            Input::NodeFenced { name, id } => self.handle_node_fenced(name, id, context),
+            Input::RemoteLeft(node) => self.handle_remote_left(node, context),
+            Input::WaitForIdle { node, request } => self.add_idle_waiter(node, request),
         }
     }
 }

@@ -4,23 +4,31 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rota_ids::{NodeId, NodeName, OpKind, leaf};
+use rota_ids::{NodeId, NodeName, OpKind, strip_instance_suffix};
 use rota_transition::{Action, Task};
 
-use super::Relations;
-use crate::planner::relations::comes_up;
+use super::OrderingRelations;
+use crate::planner::ordering::is_activation;
 use crate::state::ClusterState;
 
 /// Maps each resource that is ordered after a resource on such a member to that member.
 pub(super) struct LostDependencies<'a>(BTreeMap<&'a str, &'a NodeName>);
 
 impl<'a> LostDependencies<'a> {
-    pub fn new(lost: &BTreeSet<NodeId>, relations: &'a Relations, state: &'a ClusterState) -> Self {
+    pub fn new(
+        lost: &BTreeSet<NodeId>,
+        relations: &'a OrderingRelations,
+        state: &'a ClusterState,
+    ) -> Self {
         let members = lost.iter().filter(|node| state.view.members.contains_key(node));
         let mut dependents = BTreeMap::new();
         for (id, node) in members.filter_map(|id| Some((*id, state.name_of(*id)?))) {
-            for base in state.services_on(id) {
-                dependents.extend(relations.behind(leaf(base)).map(|it| (it.as_str(), node)));
+            for resource in state.services_on(id) {
+                dependents.extend(
+                    relations
+                        .ordered_after(strip_instance_suffix(resource))
+                        .map(|it| (it.as_str(), node)),
+                );
             }
         }
         Self(dependents)
@@ -30,7 +38,7 @@ impl<'a> LostDependencies<'a> {
     pub fn blocking_node(&self, action: &Action) -> Option<&NodeName> {
         let Task::Resource(op) = &action.task else { return None };
         // A migrated resource is already on its target.
-        let is_new = comes_up(op.kind()) && op.kind() != OpKind::MigrateFrom;
-        self.0.get(op.leaf()).copied().filter(|_| is_new)
+        let is_activation = is_activation(op.kind()) && op.kind() != OpKind::MigrateFrom;
+        self.0.get(op.primitive_id()).copied().filter(|_| is_activation)
     }
 }

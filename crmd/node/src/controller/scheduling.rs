@@ -8,35 +8,35 @@ use rota_cib::Cib;
 use rota_ids::{Moment, NodeName, Term, Text, WallTime};
 use rota_transition::AbortReason;
 
-use super::Desk;
+use super::ControllerContext;
 use crate::cib;
 use crate::event::{Effect, Now};
-use crate::limits::{CALM_DOWN, PLAN_PATIENCE, PLANS_IN_A_ROW};
-use crate::planner::{Lately, PlanJob, PlanMade, Ticket};
+use crate::limits::{SLOW_SCHEDULER_THRESHOLD, TRANSITION_BACKOFF, TRANSITION_BURST_MAX};
+use crate::log_event::LogEvent;
+use crate::planner::{SchedulerHistory, SchedulerJob, SchedulerResult, SchedulerRunId};
 use crate::state::ClusterState;
-use crate::story::Story;
 
 /// The controller's phase. Actions that have begun complete in every phase.
 enum Phase {
     /// The current transition reflects all events. It may be empty or complete.
     Executing,
     /// A new transition is needed.
-    Aborted(Trigger),
+    Aborted(SchedulerTrigger),
     /// The scheduler is computing one.
     Scheduling(SchedulerRun),
 }
 
 /// Why the scheduler runs.
 #[derive(Clone)]
-struct Trigger {
+struct SchedulerTrigger {
     reason: AbortReason,
     /// A result was discarded since the last transition, because the desired state had changed.
-    follows_discard: bool,
+    follows_discarded_result: bool,
 }
 
 struct SchedulerRun {
-    ticket: Ticket,
-    trigger: Trigger,
+    ticket: SchedulerRunId,
+    trigger: SchedulerTrigger,
     started_at: Moment,
     is_reported_slow: bool,
     input: Arc<Cib>,
@@ -46,9 +46,9 @@ struct SchedulerRun {
 }
 
 impl SchedulerRun {
-    fn retry_trigger(&self) -> Trigger {
+    fn retry_trigger(&self) -> SchedulerTrigger {
         let reason = self.next_reason.as_ref().unwrap_or(&self.trigger.reason).clone();
-        Trigger { reason, ..self.trigger }
+        SchedulerTrigger { reason, ..self.trigger }
     }
 }
 
@@ -81,15 +81,15 @@ impl From<&AbortReason> for InputChange {
 /// Starts scheduler runs, and accepts or discards their results.
 pub(super) struct Scheduling {
     phase: Phase,
-    last_ticket: Ticket,
+    last_ticket: SchedulerRunId,
     last_run_at: Now,
     /// Runs that were cancelled in a row.
     cancelled_runs: u32,
     consecutive_transitions: u32,
     recheck_at: Option<WallTime>,
     recheck_interval: Option<Duration>,
-    earlier_runs: Lately,
-    /// The nodes that the last run was not to fence: [`PlanJob::needed`] and [`PlanJob::spared`].
+    earlier_runs: SchedulerHistory,
+    /// The nodes that the last run was not to fence: [`SchedulerJob::needed`] and [`SchedulerJob::spared`].
     needed_for_quorum: BTreeSet<Text>,
     exempt_from_fencing: BTreeSet<(Text, NodeName)>,
 }
@@ -97,17 +97,17 @@ pub(super) struct Scheduling {
 impl Scheduling {
     pub fn new(term: Term, now: Now) -> Self {
         Self {
-            phase: Phase::Aborted(Trigger {
+            phase: Phase::Aborted(SchedulerTrigger {
                 reason: AbortReason::Membership,
-                follows_discard: false,
+                follows_discarded_result: false,
             }),
-            last_ticket: Ticket { term, number: 0 },
+            last_ticket: SchedulerRunId { term, number: 0 },
             last_run_at: now,
             cancelled_runs: 0,
             consecutive_transitions: 0,
             recheck_at: None,
             recheck_interval: None,
-            earlier_runs: Lately::default(),
+            earlier_runs: SchedulerHistory::default(),
             needed_for_quorum: BTreeSet::new(),
             exempt_from_fencing: BTreeSet::new(),
         }
@@ -139,7 +139,8 @@ impl Scheduling {
     pub fn request_run(&mut self, reason: AbortReason) {
         match &mut self.phase {
             Phase::Executing => {
-                self.phase = Phase::Aborted(Trigger { reason, follows_discard: false })
+                self.phase =
+                    Phase::Aborted(SchedulerTrigger { reason, follows_discarded_result: false })
             }
             Phase::Aborted(_) => {}
             Phase::Scheduling(run) => {
@@ -176,43 +177,43 @@ impl Scheduling {
         let (needed, exempt) = (&self.needed_for_quorum, &self.exempt_from_fencing);
         self.is_up_to_date()
             && (!needed.is_empty() && !needed.is_subset(&needed_now())
-                || !exempt.is_empty() && !exempt.is_subset(&state.spared()))
+                || !exempt.is_empty() && !exempt.is_subset(&state.fencing_exemptions()))
     }
 
     /// The ticket for a run, if one is needed and the rate limit allows it.
-    pub fn poll_due_run(&mut self, now: Moment) -> Option<Ticket> {
-        if now.since(self.last_run_at.moment) >= CALM_DOWN {
+    pub fn poll_due_run(&mut self, now: Moment) -> Option<SchedulerRunId> {
+        if now.since(self.last_run_at.moment) >= TRANSITION_BACKOFF {
             self.consecutive_transitions = 0;
         }
-        let is_due = self.consecutive_transitions < PLANS_IN_A_ROW
+        let is_due = self.consecutive_transitions < TRANSITION_BURST_MAX
             && matches!(self.phase, Phase::Aborted(_));
-        is_due.then_some(Ticket { number: self.last_ticket.number + 1, ..self.last_ticket })
+        is_due.then_some(SchedulerRunId { number: self.last_ticket.number + 1, ..self.last_ticket })
     }
 
     /// Starts the run that [`Self::poll_due_run`] has issued a ticket for.
-    pub fn start_run(&mut self, job: PlanJob, desk: &mut Desk<'_>) {
+    pub fn start_run(&mut self, job: SchedulerJob, context: &mut ControllerContext<'_>) {
         debug_assert!(matches!(self.phase, Phase::Aborted(_)) && job.ticket > self.last_ticket);
         let Phase::Aborted(trigger) = &self.phase else { return };
         self.phase = Phase::Scheduling(SchedulerRun {
             ticket: job.ticket,
             trigger: trigger.clone(),
-            started_at: desk.now.moment,
+            started_at: context.now.moment,
             is_reported_slow: false,
             input: Arc::clone(&job.cib),
             input_change: InputChange::Unchanged,
             next_reason: None,
         });
         self.last_ticket = job.ticket;
-        self.last_run_at = desk.now;
+        self.last_run_at = context.now;
         self.needed_for_quorum.clone_from(&job.needed);
         self.exempt_from_fencing.clone_from(&job.spared);
-        desk.todo.push(Effect::Plan(Box::new(job.after(self.earlier_runs.clone()))));
+        context.todo.push(Effect::Plan(Box::new(job.with_history(self.earlier_runs.clone()))));
     }
 
     /// Abandons a slow scheduler run whose input has changed; the next [`Effect::Plan`] cancels it. The
     /// time allowed doubles with each, so that a large and busy cluster still gets a transition.
     pub fn cancel_stuck_run(&mut self, now: Moment) {
-        let allowed = PLAN_PATIENCE.saturating_mul(1 << self.cancelled_runs.min(8));
+        let allowed = SLOW_SCHEDULER_THRESHOLD.saturating_mul(1 << self.cancelled_runs.min(8));
         if let Phase::Scheduling(run) = &self.phase
             && run.input_change != InputChange::Unchanged
             && now.since(run.started_at) >= allowed
@@ -223,20 +224,22 @@ impl Scheduling {
     }
 
     /// Reports a slow scheduler run once.
-    pub fn report_slow_run(&mut self, desk: &mut Desk<'_>) {
+    pub fn report_slow_run(&mut self, context: &mut ControllerContext<'_>) {
         if let Phase::Scheduling(run) = &mut self.phase
             && !run.is_reported_slow
-            && desk.now.moment.since(run.started_at) >= PLAN_PATIENCE
+            && context.now.moment.since(run.started_at) >= SLOW_SCHEDULER_THRESHOLD
         {
             run.is_reported_slow = true;
-            desk.todo.push(Effect::Tale(Story::PlanIsSlow { since: PLAN_PATIENCE }));
+            context
+                .todo
+                .push(Effect::Tale(LogEvent::PlanIsSlow { since: SLOW_SCHEDULER_THRESHOLD }));
         }
     }
 
     /// Ends the run. If its result is to be executed, returns the run's input and reason.
     pub fn finish_run(
         &mut self,
-        result: &PlanMade,
+        result: &SchedulerResult,
         may_act: bool,
         cib: &Cib,
     ) -> Option<(Arc<Cib>, AbortReason)> {
@@ -251,7 +254,7 @@ impl Scheduling {
             // Constant edits must not starve the cluster. A change of management settings always discards the result,
             // though: a resource that it stopped would stay stopped.
             InputChange::DesiredState => {
-                std::mem::replace(&mut run.trigger.follows_discard, true)
+                std::mem::replace(&mut run.trigger.follows_discarded_result, true)
                     && cib::management_change(&run.input, cib).is_none()
             }
             InputChange::ActualState => false,
@@ -262,7 +265,9 @@ impl Scheduling {
         }
         let accepted = (Arc::clone(&run.input), run.trigger.reason.clone());
         self.phase = match run.next_reason.take() {
-            Some(reason) => Phase::Aborted(Trigger { reason, follows_discard: false }),
+            Some(reason) => {
+                Phase::Aborted(SchedulerTrigger { reason, follows_discarded_result: false })
+            }
             None => Phase::Executing,
         };
         self.consecutive_transitions += 1;

@@ -7,13 +7,13 @@ use rota_transition::{AbortReason, Action, Executor, Graph};
 
 use super::lost_dependencies::LostDependencies;
 use super::requests::InFlightRequest;
-use super::{Controller, Desk};
+use super::{Controller, ControllerContext};
 use crate::cib;
 use crate::event::Effect;
-use crate::event::logged::{Logged, PlanTold};
-use crate::limits::PLAN_ACTIONS_TOLD;
-use crate::protocol::doings::{Doings, Going};
+use crate::event::observer::{ObserverEvent, TransitionSummary};
+use crate::limits::SUMMARY_ACTIONS_MAX;
 use crate::protocol::message::Message;
+use crate::protocol::pending_actions::{PendingActionRequest, PendingActions};
 use crate::state::ClusterState;
 
 /// What the DC is waiting for. The released peer message and status report carry it as text.
@@ -39,15 +39,16 @@ enum PendingWork {
 
 impl Controller {
     /// The pending work, except for fencing, which the fencer reports.
-    pub fn doings(&self, state: &ClusterState) -> Doings {
+    pub fn pending_actions(&self, state: &ClusterState) -> PendingActions {
         let others = self
             .pending_work(state)
             .into_iter()
-            .map(|(work, reason)| because(work.to_string(), reason))
+            .map(|(work, reason)| append_reason(work.to_string(), reason))
             .collect();
-        let orders = self.requests.iter().map(|request| going(request, state)).collect();
-        Doings {
-            orders,
+        let requests =
+            self.requests.iter().map(|request| describe_request(request, state)).collect();
+        PendingActions {
+            orders: requests,
             others,
             fencing: Vec::new(),
             refused: self.transitions.rejection_warning().cloned(),
@@ -65,12 +66,15 @@ impl Controller {
             pending.push((PendingWork::Scheduling, None));
         }
         for (target, action) in self.transitions.fencing_in_flight() {
-            pending.push((PendingWork::Fencing { target: target.clone() }, reasons.of(action)));
+            pending.push((
+                PendingWork::Fencing { target: target.clone() },
+                reasons.for_action(action),
+            ));
         }
         let current = self.transitions.current_executor().into_iter().flat_map(Executor::waiting);
-        let current = current.map(|action| (action, reasons.of(action)));
+        let current = current.map(|action| (action, reasons.for_action(action)));
         // Reasons belong to the current transition, so an older action would get the wrong one.
-        let older = self.transitions.remainders().flat_map(|(_, executor)| executor.waiting());
+        let older = self.transitions.unfinished().flat_map(|(_, executor)| executor.waiting());
         let lost = LostDependencies::new(&self.health.lost, self.transitions.relations(), state);
         for (action, reason) in current.chain(older.map(|action| (action, None))) {
             let Some(key) = cib::action_key(action) else { continue };
@@ -81,7 +85,7 @@ impl Controller {
             };
             pending.push((work, reason));
         }
-        let refusals = self.dispatcher.refusals().filter(|_| !self.is_idle());
+        let refusals = self.dispatcher.admission_refusals().filter(|_| !self.is_idle());
         pending.extend(refusals.map(|refusal| (PendingWork::NotAdmitted(refusal.clone()), None)));
         pending
     }
@@ -90,54 +94,62 @@ impl Controller {
     pub(super) fn broadcast_transition(
         &self,
         graph: &Graph,
-        why: &AbortReason,
-        desk: &mut Desk<'_>,
+        reason: &AbortReason,
+        context: &mut ControllerContext<'_>,
     ) {
         let known = |action: &Action| {
-            Some((cib::action_key(action)?, self.transitions.reasons().of(action)))
+            Some((cib::action_key(action)?, self.transitions.reasons().for_action(action)))
         };
         let actions = graph.actions.iter().filter_map(known);
-        let actions = actions.map(|(key, why)| (key, why.cloned())).take(PLAN_ACTIONS_TOLD);
-        let plan = PlanTold {
+        let actions = actions.map(|(key, reason)| (key, reason.cloned())).take(SUMMARY_ACTIONS_MAX);
+        let plan = TransitionSummary {
             term: self.term,
-            number: self.transition(),
-            why: desk.state.describe_cause(why).into(),
-            by_people: *why == AbortReason::Configuration,
+            number: self.transition_number(),
+            why: context.state.describe_cause(reason).into(),
+            by_people: *reason == AbortReason::Configuration,
             actions: actions.collect(),
         };
-        let Some(dc) = desk.state.name_of(self.me).filter(|_| !plan.actions.is_empty()) else {
+        let Some(dc) = context.state.name_of(self.local_node).filter(|_| !plan.actions.is_empty())
+        else {
             return;
         };
-        let others = desk.state.view.members.keys().filter(|node| **node != self.me);
-        desk.todo.extend(others.map(|to| {
+        let others = context.state.view.members.keys().filter(|node| **node != self.local_node);
+        context.todo.extend(others.map(|to| {
             let message = Message::Planned(Box::new(plan.clone()));
             Effect::Peer { to: *to, message }
         }));
-        desk.todo.push(Effect::Log(Logged::Planned { dc: dc.clone(), plan: Box::new(plan) }));
+        context
+            .todo
+            .push(Effect::Log(ObserverEvent::Planned { dc: dc.clone(), plan: Box::new(plan) }));
     }
 
     /// Whether the current transition replaces one that the checker rejected.
-    pub const fn was_refused(&self) -> bool {
+    pub const fn was_transition_rejected(&self) -> bool {
         self.transitions.rejection_warning().is_some()
     }
 
     /// Why each stopped or blocked resource is in that state.
-    pub fn stuck(&self) -> &BTreeMap<Text, Text> {
-        self.transitions.reasons().stuck()
+    pub fn blocked_resources(&self) -> &BTreeMap<Text, Text> {
+        self.transitions.reasons().blocked_resources()
     }
 }
 
-fn going(request: &InFlightRequest, state: &ClusterState) -> Going {
+fn describe_request(request: &InFlightRequest, state: &ClusterState) -> PendingActionRequest {
     let name = state.name_of(request.node);
     let name = name.map_or_else(|| NodeName::from("a removed node"), Clone::clone);
-    let key = format!("{} on {name}", cib::order_key(&request.order));
-    let begun = crate::protocol::doings::begun(&request.order, request.node, &name);
-    Going { order: request.order.id, what: because(key, request.why.as_ref()), begun }
+    let key = format!("{} on {name}", cib::request_key(&request.message));
+    let begun =
+        crate::protocol::pending_actions::pending_operation(&request.message, request.node, &name);
+    PendingActionRequest {
+        order: request.message.id,
+        what: append_reason(key, request.reason.as_ref()),
+        begun,
+    }
 }
 
-fn because(what: String, why: Option<&Text>) -> Text {
-    match why {
-        Some(why) => format!("{what}: {why}").into(),
-        None => what.into(),
+fn append_reason(description: String, reason: Option<&Text>) -> Text {
+    match reason {
+        Some(reason) => format!("{description}: {reason}").into(),
+        None => description.into(),
     }
 }

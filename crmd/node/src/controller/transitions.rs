@@ -4,18 +4,19 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use rota_cib::Cib;
-use rota_executor::notices::{Notices, UnitName};
-use rota_executor::order::OrderTask;
+use rota_executor::action_request::RequestedAction;
+use rota_executor::notifications::{PostNotifications, WorkUnitId};
 use rota_ids::{NodeName, OpKind, Term, Text};
 use rota_transition::{
-    Action, ActionId, Executor, FenceAction, Graph, InUnit, Part, Progress, ResourceOp, Task,
+    Action, ActionId, ActionState, Executor, FenceAction, Graph, ResourceOp, Task, UnitMembership,
+    UnitPhase,
 };
 
 use super::requests::InFlightRequest;
-use super::{Doing, Relations};
+use super::{NodeOperation, OrderingRelations};
 use crate::cib;
-use crate::planner::relations::comes_up;
-use crate::planner::{PlanMade, Reasons, Refusal};
+use crate::planner::ordering::is_activation;
+use crate::planner::{SchedulerResult, TransitionReasons, TransitionRejection};
 use crate::state::ClusterState;
 
 /// An action of a transition of this term.
@@ -26,11 +27,11 @@ pub(super) struct ActionRef {
 }
 
 /// The unfinished part of a replaced transition. Its actions are renumbered.
-struct Remainder {
+struct UnfinishedTransition {
     transition: u64,
     executor: Executor,
-    new_ids: BTreeMap<ActionId, ActionId>,
-    original_ids: BTreeMap<ActionId, ActionId>,
+    new_action_ids: BTreeMap<ActionId, ActionId>,
+    original_action_ids: BTreeMap<ActionId, ActionId>,
 }
 
 /// The transitions of this term that still have work to do.
@@ -40,11 +41,11 @@ pub(super) struct Transitions {
     /// Absent before the first transition, and if the checker rejected every graph.
     current: Option<Executor>,
     /// Oldest first.
-    remainders: Vec<Remainder>,
+    unfinished: Vec<UnfinishedTransition>,
     /// The CIB whose management settings the scheduled actions respect.
     scheduled_cib: Option<Arc<Cib>>,
-    relations: Relations,
-    reasons: Reasons,
+    relations: OrderingRelations,
+    reasons: TransitionReasons,
     /// Shown while the current transition replaces one that the checker rejected.
     rejection_warning: Option<Text>,
     /// Newly promoted instances that get the best promotion score until their first monitor completes.
@@ -65,11 +66,11 @@ impl Transitions {
         self.current.as_ref()
     }
 
-    pub fn relations(&self) -> &Relations {
+    pub fn relations(&self) -> &OrderingRelations {
         &self.relations
     }
 
-    pub fn reasons(&self) -> &Reasons {
+    pub fn reasons(&self) -> &TransitionReasons {
         &self.reasons
     }
 
@@ -82,43 +83,43 @@ impl Transitions {
     }
 
     /// The numbers and executors of the replaced transitions, oldest first.
-    pub fn remainders(&self) -> impl Iterator<Item = (u64, &Executor)> {
-        self.remainders.iter().map(|it| (it.transition, &it.executor))
+    pub fn unfinished(&self) -> impl Iterator<Item = (u64, &Executor)> {
+        self.unfinished.iter().map(|it| (it.transition, &it.executor))
     }
 
-    pub fn has_remainders(&self) -> bool {
-        !self.remainders.is_empty()
+    pub fn has_unfinished(&self) -> bool {
+        !self.unfinished.is_empty()
     }
 
-    pub fn drop_finished_remainders(&mut self) {
-        self.remainders.retain(|it| !it.executor.is_finished());
+    pub fn drop_finished(&mut self) {
+        self.unfinished.retain(|it| !it.executor.is_finished());
     }
 
-    fn remainder(&self, transition: u64) -> Option<&Remainder> {
-        self.remainders.iter().find(|it| it.transition == transition)
+    fn find_unfinished(&self, transition: u64) -> Option<&UnfinishedTransition> {
+        self.unfinished.iter().find(|it| it.transition == transition)
     }
 
     /// The actions that are in flight or certain to run, oldest first.
     pub fn begun_actions(&self) -> impl Iterator<Item = &Action> {
-        self.remainders
+        self.unfinished
             .iter()
             .map(|it| &it.executor)
             .chain(&self.current)
-            .flat_map(Executor::under_way)
+            .flat_map(Executor::continuing_operations)
     }
 
     /// Retires the current transition, keeping the work that has begun, and takes over the description of the next.
-    pub fn replace_current(&mut self, result: &mut PlanMade, input: Arc<Cib>) {
+    pub fn replace_current(&mut self, result: &mut SchedulerResult, input: Arc<Cib>) {
         let transition = self.current_number;
-        debug_assert!(self.remainders.iter().all(|it| it.transition < transition));
-        if let Some(carried) = self.current.take().and_then(Executor::into_carried) {
-            let original_ids =
+        debug_assert!(self.unfinished.iter().all(|it| it.transition < transition));
+        if let Some(carried) = self.current.take().and_then(Executor::into_remainder) {
+            let original_action_ids =
                 carried.ids.iter().map(|(original, new)| (*new, *original)).collect();
-            self.remainders.push(Remainder {
+            self.unfinished.push(UnfinishedTransition {
                 transition,
                 executor: carried.executor,
-                new_ids: carried.ids,
-                original_ids,
+                new_action_ids: carried.ids,
+                original_action_ids,
             });
         }
         self.current_number += 1;
@@ -126,7 +127,7 @@ impl Transitions {
         self.relations = std::mem::take(&mut result.relations);
         self.reasons = std::mem::take(&mut result.reasons);
         self.unconfirmed_promotions = std::mem::take(&mut result.settling);
-        self.rejection_warning = result.refusal.as_ref().map(Refusal::warning);
+        self.rejection_warning = result.refusal.as_ref().map(TransitionRejection::warning);
     }
 
     /// Installs the executor after [`Self::replace_current`].
@@ -148,7 +149,7 @@ impl Transitions {
         if transition == self.current_number {
             return self.current.as_ref();
         }
-        self.remainder(transition).map(|it| &it.executor)
+        self.find_unfinished(transition).map(|it| &it.executor)
     }
 
     /// Calls `update` with the executor of one transition, and with all other transitions.
@@ -157,32 +158,34 @@ impl Transitions {
             update(&mut executor, self);
             self.current = Some(executor);
         } else if let Some(index) =
-            self.remainders.iter().position(|it| it.transition == transition)
+            self.unfinished.iter().position(|it| it.transition == transition)
         {
-            let mut remainder = self.remainders.remove(index);
+            let mut remainder = self.unfinished.remove(index);
             update(&mut remainder.executor, self);
-            self.remainders.insert(index, remainder);
+            self.unfinished.insert(index, remainder);
         }
     }
 
     /// Looks up an action by its executor's ID, and returns it with its ID in the original graph.
     pub fn resolve_action(&self, transition: u64, id: ActionId) -> Option<(Action, ActionRef)> {
         let found = self.executor_of(transition)?.graph().action(id)?.clone();
-        let action =
-            self.remainder(transition).map_or(Some(id), |it| it.original_ids.get(&id).copied())?;
+        let action = self
+            .find_unfinished(transition)
+            .map_or(Some(id), |it| it.original_action_ids.get(&id).copied())?;
         Some((found, ActionRef { transition, action }))
     }
 
     /// The ID under which an action's executor knows it.
     pub fn executor_action_id(&self, action_ref: ActionRef) -> Option<ActionId> {
-        self.remainder(action_ref.transition)
-            .map_or(Some(action_ref.action), |it| it.new_ids.get(&action_ref.action).copied())
+        self.find_unfinished(action_ref.transition).map_or(Some(action_ref.action), |it| {
+            it.new_action_ids.get(&action_ref.action).copied()
+        })
     }
 
     pub fn in_flight_action(&self, action_ref: ActionRef) -> Option<&Action> {
         let executor = self.executor_of(action_ref.transition)?;
         let action = executor.graph().action(self.executor_action_id(action_ref)?)?;
-        (executor.progress(action.id) == Some(Progress::InFlight)).then_some(action)
+        (executor.progress(action.id) == Some(ActionState::InFlight)).then_some(action)
     }
 
     /// The in-flight fencing actions of the current transition.
@@ -213,21 +216,21 @@ impl Transitions {
         action: &Action,
         action_ref: ActionRef,
         term: Term,
-    ) -> Option<Box<Notices>> {
+    ) -> Option<Box<PostNotifications>> {
         let (Task::Resource(step), Some(at)) = (&action.task, action.unit) else { return None };
-        if at.part != Part::Main {
+        if at.part != UnitPhase::Main {
             return None;
         }
         let executor = self.executor_of(action_ref.transition)?;
-        let after = Some(InUnit { unit: at.unit, part: Part::After });
+        let after = Some(UnitMembership { unit: at.unit, part: UnitPhase::After });
         let is_recipient = |other: &Action| match executor.progress(other.id) {
             // A lost node is not waited for, but it may return soon in the same incarnation.
-            Some(Progress::Done) => other.node.as_ref().is_some_and(|node| {
+            Some(ActionState::Done) => other.node.as_ref().is_some_and(|node| {
                 self.down_in_transition
                     .get(node)
                     .is_none_or(|number| *number < action_ref.transition)
             }),
-            progress => progress.is_some_and(|progress| !progress.is_over()),
+            progress => progress.is_some_and(|progress| !progress.is_final()),
         };
         let recipients = executor.graph().actions.iter().filter_map(|other| match &other.task {
             Task::Resource(op)
@@ -237,8 +240,8 @@ impl Transitions {
             }
             _ => None,
         });
-        let unit = UnitName { term, transition: action_ref.transition, unit: at.unit };
-        Notices::new(unit, step, recipients).map(Box::new)
+        let unit = WorkUnitId { term, transition: action_ref.transition, unit: at.unit };
+        PostNotifications::new(unit, step, recipients).map(Box::new)
     }
 
     /// Withdraws announced actions that have not begun, if management settings have changed, and returns whether they
@@ -249,9 +252,9 @@ impl Transitions {
             return false;
         };
         for executor in
-            self.remainders.iter_mut().map(|it| &mut it.executor).chain(&mut self.current)
+            self.unfinished.iter_mut().map(|it| &mut it.executor).chain(&mut self.current)
         {
-            executor.hold_off(&|action| {
+            executor.cancel_undispatched(&|action| {
                 node_operation(action).is_some_and(|it| change.concerns(&it.resource))
             });
         }
@@ -263,22 +266,22 @@ impl Transitions {
     /// graph does that.
     pub fn withdraw_dependents(&mut self, request: &InFlightRequest, state: &ClusterState) {
         let Some(failed) = request.node_operation(state) else { return };
-        if matches!(&request.order.task, OrderTask::Run(op) if op.is_notification()) {
+        if matches!(&request.message.task, RequestedAction::Run(op) if op.is_notification()) {
             return;
         }
         let relations = &self.relations;
         let is_dependent = |action: &Action| {
             node_operation(action)
-                .is_some_and(|it| comes_up(it.kind()) && relations.must_wait(&it, &failed))
+                .is_some_and(|it| is_activation(it.kind()) && relations.must_wait(&it, &failed))
         };
         let is_later = |transition| {
             request.action_ref.is_none_or(|action_ref| action_ref.transition < transition)
         };
         let remainders =
-            self.remainders.iter_mut().filter(|remainder| is_later(remainder.transition));
+            self.unfinished.iter_mut().filter(|remainder| is_later(remainder.transition));
         let current = self.current.iter_mut().filter(|_| is_later(self.current_number));
         for executor in remainders.map(|remainder| &mut remainder.executor).chain(current) {
-            executor.hold_off(&is_dependent);
+            executor.cancel_undispatched(&is_dependent);
         }
     }
 
@@ -289,12 +292,12 @@ impl Transitions {
             self.down_in_transition.insert(node.clone(), self.current_number);
         }
         let mut must_abort = false;
-        for remainder in &mut self.remainders {
+        for remainder in &mut self.unfinished {
             // The current transition assumes that this work completes.
-            must_abort |= remainder.executor.lose(node, is_down).is_broken;
+            must_abort |= remainder.executor.on_node_lost(node, is_down).is_broken;
         }
         if let Some(executor) = &mut self.current {
-            must_abort |= executor.lose(node, is_down).is_missed;
+            must_abort |= executor.on_node_lost(node, is_down).is_missed;
         }
         must_abort
     }
@@ -303,42 +306,43 @@ impl Transitions {
     pub fn only_cluster_shutdown_remains(&self) -> bool {
         // A shutdown that a failed stop has blocked is no longer waiting.
         self.current.as_ref().filter(|_| self.is_cluster_shutdown).is_some_and(|executor| {
-            let leaves = |action: &&Action| action.task == Task::Shutdown;
+            let is_shutdown = |action: &&Action| action.task == Task::Shutdown;
             executor.in_flight().next().is_none()
-                && executor.waiting().all(|action| leaves(&action))
+                && executor.waiting().all(|action| is_shutdown(&action))
                 && executor.waiting().count()
-                    == executor.graph().actions.iter().filter(leaves).count()
+                    == executor.graph().actions.iter().filter(is_shutdown).count()
         })
     }
 
     /// Whether the scheduler must run again after the current transition. That is so if the transition removed history
     /// or failures, or only stopped a resource, which may be placeable once it is stopped.
-    pub fn needs_follow_up(&self, cib: &Cib) -> bool {
+    pub fn needs_another_transition(&self, cib: &Cib) -> bool {
         let actions = || self.current.iter().flat_map(|executor| &executor.graph().actions);
-        let begins = |op: &ResourceOp| matches!(op.kind(), OpKind::Start | OpKind::MigrateFrom);
-        let begun: BTreeSet<&Text> = actions()
+        let is_start = |op: &ResourceOp| matches!(op.kind(), OpKind::Start | OpKind::MigrateFrom);
+        let started: BTreeSet<&Text> = actions()
             .filter_map(|action| match &action.task {
-                Task::Resource(op) if begins(op) => Some(&op.resource),
+                Task::Resource(op) if is_start(op) => Some(&op.resource),
                 _ => None,
             })
             .collect();
         let promoted: BTreeSet<&str> = actions()
             .filter_map(|action| match &action.task {
-                Task::Resource(op) if op.kind() == OpKind::Promote => Some(op.leaf()),
+                Task::Resource(op) if op.kind() == OpKind::Promote => Some(op.primitive_id()),
                 _ => None,
             })
             .collect();
         // A blocked start of another instance prevents promotion, so a promotion may follow the last start.
-        let may_rise = |op: &ResourceOp| op.is_promotable() && !promoted.contains(op.leaf());
+        let may_be_promoted =
+            |op: &ResourceOp| op.is_promotable() && !promoted.contains(op.primitive_id());
         let failed: BTreeSet<_> = cib::recorded_failures(cib).collect();
         actions().any(|action| match (&action.task, &action.node) {
             (Task::Cancel { .. } | Task::ClearFailures { .. } | Task::DeleteHistory { .. }, _) => {
                 true
             }
             (Task::Resource(op), Some(node)) => match op.kind() {
-                OpKind::Start => may_rise(op) || failed.contains(&(&node.0, &op.resource)),
+                OpKind::Start => may_be_promoted(op) || failed.contains(&(&node.0, &op.resource)),
                 // After its demotion, an instance may retry a failed promotion if no other is eligible.
-                OpKind::Demote => may_rise(op) && failed.contains(&(&node.0, &op.resource)),
+                OpKind::Demote => may_be_promoted(op) && failed.contains(&(&node.0, &op.resource)),
                 // A probed orphan is deleted from the history next. A probe can also end a failure
                 // that has blocked other actions.
                 OpKind::Monitor if op.is_probe => {
@@ -348,7 +352,7 @@ impl Transitions {
                 OpKind::MigrateFrom => op.digests.all != op.digests.start,
                 // A failure that waited for this stop may expire now.
                 OpKind::Stop => {
-                    !begun.contains(&op.resource) || failed.contains(&(&node.0, &op.resource))
+                    !started.contains(&op.resource) || failed.contains(&(&node.0, &op.resource))
                 }
                 _ => false,
             },
@@ -360,17 +364,17 @@ impl Transitions {
 /// Whether a transition shuts down all of several members. A node with a failed stop stays, and the others leave
 /// without it.
 fn shuts_down_all_members(graph: &Graph, state: &ClusterState) -> bool {
-    let goes = |name| {
+    let shuts_down = |name| {
         let mut actions = graph.actions.iter();
         actions.any(|action| action.task == Task::Shutdown && action.node.as_ref() == Some(name))
     };
     let members = &state.view.members;
-    members.len() > 1 && members.keys().all(|node| state.name_of(*node).is_some_and(goes))
+    members.len() > 1 && members.keys().all(|node| state.name_of(*node).is_some_and(shuts_down))
 }
 
-pub(super) fn node_operation(action: &Action) -> Option<Doing> {
+pub(super) fn node_operation(action: &Action) -> Option<NodeOperation> {
     match (&action.task, &action.node) {
-        (Task::Resource(op), Some(node)) => Some(Doing::of(op, node)),
+        (Task::Resource(op), Some(node)) => Some(NodeOperation::new(op, node)),
         _ => None,
     }
 }

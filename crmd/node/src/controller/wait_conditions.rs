@@ -4,16 +4,16 @@ use std::cell::RefCell;
 use std::collections::BTreeSet;
 
 use rota_executor::Instance;
-use rota_ids::{Moment, NodeId, NodeName, OpKind, Text, leaf};
+use rota_ids::{Moment, NodeId, NodeName, OpKind, Text, strip_instance_suffix};
 use rota_transition::{Action, ResourceOp, Task};
 
-use super::Doing;
+use super::NodeOperation;
 use super::fencing::QuorumGuard;
 use super::lost_dependencies::LostDependencies;
 use super::requests::Requests;
-use super::throttle::Throttle;
+use super::throttle::RestartThrottle;
 use super::transitions::{Transitions, is_fencing, node_operation};
-use crate::planner::relations::comes_up;
+use crate::planner::ordering::is_activation;
 use crate::state::ClusterState;
 use crate::table::Key;
 
@@ -21,16 +21,16 @@ use crate::table::Key;
 pub(super) struct WaitConditions<'a> {
     pub other_transitions: &'a Transitions,
     pub requests: &'a Requests,
-    pub throttle: &'a Throttle,
+    pub throttle: &'a RestartThrottle,
     pub state: &'a ClusterState,
     pub now: Moment,
-    pub concurrent: Vec<Doing>,
+    pub concurrent_operations: Vec<NodeOperation>,
     pub lost_dependencies: LostDependencies<'a>,
     /// Nodes that may not shut down yet.
     pub migration_targets: BTreeSet<NodeName>,
     pub guard: RefCell<QuorumGuard>,
     /// Collects the resources and nodes whose actions wait until time passes or a node returns.
-    pub delayed: RefCell<BTreeSet<Text>>,
+    pub delayed_targets: RefCell<BTreeSet<Text>>,
 }
 
 impl WaitConditions<'_> {
@@ -38,37 +38,46 @@ impl WaitConditions<'_> {
     pub fn must_wait(&self, action: &Action) -> bool {
         match &action.task {
             Task::Resource(op) => {
-                let Some(doing) = node_operation(action) else { return false };
+                let Some(operation) = node_operation(action) else { return false };
                 let relations = self.other_transitions.relations();
-                if self.concurrent.iter().any(|other| relations.must_wait(&doing, other)) {
+                if self
+                    .concurrent_operations
+                    .iter()
+                    .any(|other| relations.must_wait(&operation, other))
+                {
                     return true;
                 }
-                if self.must_defer(op, &doing.node) {
+                if self.must_defer(op, &operation.node) {
                     return true;
                 }
-                let is_slowed = self.throttle.must_wait(&op.key, &doing.node, self.now);
-                let is_held = is_slowed || self.lost_dependencies.blocking_node(action).is_some();
-                if is_held {
-                    self.delayed.borrow_mut().insert(op.key.resource.clone());
+                let is_throttled = self.throttle.must_wait(&op.key, &operation.node, self.now);
+                let is_delayed =
+                    is_throttled || self.lost_dependencies.blocking_node(action).is_some();
+                if is_delayed {
+                    self.delayed_targets.borrow_mut().insert(op.key.resource.clone());
                 }
-                is_held
+                is_delayed
             }
             Task::ClearFailures { resource, .. }
             | Task::DeleteHistory { resource, .. }
-            | Task::LiftShutdownLock { resource } => self.concurrent.iter().any(|other| {
-                other.resource == leaf(resource) && Some(&other.node) == action.node.as_ref()
-            }),
+            | Task::LiftShutdownLock { resource } => {
+                self.concurrent_operations.iter().any(|other| {
+                    other.resource == strip_instance_suffix(resource)
+                        && Some(&other.node) == action.node.as_ref()
+                })
+            }
             Task::Shutdown => {
                 let member = action.node.as_ref().and_then(|n| self.state.node_named(n));
                 action.node.iter().any(|node| self.migration_targets.contains(node))
                     || self.other_transitions.is_cluster_shutdown()
                         && member.is_none_or(|it| self.state.remote(it.id).is_none())
-                    || member.is_some_and(|member| self.is_busy(member.id, &member.name))
+                    || member
+                        .is_some_and(|member| self.has_pending_results(member.id, &member.name))
             }
             Task::Fence { target, .. } if is_fencing(action) => {
-                let must_wait = self.guard.borrow_mut().must_delay(target);
+                let must_wait = self.guard.borrow_mut().must_delay_fencing(target);
                 if must_wait {
-                    self.delayed.borrow_mut().insert(target.0.clone());
+                    self.delayed_targets.borrow_mut().insert(target.0.clone());
                 }
                 must_wait
             }
@@ -83,25 +92,26 @@ impl WaitConditions<'_> {
     fn must_defer(&self, op: &ResourceOp, node: &NodeName) -> bool {
         // A new resource may be a deleted one under another name, so a probe would see that action
         // half done.
-        let is_orphan_action = |other: &Doing| {
+        let is_orphan_action = |other: &NodeOperation| {
             (other.node == *node || other.kind() == OpKind::MigrateTo)
                 && other.kind() != OpKind::Monitor
-                && other.resource != op.leaf()
+                && other.resource != op.primitive_id()
                 && op.class != "stonith"
                 && !self.other_transitions.relations().is_configured(&other.resource)
         };
-        op.is_probe && self.concurrent.iter().any(is_orphan_action)
-            || comes_up(op.kind())
-                && (self.state.unregistered().next().is_some()
-                    || waits_for_guest_stop(op, &self.concurrent, self.state))
+        op.is_probe && self.concurrent_operations.iter().any(is_orphan_action)
+            || is_activation(op.kind())
+                && (self.state.unregistered_members().next().is_some()
+                    || waits_for_guest_stop(op, &self.concurrent_operations, self.state))
     }
 
     /// Whether a node has outstanding results. It cannot leave yet, because a result may show an active resource.
-    fn is_busy(&self, node: NodeId, name: &NodeName) -> bool {
-        let mut earlier = self.other_transitions.remainders();
+    fn has_pending_results(&self, node: NodeId, name: &NodeName) -> bool {
+        let mut earlier = self.other_transitions.unfinished();
         self.requests.iter().any(|request| request.node == node)
-            || earlier
-                .any(|(_, executor)| executor.under_way().any(|a| a.performer() == Some(name)))
+            || earlier.any(|(_, executor)| {
+                executor.continuing_operations().any(|a| a.executing_node() == Some(name))
+            })
     }
 }
 
@@ -112,9 +122,11 @@ pub(super) fn concurrent_operations(
     transitions: &Transitions,
     requests: &Requests,
     state: &ClusterState,
-) -> Vec<Doing> {
-    let earlier = transitions.remainders().filter(|(number, _)| *number < transition);
-    let earlier = earlier.flat_map(|(_, executor)| executor.under_way()).filter_map(node_operation);
+) -> Vec<NodeOperation> {
+    let earlier = transitions.unfinished().filter(|(number, _)| *number < transition);
+    let earlier = earlier
+        .flat_map(|(_, executor)| executor.continuing_operations())
+        .filter_map(node_operation);
     let later = requests
         .iter()
         .filter(|request| request.action_ref.is_none_or(|it| it.transition > transition));
@@ -122,10 +134,17 @@ pub(super) fn concurrent_operations(
 }
 
 /// Whether the resource may be active in a guest whose parent is being stopped, which will end it.
-fn waits_for_guest_stop(op: &ResourceOp, under_way: &[Doing], state: &ClusterState) -> bool {
-    let stops = under_way.iter().filter(|it| it.kind() == OpKind::Stop);
-    stops.filter_map(|it| state.guest_in(&it.resource)).any(|node| {
+fn waits_for_guest_stop(
+    op: &ResourceOp,
+    in_flight: &[NodeOperation],
+    state: &ClusterState,
+) -> bool {
+    let stops = in_flight.iter().filter(|it| it.kind() == OpKind::Stop);
+    stops.filter_map(|it| state.guest_of_resource(&it.resource)).any(|node| {
         let key = Key { node, name: op.resource.clone() };
-        state.table().and_then(|table| table.get(&key)).is_some_and(Instance::may_be_active)
+        state
+            .instance_table()
+            .and_then(|table| table.get(&key))
+            .is_some_and(Instance::may_be_active)
     })
 }

@@ -2,16 +2,16 @@
 
 use rota_cib::Version;
 use rota_cib::change::{Change, NewValue};
-use rota_fencing::Wish;
+use rota_fencing::FenceGoal;
 use rota_ids::{NodeName, Text, WallTime};
 
-use crate::protocol::entry::{Dampening, Member};
+use crate::protocol::entry::{DampenedWrite, Member};
 use crate::protocol::keys::KeySet;
-use crate::protocol::links::LinkWish;
+use crate::protocol::links::LinkChangeRequest;
 
 /// What a client can ask for.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Ask {
+pub enum ClientRequest {
     /// A change of the Cib.
     Change(Change),
     /// A write of a private attribute.
@@ -24,13 +24,13 @@ pub enum Ask {
         value: NewValue,
     },
     /// A write with a delay.
-    Dampened(Dampening),
+    Dampened(DampenedWrite),
     /// Fencing of a node.
     Fence {
         /// The node.
         target: NodeName,
         /// off, reboot or on.
-        wish: Wish,
+        wish: FenceGoal,
         /// The requester.
         by: Text,
     },
@@ -76,11 +76,11 @@ pub enum Ask {
     /// Rotate the cluster keys.
     Rekey(Box<KeySet>),
     /// Change the links between the nodes.
-    Links(LinkWish),
+    Links(LinkChangeRequest),
     /// Set the failure detection time of all nodes; none selects each host's setting.
     LostAfter(Option<std::time::Duration>),
     /// Change a cluster-wide setting.
-    Agree(crate::protocol::common::Common),
+    Agree(crate::protocol::cluster_settings::ClusterSetting),
     /// Make a join token for a remote node, or use one.
     Remote(crate::protocol::remote::RemoteEvent),
     /// Raise the cluster to this node's feature level.
@@ -93,7 +93,7 @@ pub enum Ask {
 
 /// The answer to a client.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Told {
+pub enum ClientReply {
     /// Done and committed; the Cib has this version.
     Done(Version),
     /// A new node was admitted.

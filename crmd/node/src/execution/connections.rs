@@ -60,6 +60,6 @@ fn outcome(op: &ResourceOp, began: Now, now: Now, state: &ClusterState) -> Optio
         status,
         reason: reason.into(),
         exec_ms,
-        ..AgentOutcome::at_once(began, code.number())
+        ..AgentOutcome::immediate(began, code.number())
     })
 }

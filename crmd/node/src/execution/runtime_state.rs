@@ -3,22 +3,22 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-use rota_executor::Memory;
-use rota_executor::order::Token;
+use rota_executor::PersistentState;
+use rota_executor::action_request::FencingToken;
 use rota_ids::Text;
 use rota_instance::ProbeCause;
 use serde::{Deserialize, Serialize};
 
-use crate::fencing::Kept;
+use crate::fencing::SavedPowerOns;
 
 #[derive(Serialize, Deserialize)]
 pub(super) struct RuntimeState<'a> {
     pub cluster: Text,
-    pub token: Token,
+    pub token: FencingToken,
     pub reprobe: Option<ProbeCause>,
     #[serde(rename = "owed")]
-    pub power_ons: Cow<'a, Kept>,
-    pub executor: Cow<'a, Memory>,
+    pub power_ons: Cow<'a, SavedPowerOns>,
+    pub executor: Cow<'a, PersistentState>,
     /// `rota` reads this field and the next when the daemon has died.
     pub running: BTreeMap<Text, ()>,
     pub is_in_doubt: bool,

@@ -3,7 +3,7 @@
 use rota_cib::Cib;
 use rota_cib::status::ResourceHistory;
 use rota_cib::zone::Zone;
-use rota_executor::Memory;
+use rota_executor::PersistentState;
 use rota_ids::WallTime;
 use rota_instance::{Role, RoleSet};
 use rota_replica::LogStore;
@@ -17,18 +17,18 @@ use crate::table::Key;
 /// The transition that `no-quorum-policy` calls for, with every instance on this node in its
 /// highest possible role. A node that is `leaving` or fenced stops everything.
 pub(super) fn plan_without_quorum(
-    memory: &Memory,
+    memory: &PersistentState,
     leaving: bool,
     cx: &Context<impl LogStore>,
 ) -> Graph {
     let state = &cx.state;
     let mut cib = Cib::clone(&state.cib);
     cib.header.have_quorum = Some(false);
-    let own = state.table().zip(state.node_named(&cx.config.name).map(|member| member.id));
+    let own = state.instance_table().zip(state.node_named(&cx.config.name).map(|member| member.id));
     if let Some((table, node)) = own {
         for (key, row) in table.services_on(node) {
-            if row.probe_due.is_some() || row.possible() != RoleSet::only(row.presumed) {
-                cib::replace_history(&mut cib, &cx.config.name, table.at_worst(key, row));
+            if row.probe_due.is_some() || row.possible_roles() != RoleSet::only(row.presumed) {
+                cib::replace_history(&mut cib, &cx.config.name, table.worst_case_history(key, row));
             }
         }
     }
@@ -46,20 +46,20 @@ pub(super) fn plan_without_quorum(
             } else {
                 cib::highest_role(&cib.config, name)
             };
-            let history = cib::found_as(role, identity);
+            let history = cib::history_with_probe(role, identity);
             cib::replace_history(&mut cib, &cx.config.name, history);
         }
     }
     if leaving || cx.is_fenced() {
-        cib::stop_without_quorum(&mut cib);
+        cib::reset_no_quorum_policy(&mut cib);
     }
-    cib::leave_only(&mut cib, &cx.config.name);
+    cib::mark_other_nodes_down(&mut cib, &cx.config.name);
     schedule_alone(&mut cib, cx.now.wall, &cx.zone)
 }
 
 /// Runs the scheduler for a node that cannot fence.
 pub(crate) fn schedule_alone(cib: &mut Cib, now: WallTime, zone: &Zone) -> Graph {
-    unreachable::leave_out(cib);
+    unreachable::remove_unenrolled_nodes(cib);
     // Only the DC can stop resources in a guest. Stopping its parent ends them.
     let remotes = cib.status.nodes.iter_mut().filter(|state| state.is_enrolled_remote());
     remotes.for_each(|state| state.history = Default::default());

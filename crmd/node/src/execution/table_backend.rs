@@ -3,8 +3,8 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-use rota_executor::order::{Order, Token};
-use rota_executor::{Executor, Memory, OperationResult, Output, Permit};
+use rota_executor::action_request::{ActionRequest, FencingToken};
+use rota_executor::{ExecutionPermit, Executor, OperationResult, Output, PersistentState};
 use rota_ids::{Moment, OpKind, Text};
 use rota_instance::{Op, ProbeCause};
 use rota_replica::LogStore;
@@ -12,10 +12,10 @@ use rota_transition::{Graph, ResourceOp};
 
 use super::connections::Connections;
 use super::runtime_state::RuntimeState;
-use crate::consensus::proposals::Purpose;
+use crate::consensus::proposals::ProposalPurpose;
 use crate::context::Context;
 use crate::event::{AgentOutcome, Effect, RunId};
-use crate::fencing::Kept;
+use crate::fencing::SavedPowerOns;
 use crate::protocol::entry::{Entry, ExecutorEvent, Proposal};
 use crate::table::Key;
 
@@ -32,7 +32,7 @@ pub(crate) struct Conditions {
 pub(super) struct TableBackend {
     executor: Executor,
     guest_connections: Connections,
-    newest_token: Token,
+    newest_token: FencingToken,
     /// Why the next registration has to ask for probes.
     reprobe: Option<ProbeCause>,
     is_unsaved: bool,
@@ -40,7 +40,7 @@ pub(super) struct TableBackend {
 
 impl TableBackend {
     pub fn new(
-        memory: Memory,
+        memory: PersistentState,
         last_run: RunId,
         reprobe: Option<ProbeCause>,
         cx: &Context<impl LogStore>,
@@ -48,7 +48,7 @@ impl TableBackend {
         Self {
             executor: Executor::new(cx.config.name.clone(), cx.config.life, memory, last_run),
             guest_connections: Connections::default(),
-            newest_token: Token::default(),
+            newest_token: FencingToken::default(),
             reprobe,
             is_unsaved: false,
         }
@@ -68,18 +68,24 @@ impl TableBackend {
     pub fn save(
         &mut self,
         cluster: &Text,
-        power_ons: &Kept,
+        power_ons: &SavedPowerOns,
         have_changed: bool,
     ) -> Option<Vec<u8>> {
-        (self.executor.take_unsaved() | std::mem::take(&mut self.is_unsaved) | have_changed)
+        (self.executor.take_dirty() | std::mem::take(&mut self.is_unsaved) | have_changed)
             .then_some(())?;
         let state = RuntimeState {
             cluster: cluster.clone(),
             token: self.newest_token,
             reprobe: self.reprobe,
             power_ons: Cow::Borrowed(power_ons),
-            executor: Cow::Borrowed(self.executor.memory()),
-            running: self.executor.memory().running.keys().map(|name| (name.clone(), ())).collect(),
+            executor: Cow::Borrowed(self.executor.persistent_state()),
+            running: self
+                .executor
+                .persistent_state()
+                .running
+                .keys()
+                .map(|name| (name.clone(), ()))
+                .collect(),
             is_in_doubt: self.reprobe == Some(ProbeCause::Unknown),
         };
         state.encode()
@@ -87,10 +93,10 @@ impl TableBackend {
 
     /// Passes all of this node's rows to the executor.
     pub fn load_rows(&mut self, cx: &Context<impl LogStore>) {
-        let Some(table) = cx.state.table() else { return };
-        self.executor.follow_all(table.rows_on(cx.config.me).map(|(key, row)| (&key.name, row)));
+        let Some(table) = cx.state.instance_table() else { return };
+        self.executor.replace_rows(table.rows_on(cx.config.me).map(|(key, row)| (&key.name, row)));
         for (key, _) in table.rows_on(cx.config.me) {
-            self.executor.continue_after(table.records(key).sequence);
+            self.executor.advance_sequence(table.records(key).last_report_number);
         }
     }
 
@@ -100,36 +106,36 @@ impl TableBackend {
         rows: &[Key],
         cx: &Context<impl LogStore>,
     ) {
-        let Some(table) = cx.state.table() else { return };
+        let Some(table) = cx.state.instance_table() else { return };
         for key in rows.iter().filter(|key| key.node == cx.config.me) {
-            self.executor.follow(&key.name, table.get(key));
-            self.executor.continue_after(table.records(key).sequence);
+            self.executor.update_row(&key.name, table.get(key));
+            self.executor.advance_sequence(table.records(key).last_report_number);
         }
         if let Entry::Report(report) = &proposal.entry
             && proposal.id.node == cx.config.me
         {
-            self.executor.committed(report);
+            self.executor.on_committed(report);
         }
     }
 
     /// Proposes this daemon's registration, once the reports of its predecessor are committed.
     pub fn register(&mut self, cx: &mut Context<impl LogStore>) {
         let (node, incarnation) = (cx.config.me, cx.config.life);
-        let Some(table) = cx.state.table() else { return };
+        let Some(table) = cx.state.instance_table() else { return };
         if table.is_registered(node, incarnation) {
             self.is_unsaved |= self.reprobe.take().is_some();
         } else if cx.is_member()
-            && table.accepts(node, incarnation)
-            && !cx.proposals.waits_for(Purpose::Itself)
-            && self.executor.uncommitted().next().is_none()
+            && table.accepts_reports_from(node, incarnation)
+            && !cx.proposals.has_pending(ProposalPurpose::Itself)
+            && self.executor.uncommitted_reports().next().is_none()
         {
-            let mut running = self.executor.memory().running.clone();
+            let mut running = self.executor.persistent_state().running.clone();
             running.retain(|name, _| {
                 let row = table.get(&Key { node, name: name.clone() });
                 row.is_none_or(|row| row.possible_definitions().next().is_none())
             });
             let event = ExecutorEvent::Registered { incarnation, reprobe: self.reprobe, running };
-            cx.propose_for(Purpose::Itself, Entry::Executor { node, event });
+            cx.propose_for(ProposalPurpose::Itself, Entry::Executor { node, event });
         }
     }
 
@@ -137,7 +143,7 @@ impl TableBackend {
         let (now, connections) = (cx.now, &mut self.guest_connections);
         self.executor.expire_before(cx.replica.term(), cx.state.view.id);
         for (run, outcome) in connections.take_ended(now, &cx.state) {
-            self.executor.call_ended(now, run, outcome);
+            self.executor.on_call_finished(now, run, outcome);
         }
         for output in self.executor.advance(now, permit(conditions, cx)) {
             match output {
@@ -158,7 +164,7 @@ impl TableBackend {
     }
 
     pub fn agent_ended(&mut self, run: RunId, outcome: AgentOutcome, cx: &Context<impl LogStore>) {
-        self.executor.call_ended(cx.now, run, outcome);
+        self.executor.on_call_finished(cx.now, run, outcome);
     }
 
     pub fn monitor_now(&mut self, instance: &Text, cx: &Context<impl LogStore>) {
@@ -166,7 +172,7 @@ impl TableBackend {
     }
 
     pub fn plan_without_quorum(&self, is_leaving: bool, cx: &Context<impl LogStore>) -> Graph {
-        super::stopping::plan_without_quorum(self.executor.memory(), is_leaving, cx)
+        super::stopping::plan_without_quorum(self.executor.persistent_state(), is_leaving, cx)
     }
 
     pub fn run_without_quorum(
@@ -175,14 +181,14 @@ impl TableBackend {
         cx: &Context<impl LogStore>,
     ) -> Option<RunId> {
         let op = if call.kind() == OpKind::Stop { Op::Stop } else { Op::Demote };
-        self.executor.run_alone(cx.now, op, call, self.newest_token)
+        self.executor.run_unlogged(cx.now, op, call, self.newest_token)
     }
 
-    pub const fn newest_token(&self) -> Token {
+    pub const fn newest_token(&self) -> FencingToken {
         self.newest_token
     }
 
-    pub fn raise_token(&mut self, token: Token) {
+    pub fn raise_token(&mut self, token: FencingToken) {
         self.is_unsaved |= token > self.newest_token;
         self.newest_token = self.newest_token.max(token);
     }
@@ -196,7 +202,7 @@ impl TableBackend {
     }
 
     pub fn has_stopped(&self, op: &ResourceOp) -> bool {
-        !self.executor.memory().running.contains_key(&op.resource)
+        !self.executor.persistent_state().running.contains_key(&op.resource)
             && self.uncommitted_results().any(|it| {
                 it.resource == op.resource
                     && it.record.kind() == OpKind::Stop
@@ -204,12 +210,12 @@ impl TableBackend {
             })
     }
 
-    pub fn open_requests(&self) -> impl Iterator<Item = &Order> {
-        self.executor.own_orders()
+    pub fn open_requests(&self) -> impl Iterator<Item = &ActionRequest> {
+        self.executor.unlogged_requests()
     }
 
     pub fn uncommitted_results(&self) -> impl Iterator<Item = &OperationResult> {
-        self.executor.uncommitted().filter_map(|report| report.result.as_ref())
+        self.executor.uncommitted_reports().filter_map(|report| report.result.as_ref())
     }
 
     pub fn resource_of(&self, run: RunId) -> Option<&Text> {
@@ -221,29 +227,29 @@ impl TableBackend {
     }
 
     pub fn has_started_anything(&self) -> bool {
-        !self.executor.memory().running.is_empty()
+        !self.executor.persistent_state().running.is_empty()
     }
 
     pub fn may_run_a_service(&self) -> bool {
-        let mut running = self.executor.memory().running.values();
+        let mut running = self.executor.persistent_state().running.values();
         running.any(|definitions| definitions.iter().all(|it| !it.is_fence_device()))
     }
 }
 
-fn permit(conditions: Conditions, cx: &Context<impl LogStore>) -> Permit {
+fn permit(conditions: Conditions, cx: &Context<impl LogStore>) -> ExecutionPermit {
     let is_registered =
-        cx.state.table().is_some_and(|it| it.is_registered(cx.config.me, cx.config.life));
+        cx.state.instance_table().is_some_and(|it| it.is_registered(cx.config.me, cx.config.life));
     if !is_registered || conditions.is_departing || !cx.is_member() {
-        Permit::Nothing
+        ExecutionPermit::Nothing
     } else if conditions.is_alone {
-        Permit::DeclineActivations
+        ExecutionPermit::DeclineActivations
     } else if conditions.waits_for_lease
-        || cx.peers.reads_its_backlog(cx.now.moment)
+        || cx.peers.is_draining_backlog(cx.now.moment)
         || !cx.is_quorate()
     {
         // Other nodes may rely on the watchdog, or have moved on while this event loop was stalled.
-        Permit::DeferActivations
+        ExecutionPermit::DeferActivations
     } else {
-        Permit::Everything
+        ExecutionPermit::Everything
     }
 }

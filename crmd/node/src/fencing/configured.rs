@@ -7,23 +7,24 @@ use rota_cib::fencing::LevelTarget;
 use rota_cib::zone::Zone;
 use rota_cib::{Cib, Score};
 use rota_fencing::config::{devices_for_nodes, is_target, refers_to};
-use rota_fencing::{Device, DeviceId, Executor, Pause, Topology, Wish};
+use rota_fencing::{Device, DeviceId, Executor, ExtendedBackoff, FenceGoal, Topology};
 use rota_ids::{NodeName, WallTime};
 use rota_transition::FenceAction;
 
-use super::names;
+use super::node_names;
 pub use crate::compat::fences::*;
+pub use crate::compat::fencing_configured_aliases::*;
 use crate::state::ClusterState;
 
 /// The cluster's devices with their dynamic host lists. Devices that fence several nodes are marked.
 pub fn devices(state: &ClusterState, now: WallTime, zone: &Zone) -> Vec<Device> {
-    let nodes = names::of_cluster(state);
+    let nodes = node_names::sorted_node_names(state);
     let mut devices = devices_for_nodes(&state.cib.config, &nodes, now, zone);
     for device in &mut devices {
         if let Some(hosts) = state.listed.get(&device.id.0) {
-            device.has_listed(&names::with_node_spellings(hosts, &nodes));
+            device.set_listed_hosts(&node_names::with_node_spellings(hosts, &nodes));
         }
-        device.is_for(state.hosts().map(|member| &member.name));
+        device.mark_multi_host(state.fenceable_hosts().map(|member| &member.name));
     }
     devices
 }
@@ -34,8 +35,8 @@ pub fn devices(state: &ClusterState, now: WallTime, zone: &Zone) -> Vec<Device> 
 /// pattern or attribute.
 pub fn topology(state: &ClusterState) -> Topology {
     let mut topology = Topology::new();
-    let (config, nodes) = (&state.cib.config, names::of_cluster(state));
-    for member in state.hosts().filter(|_| !config.fencing_topology.is_empty()) {
+    let (config, nodes) = (&state.cib.config, node_names::sorted_node_names(state));
+    for member in state.fenceable_hosts().filter(|_| !config.fencing_topology.is_empty()) {
         let levels = config.fencing_topology.iter();
         let levels =
             levels.filter(|level| is_target(config, &nodes, &level.target, member.name.as_str()));
@@ -57,20 +58,20 @@ pub fn topology(state: &ClusterState) -> Topology {
 
 /// The members that may run devices, each with its verified and its banned devices.
 pub fn executors(state: &ClusterState) -> Vec<Executor> {
-    let nodes = names::of_cluster(state);
+    let nodes = node_names::sorted_node_names(state);
     let members = state.view.members.keys().filter_map(|id| state.roster.get(id));
     members
         .map(|member| Executor {
             id: member.id,
             name: member.name.clone(),
-            verified: verified(&state.cib, &member.name),
-            barred: barred(&state.cib, &nodes, &member.name),
+            verified: verified_devices(&state.cib, &member.name),
+            barred: banned_devices(&state.cib, &nodes, &member.name),
         })
         .collect()
 }
 
 /// Devices whose last start or monitor on the node succeeded.
-fn verified(cib: &Cib, node: &NodeName) -> BTreeSet<DeviceId> {
+fn verified_devices(cib: &Cib, node: &NodeName) -> BTreeSet<DeviceId> {
     let Some(status) = cib.status.nodes.iter().find(|state| state.uname == node.0) else {
         return BTreeSet::new();
     };
@@ -86,7 +87,7 @@ fn verified(cib: &Cib, node: &NodeName) -> BTreeSet<DeviceId> {
         .collect()
 }
 
-fn barred(cib: &Cib, nodes: &[&str], node: &NodeName) -> BTreeSet<DeviceId> {
+fn banned_devices(cib: &Cib, nodes: &[&str], node: &NodeName) -> BTreeSet<DeviceId> {
     cib.config
         .constraints
         .iter()
@@ -110,25 +111,25 @@ fn barred(cib: &Cib, nodes: &[&str], node: &NodeName) -> BTreeSet<DeviceId> {
 
 /// After how many failed rounds fencing pauses (`stonith-max-attempts`, if set), and for how long
 /// (`cluster-recheck-interval`).
-pub fn pause(cib: &Cib, now: WallTime, zone: &Zone) -> Option<Pause> {
+pub fn retry_pause(cib: &Cib, now: WallTime, zone: &Zone) -> Option<ExtendedBackoff> {
     let names = ["fencing-max-attempts", "stonith-max-attempts"];
-    let after = crate::cib::rare_property(cib, &names, now, zone)?.trim().parse().ok();
+    let after = crate::cib::property_by_aliases(cib, &names, now, zone)?.trim().parse().ok();
     let after = after.filter(|rounds| *rounds > 0)?;
-    Some(Pause { after, lasts: rota_policy::recheck_interval(cib, now, zone)? })
+    Some(ExtendedBackoff { after, lasts: rota_policy::recheck_interval(cib, now, zone)? })
 }
 
 /// Converts the scheduler's fence action to the fencer's.
-pub const fn wish(action: FenceAction) -> Wish {
+pub const fn convert_fence_action(action: FenceAction) -> FenceGoal {
     match action {
-        FenceAction::Reboot => Wish::Reboot,
-        FenceAction::Off => Wish::Off,
-        FenceAction::On => Wish::On,
+        FenceAction::Reboot => FenceGoal::Reboot,
+        FenceAction::Off => FenceGoal::Off,
+        FenceAction::On => FenceGoal::On,
     }
 }
 
 /// Whether the ARP reachability check may shorten a two-node fence race.
 pub fn uses_arp_check(cib: &rota_cib::Cib, now: WallTime, zone: &Zone) -> bool {
-    let value = crate::cib::rare_property(cib, &["fencing-arp-check"], now, zone);
+    let value = crate::cib::property_by_aliases(cib, &["fencing-arp-check"], now, zone);
     value.is_some_and(|value| rota_cib::value::parse_bool(&value) == Some(true))
 }
 
@@ -141,7 +142,7 @@ mod tests {
     use super::*;
     use crate::protocol::entry::Member;
 
-    fn state(resources: &str) -> ClusterState {
+    fn state_with_resources(resources: &str) -> ClusterState {
         let text = format!(
             "<cib><configuration><crm_config/><nodes/><resources>{resources}</resources>\
              <constraints/></configuration><status/></cib>"
@@ -152,7 +153,7 @@ mod tests {
         state
     }
 
-    fn plug(state: &ClusterState, node: &str) -> Option<Text> {
+    fn plug_for_node(state: &ClusterState, node: &str) -> Option<Text> {
         devices(state, WallTime(0), &Zone::default())
             .iter()
             .find_map(|device| device.targets.plug(&node.into()))
@@ -160,7 +161,7 @@ mod tests {
 
     #[test]
     fn a_device_merges_its_template_references_and_own_attributes() {
-        let state = state(
+        let state = state_with_resources(
             r#"<template id="bmc" class="stonith" type="fence_x"><instance_attributes id="b">
                  <nvpair id="b-ip" name="ip" value="10.0.0.1"/><nvpair id="b-u" name="user" value="a"/>
                </instance_attributes></template>
@@ -181,7 +182,7 @@ mod tests {
 
     #[test]
     fn the_cluster_timeout_is_the_default_for_devices() {
-        let mut state = state(
+        let mut state = state_with_resources(
             r#"<primitive id="f1" class="stonith" type="fence_x"/>
                <primitive id="f2" class="stonith" type="fence_x"><instance_attributes id="f">
                  <nvpair id="f-t" name="pcmk_off_timeout" value="9s"/></instance_attributes>
@@ -201,24 +202,24 @@ mod tests {
 
     #[test]
     fn a_device_with_a_dynamic_list_fences_the_hosts_that_it_lists() {
-        let mut state = state(
+        let mut state = state_with_resources(
             r#"<primitive id="f" class="stonith" type="fence_x"><instance_attributes id="f-p">
                  <nvpair id="f-c" name="pcmk_host_check" value="dynamic-list"/>
                  <nvpair id="f-m" name="pcmk_host_map" value="n2:guest-two"/></instance_attributes>
                </primitive>"#,
         );
-        assert_eq!(plug(&state, "n1"), None, "nobody knows yet whom it would hit");
+        assert_eq!(plug_for_node(&state, "n1"), None, "nobody knows yet whom it would hit");
         let hosts =
             [("n1", "1"), ("guest-two", "2")].map(|(node, plug)| (node.into(), plug.into()));
         state.listed.insert("f".into(), hosts.into());
-        assert_eq!(plug(&state, "n1"), Some("1".into()));
-        assert_eq!(plug(&state, "n2"), Some("2".into()));
-        assert_eq!(plug(&state, "n3"), None);
+        assert_eq!(plug_for_node(&state, "n1"), Some("1".into()));
+        assert_eq!(plug_for_node(&state, "n2"), Some("2".into()));
+        assert_eq!(plug_for_node(&state, "n3"), None);
     }
 
     #[test]
     fn rules_use_the_local_time_zone() {
-        let state = state(
+        let state = state_with_resources(
             r#"<primitive id="f" class="stonith" type="fence_x"><instance_attributes id="f-p">
                  <rule id="f-r" score="INFINITY"><date_expression id="f-d" operation="date_spec">
                    <date_spec id="f-s" hours="22-23"/></date_expression></rule>

@@ -21,9 +21,9 @@ pub(super) fn verdict(
     let Some(node) = state.node_named(&target).map(|member| member.id) else {
         return Err(RequestError::UnknownNode(target));
     };
-    let alive = cx.peers.audible_life_of(node);
-    let displaced = alive.and_then(|alive| state.displaced_by(node, alive));
-    let unclean = state.node_state(node).lost().or_else(|| state.life_left_behind(node));
+    let alive = cx.peers.heartbeat_incarnation(node);
+    let displaced = alive.and_then(|alive| state.displaced_incarnation(node, alive));
+    let unclean = state.node_state(node).lost().or_else(|| state.departed_with_resources(node));
     let Some(incarnation) = unclean.or(displaced).or(two_node.lost_incarnation(node, state)) else {
         return Err(match alive.is_none() && !cx.is_quorate() {
             true => RequestError::ConfirmWithoutQuorum(target),
@@ -31,7 +31,7 @@ pub(super) fn verdict(
         });
     };
     let is_displaced = displaced == Some(incarnation);
-    if alive.is_some_and(|alive| !state.is_copy(node, alive) && !is_displaced) {
+    if alive.is_some_and(|alive| !state.is_on_other_hardware(node, alive) && !is_displaced) {
         return Err(RequestError::MemberIsAlive(target));
     }
     if remotes.is_alive(&target, state) {

@@ -6,8 +6,8 @@ use std::time::Duration;
 use rota_cib::change::NewValue;
 use rota_fencing::lifecycle::PowerState;
 use rota_fencing::{
-    Action, AttemptId, Chance, Effect, Event, Fencer, HistoryEntry, Outcome, Phase, Proof, Request,
-    RequestDelay, Verdict, Wish,
+    Action, AttemptId, Effect, Event, FenceGoal, Fencer, HistoryEntry, Outcome, Phase, Proof,
+    RandomFraction, Request, RequestDelay, Verdict,
 };
 use rota_ids::{NodeId, NodeName, Term, Text, WallTime};
 use rota_replica::LogStore;
@@ -16,16 +16,16 @@ use rota_transition::FenceAction;
 use super::devices::{DeviceRunner, configured_devices};
 use super::targets::{alive_in_logged_boot, is_up, later_boot, logged_incarnation};
 use super::two_node::TwoNode;
-use super::{configured, strangers};
+use super::{configured, wrong_target};
 use crate::context::Context;
 use crate::controller::Controller;
 use crate::event::Now;
 use crate::hash::fnv;
-use crate::limits::ON_AGAIN_WITHIN_S;
+use crate::limits::POWER_ON_REPEAT_WINDOW_S;
+use crate::log_event::LogEvent;
 use crate::protocol::entry::Entry;
 use crate::remote::Remotes;
 use crate::retries::Retry;
-use crate::story::Story;
 
 /// What the jobs of a DC work with.
 pub(super) struct JobContext<'a, S: LogStore> {
@@ -85,11 +85,11 @@ impl Jobs {
     ) {
         let request = Request {
             incarnation: logged_incarnation(&target, &dc.cx.state),
-            wish: configured::wish(action),
+            wish: configured::convert_fence_action(action),
             delay: RequestDelay::Add(Duration::from_secs(u64::from(delay_s))),
             anew: false,
             requested_by: dc.cx.config.name.0.clone(),
-            why: dc.cx.state.why_fenced(&target).into(),
+            why: dc.cx.state.fencing_reason(&target).into(),
             target,
         };
         self.start(request, dc);
@@ -103,7 +103,10 @@ impl Jobs {
                     Verdict::new(request.target, request.incarnation, Proof::NewBoot { seen });
                 return dc.cx.propose(Entry::Verdict(verdict));
             }
-            dc.cx.log(Story::Fencing { target: request.target.clone(), why: request.why.clone() });
+            dc.cx.log(LogEvent::Fencing {
+                target: request.target.clone(),
+                why: request.why.clone(),
+            });
         }
         self.refresh(dc);
         self.update_alive_nodes(dc);
@@ -115,8 +118,9 @@ impl Jobs {
     pub fn start_logged_power_ons(&mut self, dc: &mut JobContext<'_, impl LogStore>) {
         let now = dc.cx.now;
         // Repeat only a recent power-on: later, the host may be off for maintenance.
-        let is_recent =
-            |at: WallTime| (0..=ON_AGAIN_WITHIN_S).contains(&now.wall.0.saturating_sub(at.0));
+        let is_recent = |at: WallTime| {
+            (0..=POWER_ON_REPEAT_WINDOW_S).contains(&now.wall.0.saturating_sub(at.0))
+        };
         let pending = dc.cx.state.power_changes().filter_map(|(target, power)| match power {
             PowerState::OnOwed => Some((target.clone(), false)),
             PowerState::Booting(at) if is_recent(at) => Some((target.clone(), true)),
@@ -132,7 +136,7 @@ impl Jobs {
             let request = Request {
                 target,
                 incarnation: None,
-                wish: Wish::On,
+                wish: FenceGoal::On,
                 delay: RequestDelay::Skip,
                 anew: false,
                 requested_by: dc.cx.config.name.0.clone(),
@@ -153,7 +157,7 @@ impl Jobs {
         let obsolete = self.fencer.jobs().map(|job| job.target.clone()).filter(|target| {
             !scheduled.contains(target)
                 && state.fence_request(target).is_none()
-                && state.power(target) != PowerState::OnOwed
+                && state.power_state(target) != PowerState::OnOwed
         });
         obsolete.collect::<Vec<_>>().iter().for_each(|target| self.cancel(target, dc));
     }
@@ -192,7 +196,7 @@ impl Jobs {
 
     /// Passes the time to the fencer and, if it is busy, the reachable nodes.
     pub fn wake(&mut self, dc: &mut JobContext<'_, impl LogStore>) {
-        if self.fencer.jobs().next().is_none() && !self.fencer.is_looking() {
+        if self.fencer.jobs().next().is_none() && !self.fencer.has_pending_checks() {
             self.step(Event::Woken, dc);
         } else {
             self.update_alive_nodes(dc);
@@ -212,22 +216,27 @@ impl Jobs {
 
     /// Updates the log's record of devices that control the wrong host to match the fencer's.
     pub fn record_wrong_targets(&self, cx: &mut Context<impl LogStore>) {
-        if !cx.retries.is_due(Retry::TellStrangers, cx.now.moment) {
+        if !cx.retries.is_due(Retry::RecordWrongTargets, cx.now.moment) {
             return;
         }
         let state = &cx.state;
-        let recorded = state.private.iter().filter(|(_, it)| it.contains_key(strangers::ATTRIBUTE));
+        let recorded =
+            state.private.iter().filter(|(_, it)| it.contains_key(wrong_target::ATTRIBUTE));
         let mut names: BTreeSet<&NodeName> = recorded.map(|(name, _)| name).collect();
-        names
-            .extend(self.fencer.suspected().filter_map(|name| Some(&state.node_named(name)?.name)));
+        names.extend(
+            self.fencer.suspected_targets().filter_map(|name| Some(&state.node_named(name)?.name)),
+        );
         let changed = names.into_iter().filter_map(|name| {
-            let value = strangers::words(self.fencer.strangers().filter(|it| it.target == *name));
-            (strangers::noted(state, name) != value.as_str()).then(|| (name.clone(), value))
+            let value = wrong_target::encode_attribute(
+                self.fencer.wrong_target_devices().filter(|it| it.target == *name),
+            );
+            (wrong_target::committed_attribute(state, name) != value.as_str())
+                .then(|| (name.clone(), value))
         });
         for (node, value) in changed.collect::<Vec<(NodeName, Text)>>() {
-            cx.claim_retry(Retry::TellStrangers);
+            cx.claim_retry(Retry::RecordWrongTargets);
             let value = if value.is_empty() { NewValue::Unset } else { NewValue::Set(value) };
-            cx.propose(Entry::Private { node, name: strangers::ATTRIBUTE.into(), value });
+            cx.propose(Entry::Private { node, name: wrong_target::ATTRIBUTE.into(), value });
         }
     }
 
@@ -240,7 +249,7 @@ impl Jobs {
                 devices: configured_devices(cx),
                 topology: configured::topology(&cx.state),
             },
-            Event::Pauses(configured::pause(&cx.state.cib, cx.now.wall, &cx.zone)),
+            Event::Pauses(configured::retry_pause(&cx.state.cib, cx.now.wall, &cx.zone)),
             Event::Nodes(configured::executors(&cx.state)),
         ];
         events.into_iter().for_each(|event| self.step(event, dc));
@@ -249,10 +258,14 @@ impl Jobs {
     fn update_alive_nodes(&mut self, dc: &mut JobContext<'_, impl LogStore>) {
         self.end_jobs_of_rebooted_nodes(dc);
         let (state, mut nodes) = (&dc.cx.state, alive_in_logged_boot(dc.cx));
-        let targets = self.fencer.jobs().map(|job| job.target).chain(self.fencer.suspected());
+        let targets =
+            self.fencer.jobs().map(|job| job.target).chain(self.fencer.suspected_targets());
         nodes.extend(targets.filter(|target| dc.remotes.is_alive(target, state)).cloned());
-        let copies =
-            dc.cx.peers.audible().filter(|(id, incarnation)| state.is_copy(*id, *incarnation));
+        let copies = dc
+            .cx
+            .peers
+            .heartbeat_senders()
+            .filter(|(id, incarnation)| state.is_on_other_hardware(*id, *incarnation));
         let copies = copies.filter_map(|(id, _)| state.name_of(id).cloned()).collect();
         self.step(Event::Heard { nodes, copies }, dc);
     }
@@ -262,13 +275,14 @@ impl Jobs {
         let cx = &*dc.cx;
         let rebooted = self.fencer.jobs().filter_map(|job| {
             let logged = logged_incarnation(job.target, &cx.state)?;
-            let incarnation = cx.peers.audible_life_of(cx.state.node_named(job.target)?.id)?;
+            let incarnation =
+                cx.peers.heartbeat_incarnation(cx.state.node_named(job.target)?.id)?;
             // The fencer completes every request for another boot.
             let is_proven = |request: &&Request| {
                 request.incarnation.is_none_or(|it| it.boot == incarnation.boot)
                     || later_boot(request, cx).is_some()
             };
-            (incarnation.boot.ends(logged.boot) && job.requests.iter().all(is_proven))
+            (incarnation.boot.is_reboot_of(logged.boot) && job.requests.iter().all(is_proven))
                 .then(|| Event::Reborn { target: job.target.clone(), incarnation })
         });
         rebooted.collect::<Vec<_>>().into_iter().for_each(|event| self.step(event, dc));
@@ -282,7 +296,12 @@ impl Jobs {
             }
             Effect::Run { ref target, .. } => {
                 let is_reboot = self.is_rebooting(target);
-                dc.devices.run_effect(effect, dc.controller.token(&cx.state), is_reboot, cx);
+                dc.devices.run_effect(
+                    effect,
+                    dc.controller.fencing_token(&cx.state),
+                    is_reboot,
+                    cx,
+                );
             }
             Effect::Cancel { attempt, executor } => {
                 self.deferred_power_offs.retain(
@@ -298,7 +317,7 @@ impl Jobs {
             Effect::Exhausted { target, .. }
             | Effect::Note(HistoryEntry { target, outcome: Outcome::Exhausted { .. }, .. })
                 if has_only_watchdog(&target, cx) => {}
-            Effect::Exhausted { target, why, .. } => cx.log(Story::Stuck { target, why }),
+            Effect::Exhausted { target, why, .. } => cx.log(LogEvent::Stuck { target, why }),
             Effect::Note(entry) => cx.propose(Entry::FencingNote(entry)),
             Effect::WakeAt(_) => {}
         }
@@ -307,20 +326,20 @@ impl Jobs {
     /// Whether a node that is being powered off is to be powered on again.
     fn is_rebooting(&self, target: &NodeName) -> bool {
         let mut jobs = self.fencer.jobs().filter(|job| job.target == target && !job.stays_off);
-        jobs.any(|job| job.requests.iter().any(|request| request.wish == Wish::Reboot))
+        jobs.any(|job| job.requests.iter().any(|request| request.wish == FenceGoal::Reboot))
     }
 }
 
 fn has_only_watchdog(target: &NodeName, cx: &Context<impl LogStore>) -> bool {
     cx.state.watchdog_of(target).is_some()
-        && !configured_devices(cx).iter().any(|it| it.fences(target))
+        && !configured_devices(cx).iter().any(|it| it.can_fence(target))
 }
 
 /// A value for `pcmk_delay_max`, determined by the time and the target.
-fn pseudo_random(now: Now, target: &NodeName) -> Chance {
+fn pseudo_random(now: Now, target: &NodeName) -> RandomFraction {
     let nanos = now.moment.elapsed().subsec_nanos().to_le_bytes();
     let hash =
         fnv(nanos.into_iter().chain(now.wall.0.to_le_bytes()).chain(target.as_str().bytes()));
     // Mix once more, so that close times give distant values.
-    Chance((hash ^ (hash >> 16)).wrapping_mul(0x85eb_ca6b))
+    RandomFraction((hash ^ (hash >> 16)).wrapping_mul(0x85eb_ca6b))
 }

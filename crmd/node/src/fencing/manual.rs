@@ -4,24 +4,24 @@
 //! Every node keeps the queue, so that a new DC continues in the same order. Lost nodes and remote
 //! nodes neither vote nor execute fencing, so requests against them never wait.
 
-use rota_fencing::{Device, Phase, Request, RequestDelay, Targets, Wish};
+use rota_fencing::{Device, FenceGoal, Phase, Request, RequestDelay, Targets};
 use rota_ids::{NodeName, Text};
 use rota_replica::LogStore;
-use rota_status::FencingNow;
+use rota_status::PendingFencing;
 
 use super::devices::configured_devices;
 use super::jobs::{JobContext, Jobs};
 use super::targets::logged_incarnation;
 use crate::context::Context;
-use crate::controller::{Controller, Desk, Input};
+use crate::controller::{Controller, ControllerContext, Input};
 use crate::protocol::entry::{Entry, ProposalId};
 use crate::request_error::RequestError;
-use crate::state::{ClusterState, FenceAsked};
+use crate::state::{ClusterState, ManualFenceRequest};
 
 /// The log entry for a client's request to fence a node. An unknown node is rejected when it is applied.
 pub(crate) fn request_entry(
     target: NodeName,
-    goal: Wish,
+    goal: FenceGoal,
     requester: Text,
     cx: &Context<impl LogStore>,
 ) -> Result<Entry, RequestError> {
@@ -31,7 +31,7 @@ pub(crate) fn request_entry(
     }
     let node = state.node_named(&target).map(|member| member.id);
     let has_watchdog = goal.needs_off() && state.watchdog_of(&target).is_some();
-    let may_fence = |it: &Device| it.fences(&target) || it.targets == Targets::Listed(None);
+    let may_fence = |it: &Device| it.can_fence(&target) || it.targets == Targets::Listed(None);
     // The request would stay, and be carried out when a device is created later.
     if node.is_some() && !has_watchdog && !configured_devices(cx).iter().any(may_fence) {
         return Err(RequestError::NoFenceDevice(target));
@@ -41,7 +41,7 @@ pub(crate) fn request_entry(
     // Without quorum the log may name an old boot, and the request would succeed without any action. With no
     // incarnation, one is chosen when the entry is applied.
     let logged = || logged_incarnation(&target, state).filter(|_| cx.is_quorate());
-    let incarnation = own.or_else(|| cx.peers.audible_life_of(node?)).or_else(logged);
+    let incarnation = own.or_else(|| cx.peers.heartbeat_incarnation(node?)).or_else(logged);
     Ok(Entry::FenceAsked { life: incarnation, target, wish: goal, by: requester })
 }
 
@@ -52,7 +52,7 @@ pub(super) struct ManualQueue(Vec<QueuedRequest>);
 #[derive(Clone)]
 struct QueuedRequest {
     target: NodeName,
-    request: FenceAsked,
+    request: ManualFenceRequest,
     /// Names the requesting node. Unknown for a request that was restored from a snapshot.
     origin: Option<ProposalId>,
     /// Whether it has overlapped with the fencing of another member.
@@ -89,7 +89,7 @@ impl ManualQueue {
     pub fn enqueue(
         &mut self,
         target: &NodeName,
-        request: FenceAsked,
+        request: ManualFenceRequest,
         origin: ProposalId,
         state: &ClusterState,
     ) {
@@ -148,7 +148,7 @@ impl ManualQueue {
                     let request = queued.to_job_request();
                     self.0[at].stage = Stage::Started;
                     self.report_targets(dc);
-                    if request.wish == Wish::Off {
+                    if request.wish == FenceGoal::Off {
                         dc.devices.keep_off(&request.target);
                     }
                     jobs.start(request, dc);
@@ -173,7 +173,7 @@ impl ManualQueue {
                 *job.target == queued.target && matches!(job.phase, Phase::Exhausted { .. })
             });
             if is_failing
-                && !dc.controller.fences(&queued.target)
+                && !dc.controller.is_fencing_scheduled(&queued.target)
                 && queued.powers_off_member(&dc.cx.state)
             {
                 queued.stage = Stage::Resumed;
@@ -187,7 +187,7 @@ impl ManualQueue {
         jobs: &Jobs,
         controller: &Controller,
         state: &ClusterState,
-    ) -> Vec<FencingNow> {
+    ) -> Vec<PendingFencing> {
         let progress = |queued: &QueuedRequest| {
             let phase = match self.wait_reason(queued, jobs, controller, state)? {
                 WaitReason::Fencing(other) => format!("waiting for the fencing of {other}").into(),
@@ -195,7 +195,7 @@ impl ManualQueue {
                     "waiting until the cluster has quorum without this node".into()
                 }
             };
-            Some(FencingNow { target: queued.target.clone(), phase, stuck: false })
+            Some(PendingFencing { target: queued.target.clone(), phase, stuck: false })
         };
         self.0.iter().filter(|it| it.is_waiting()).filter_map(progress).collect()
     }
@@ -233,7 +233,8 @@ impl ManualQueue {
         let started = self.0.iter().filter(|it| it.stage == Stage::Started);
         let targets = started.filter(|it| it.request.wish.needs_off()).map(|it| it.target.clone());
         let (cx, wants) = (&mut *dc.cx, &mut Vec::new());
-        let mut context = Desk { now: cx.now, state: &cx.state, todo: &mut cx.effects, wants };
+        let mut context =
+            ControllerContext { now: cx.now, state: &cx.state, todo: &mut cx.effects, wants };
         dc.controller.step(Input::ManualFencingTargets(targets.collect()), &mut context);
         debug_assert!(wants.is_empty(), "the controller only records the targets");
     }
@@ -255,7 +256,8 @@ impl QueuedRequest {
         let origin = self.origin.filter(|it| state.is_fenced(it.node, it.life.boot))?;
         let by = state.name_of(origin.node)?.0.clone();
         let entry = Entry::FenceTakenBack { target: self.target.clone(), by };
-        let is_supported = !state.is_unversioned() && state.older_than(entry.level()).is_empty();
+        let is_supported =
+            !state.is_unversioned() && state.members_below_level(entry.level()).is_empty();
         let is_too_late = state.watchdog_of(&self.target).is_some_and(|it| it.is_doomed);
         (self.is_contended && self.powers_off_member(state) && is_supported && !is_too_late)
             .then_some(entry)

@@ -4,11 +4,11 @@
 //! cost the cluster its leader, or was cancelled after the device may have received the command. A new DC completes the
 //! power-ons that the log records as pending.
 
-mod kept;
+mod persistence;
 #[cfg(test)]
 mod tests;
 
-pub use kept::Kept;
+pub use persistence::SavedPowerOns;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -19,42 +19,43 @@ use serde::{Deserialize, Serialize};
 
 use crate::event::Effect;
 use crate::limits::{
-    BOOTS_WITHIN, OWED_ON_AGAIN, OWED_ON_PATIENCE, OWED_ON_PAUSE, OWED_ON_PAUSE_MAX, SLOW_CARD_MAX,
+    BMC_COMMAND_DELAY_MAX, BOOT_TIMEOUT, POWER_ON_REPEATS, POWER_ON_RETRY_DELAY,
+    POWER_ON_RETRY_DELAY_MAX, POWER_ON_TAKEOVER_DELAY,
 };
-use crate::protocol::message::DeviceOrder;
+use crate::protocol::message::FenceDeviceRequest;
 
 /// The pending power-ons.
 #[derive(Default)]
-pub struct Owed {
+pub struct PendingPowerOns {
     /// By target and device, because both power supplies of a host must be restored.
-    driven: BTreeMap<(NodeName, Text), Debt>,
-    asked: BTreeMap<NodeName, (Moment, u32)>,
-    next: u64,
+    by_device: BTreeMap<(NodeName, Text), PendingPowerOn>,
+    dc_retries: BTreeMap<NodeName, (Moment, u32)>,
+    attempt_count: u64,
     /// Since when there has been no leader.
-    unled: Option<Moment>,
+    leaderless_since: Option<Moment>,
     /// Since when this node has delayed its shutdown.
-    stays_since: Option<Moment>,
+    shutdown_delayed_since: Option<Moment>,
     /// The state saved for a restarted daemon.
-    kept: Kept,
+    saved_state: SavedPowerOns,
     /// When this incarnation began, while the state saved by an earlier one is not adopted yet.
-    recalled_at: Option<Moment>,
+    loaded_at: Option<Moment>,
 }
 
-struct Debt {
-    order: Box<DeviceOrder>,
-    due: Moment,
-    tried: u32,
-    under_way: Option<AttemptId>,
+struct PendingPowerOn {
+    request: Box<FenceDeviceRequest>,
+    due_at: Moment,
+    attempts: u32,
+    in_flight: Option<AttemptId>,
     /// Until when an abandoned power-off may still take effect. No leader tracks it.
-    may_act_until: Option<Moment>,
-    stage: Stage,
+    late_power_off_until: Option<Moment>,
+    stage: RebootStage,
     /// The log has recorded the power-off, or the host has been reachable since.
-    is_seen_to: bool,
+    is_logged_or_up: bool,
 }
 
 /// The progress of a reboot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-enum Stage {
+enum RebootStage {
     /// In progress. A reachable host may be about to lose its other power supply.
     Fencing,
     /// A leader has requested the power-on.
@@ -65,200 +66,225 @@ enum Stage {
 
 /// The state of the target of a pending power-on.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Seen {
+pub struct TargetState {
     /// Its heartbeats arrive.
-    pub is_heard: bool,
+    pub is_reachable: bool,
     /// A leader is fencing it, or will once its loss is committed.
-    pub is_to_be_off: bool,
+    pub is_being_fenced: bool,
     /// The log has it as lost and not fenced.
     pub is_unclean: bool,
     /// The log records the power-off and what is to follow.
-    pub is_noted: bool,
+    pub is_power_off_logged: bool,
     /// The device controls one of several power supplies, so it may be off although the host is reachable.
-    pub is_supply: bool,
+    pub has_redundant_supply: bool,
     /// This node waits for another device to switch the host off.
-    pub is_being_shot: bool,
+    pub has_other_power_off: bool,
 }
 
-fn pause(tried: u32) -> Duration {
-    OWED_ON_PAUSE.saturating_mul(1 << tried.min(8)).min(OWED_ON_PAUSE_MAX)
+fn retry_delay(attempts: u32) -> Duration {
+    POWER_ON_RETRY_DELAY.saturating_mul(1 << attempts.min(8)).min(POWER_ON_RETRY_DELAY_MAX)
 }
 
-impl Owed {
+impl PendingPowerOns {
     /// Records a power-off by this node, if its request asks for a power-on afterwards.
-    pub fn switched_off(&mut self, order: Box<DeviceOrder>, now: Moment) {
-        if !order.then_on {
+    pub fn record_power_off(&mut self, request: Box<FenceDeviceRequest>, now: Moment) {
+        if !request.then_on {
             return;
         }
-        let key = (order.target.clone(), order.device.clone());
-        let before = self.driven.remove(&key);
-        let debt = Debt {
-            order,
-            due: now + OWED_ON_PATIENCE,
-            tried: 0,
-            under_way: None,
-            may_act_until: before.and_then(|debt| debt.may_act_until),
-            stage: Stage::Fencing,
-            is_seen_to: false,
+        let key = (request.target.clone(), request.device.clone());
+        let before = self.by_device.remove(&key);
+        let pending = PendingPowerOn {
+            request,
+            due_at: now + POWER_ON_TAKEOVER_DELAY,
+            attempts: 0,
+            in_flight: None,
+            late_power_off_until: before.and_then(|pending| pending.late_power_off_until),
+            stage: RebootStage::Fencing,
+            is_logged_or_up: false,
         };
-        self.driven.insert(key, debt);
+        self.by_device.insert(key, pending);
     }
 
     /// Records a power-off that was cancelled in progress or timed out.
-    pub fn called_off(&mut self, order: Box<DeviceOrder>, now: Moment) {
-        if order.action == Action::Off {
-            let key = (order.target.clone(), order.device.clone());
-            self.switched_off(order, now);
-            let until = now + SLOW_CARD_MAX;
-            self.driven.entry(key).and_modify(|debt| debt.may_act_until = Some(until));
+    pub fn record_aborted_power_off(&mut self, request: Box<FenceDeviceRequest>, now: Moment) {
+        if request.action == Action::Off {
+            let key = (request.target.clone(), request.device.clone());
+            self.record_power_off(request, now);
+            let until = now + BMC_COMMAND_DELAY_MAX;
+            self.by_device
+                .entry(key)
+                .and_modify(|pending| pending.late_power_off_until = Some(until));
         }
     }
 
     /// Records a leader's request to a device. A power-on stays pending until it succeeds, because the leader may be
     /// deposed before a retry.
-    pub fn led(&mut self, order: &DeviceOrder, now: Moment) {
-        let key = (order.target.clone(), order.device.clone());
-        if order.action == Action::On {
-            self.driven.entry(key).and_modify(|debt| {
-                (debt.due, debt.stage) = (now + OWED_ON_PATIENCE, Stage::Over);
+    pub fn record_leader_request(&mut self, request: &FenceDeviceRequest, now: Moment) {
+        let key = (request.target.clone(), request.device.clone());
+        if request.action == Action::On {
+            self.by_device.entry(key).and_modify(|pending| {
+                (pending.due_at, pending.stage) =
+                    (now + POWER_ON_TAKEOVER_DELAY, RebootStage::Over);
             });
             return;
         }
         // A status query, as before each fence race, changes nothing.
-        if order.action != Action::Off {
+        if request.action != Action::Off {
             return;
         }
-        self.driven.entry(key.clone()).and_modify(|debt| debt.stage = Stage::Fencing);
-        match self.driven.get_mut(&key).filter(|debt| debt.may_act_until.is_none()) {
+        self.by_device
+            .entry(key.clone())
+            .and_modify(|pending| pending.stage = RebootStage::Fencing);
+        match self.by_device.get_mut(&key).filter(|pending| pending.late_power_off_until.is_none())
+        {
             // Keep the pending power-on: a repeated or failed request would not record a new one.
-            Some(debt) if order.then_on => {
-                debt.due = now + Duration::from_millis(order.timeout_ms) + OWED_ON_PATIENCE;
+            Some(pending) if request.then_on => {
+                pending.due_at =
+                    now + Duration::from_millis(request.timeout_ms) + POWER_ON_TAKEOVER_DELAY;
             }
-            _ => self.forget_unless_slow(&order.target, |device| *device == order.device),
+            _ => self.remove_settled(&request.target, |device| *device == request.device),
         }
-        self.asked.remove(&order.target);
+        self.dc_retries.remove(&request.target);
     }
 
     /// A power-on that a leader requested has succeeded.
-    pub fn is_on(&mut self, order: &DeviceOrder) {
-        self.forget_unless_slow(&order.target, |device| *device == order.device);
+    pub fn record_power_on(&mut self, request: &FenceDeviceRequest) {
+        self.remove_settled(&request.target, |device| *device == request.device);
     }
 
     /// Drops the pending power-ons of the selected devices, unless a delayed power-off may still take effect.
-    fn forget_unless_slow(&mut self, target: &NodeName, is_meant: impl Fn(&Text) -> bool) {
-        self.driven.retain(|(known, device), debt| {
-            known != target || !is_meant(device) || debt.may_act_until.is_some()
+    fn remove_settled(&mut self, target: &NodeName, is_selected: impl Fn(&Text) -> bool) {
+        self.by_device.retain(|(known, device), pending| {
+            known != target || !is_selected(device) || pending.late_power_off_until.is_some()
         });
     }
 
     /// The node has returned, perhaps on one power supply. A delayed power-off may still take effect.
-    pub fn is_back(&mut self, target: &NodeName, is_supply: impl Fn(&Text) -> bool) {
-        self.forget_unless_slow(target, |device| !is_supply(device));
-        for debt in self.driven.values_mut().filter(|debt| debt.order.target == *target) {
-            debt.stage = Stage::Back;
+    pub fn record_rejoin(&mut self, target: &NodeName, is_supply: impl Fn(&Text) -> bool) {
+        self.remove_settled(target, |device| !is_supply(device));
+        for pending in
+            self.by_device.values_mut().filter(|pending| pending.request.target == *target)
+        {
+            pending.stage = RebootStage::Back;
         }
-        self.asked.remove(target);
+        self.dc_retries.remove(target);
     }
 
     /// Drops all pending power-ons of a target that is on, or is to stay off.
-    pub fn settled(&mut self, target: &NodeName) {
-        self.driven.retain(|(known, _), _| known != target);
-        self.asked.remove(target);
+    pub fn remove_target(&mut self, target: &NodeName) {
+        self.by_device.retain(|(known, _), _| known != target);
+        self.dc_retries.remove(target);
     }
 
     /// Whether no power-on is pending on this node.
     pub fn is_empty(&self) -> bool {
-        self.driven.is_empty()
+        self.by_device.is_empty()
     }
 
     /// The host for which this node delays its shutdown, and whether it was delayed before: a host that its
     /// power-off may still hit, or has hit. `is_inherited` says whether a later DC powers a host on.
-    pub fn stays_for(
+    pub fn shutdown_blocker(
         &mut self,
         now: Moment,
         in_flight: Option<&NodeName>,
         is_reachable: impl Fn(&NodeName) -> bool,
         is_inherited: impl Fn(&NodeName) -> bool,
     ) -> Option<(NodeName, bool)> {
-        let is_open = |debt: &&Debt| {
-            let target = &debt.order.target;
-            debt.may_act_until.is_some_and(|until| now < until)
-                || debt.stage != Stage::Back && !is_reachable(target) && !is_inherited(target)
+        let is_open = |pending: &&PendingPowerOn| {
+            let target = &pending.request.target;
+            pending.late_power_off_until.is_some_and(|until| now < until)
+                || pending.stage != RebootStage::Back
+                    && !is_reachable(target)
+                    && !is_inherited(target)
         };
-        let owed = self.driven.values().find(is_open).map(|debt| &debt.order.target);
-        let Some(target) = in_flight.or(owed) else {
-            self.stays_since = None;
+        let awaited = self.by_device.values().find(is_open).map(|pending| &pending.request.target);
+        let Some(target) = in_flight.or(awaited) else {
+            self.shutdown_delayed_since = None;
             return None;
         };
-        let has_stayed = self.stays_since.is_some();
-        let since = *self.stays_since.get_or_insert(now);
-        (now.since(since) < SLOW_CARD_MAX).then(|| (target.clone(), has_stayed))
+        let has_stayed = self.shutdown_delayed_since.is_some();
+        let since = *self.shutdown_delayed_since.get_or_insert(now);
+        (now.since(since) < BMC_COMMAND_DELAY_MAX).then(|| (target.clone(), has_stayed))
     }
 
     /// Updates each request with `renew`, and drops those for which it returns false.
-    pub fn keep(&mut self, renew: impl Fn(&mut DeviceOrder) -> bool) {
-        self.driven.retain(|_, debt| renew(&mut debt.order));
+    pub fn retain_requests(&mut self, renew: impl Fn(&mut FenceDeviceRequest) -> bool) {
+        self.by_device.retain(|_, pending| renew(&mut pending.request));
     }
 
     /// Starts the power-ons that fall to this node: all if there is no leader, else those that no leader knows of while
     /// the target is unreachable. Attempt IDs derive from `first`.
-    pub fn alone(
+    pub fn start_due(
         &mut self,
         now: Moment,
-        is_led: bool,
-        look: impl Fn(&DeviceOrder) -> Seen,
+        has_leader: bool,
+        target_state: impl Fn(&FenceDeviceRequest) -> TargetState,
         first: AttemptId,
-        todo: &mut Vec<Effect>,
+        effects: &mut Vec<Effect>,
     ) {
-        self.unled = if is_led { None } else { self.unled.or(Some(now)) };
+        self.leaderless_since = if has_leader { None } else { self.leaderless_since.or(Some(now)) };
         // Allow time for an election.
-        let is_led = self.unled.is_none_or(|since| now.since(since) < OWED_ON_PATIENCE);
-        self.driven.retain(|_, debt| {
-            let has_acted = debt.may_act_until.is_some_and(|until| now >= until);
-            let Some(seen) = has_acted.then(|| look(&debt.order)).filter(|seen| seen.is_heard)
+        let has_leader =
+            self.leaderless_since.is_none_or(|since| now.since(since) < POWER_ON_TAKEOVER_DELAY);
+        self.by_device.retain(|_, pending| {
+            let has_acted = pending.late_power_off_until.is_some_and(|until| now >= until);
+            let Some(state) = has_acted
+                .then(|| target_state(&pending.request))
+                .filter(|state| state.is_reachable)
             else {
                 return true;
             };
-            (debt.may_act_until, debt.stage) = (None, Stage::Back);
-            seen.is_supply
+            (pending.late_power_off_until, pending.stage) = (None, RebootStage::Back);
+            state.has_redundant_supply
         });
-        for debt in self.driven.values_mut() {
-            let seen = look(&debt.order);
-            debt.is_seen_to |= seen.is_noted || seen.is_heard && now >= debt.due;
-            let is_given_up = !seen.is_to_be_off && !seen.is_heard;
-            let is_left_to_us = match debt.may_act_until {
+        for pending in self.by_device.values_mut() {
+            let state = target_state(&pending.request);
+            pending.is_logged_or_up |=
+                state.is_power_off_logged || state.is_reachable && now >= pending.due_at;
+            let is_given_up = !state.is_being_fenced && !state.is_reachable;
+            let is_local_duty = match pending.late_power_off_until {
                 // A power-on during fencing could keep the supplies from being off at the same time.
-                Some(_) => !(seen.is_heard || is_led && seen.is_to_be_off),
+                Some(_) => !(state.is_reachable || has_leader && state.is_being_fenced),
                 // A supply that stays off would go unnoticed until the other one fails.
-                None if debt.stage == Stage::Back => seen.is_heard,
-                None if seen.is_supply && seen.is_heard => debt.stage == Stage::Over || !is_led,
+                None if pending.stage == RebootStage::Back => state.is_reachable,
+                None if state.has_redundant_supply && state.is_reachable => {
+                    pending.stage == RebootStage::Over || !has_leader
+                }
                 // The fencing was abandoned: a new DC is in maintenance mode, or the host reported that it had stopped
                 // everything before the confirmation arrived.
-                None => !is_led || is_given_up && (seen.is_unclean || !debt.is_seen_to),
+                None => {
+                    !has_leader || is_given_up && (state.is_unclean || !pending.is_logged_or_up)
+                }
             };
-            if debt.under_way.is_some() || now < debt.due || !is_left_to_us || seen.is_being_shot {
+            if pending.in_flight.is_some()
+                || now < pending.due_at
+                || !is_local_duty
+                || state.has_other_power_off
+            {
                 continue;
             }
-            let (attempt, effect) = debt.switches_on(first, &mut self.next);
-            debt.under_way = Some(attempt);
-            todo.push(effect);
+            let (attempt, effect) = pending.power_on_request(first, &mut self.attempt_count);
+            pending.in_flight = Some(attempt);
+            effects.push(effect);
         }
     }
 
-    /// Takes a device's reply. Returns whether it belongs to a power-on from [`Self::alone`].
-    pub fn answered(&mut self, attempt: AttemptId, reply: &Reply, now: Moment) -> bool {
-        let found = self.driven.iter_mut().find(|(_, debt)| debt.under_way == Some(attempt));
-        let Some((key, debt)) = found else { return false };
+    /// Takes a device's reply. Returns whether it belongs to a power-on from [`Self::start_due`].
+    pub fn record_reply(&mut self, attempt: AttemptId, reply: &Reply, now: Moment) -> bool {
+        let found =
+            self.by_device.iter_mut().find(|(_, pending)| pending.in_flight == Some(attempt));
+        let Some((key, pending)) = found else { return false };
         // A delayed power-off may still follow this power-on.
-        let may_go_off = debt.may_act_until.is_some() && debt.tried < OWED_ON_AGAIN;
+        let may_go_off =
+            pending.late_power_off_until.is_some() && pending.attempts < POWER_ON_REPEATS;
         if *reply == Reply::On && !may_go_off {
             let key = key.clone();
-            self.driven.remove(&key);
-            self.asked.remove(&key.0);
+            self.by_device.remove(&key);
+            self.dc_retries.remove(&key.0);
         } else {
-            debt.under_way = None;
-            debt.tried += 1;
-            debt.due = now + pause(debt.tried);
+            pending.in_flight = None;
+            pending.attempts += 1;
+            pending.due_at = now + retry_delay(pending.attempts);
         }
         true
     }
@@ -267,24 +293,24 @@ impl Owed {
     /// few times until the node is reachable, because a delayed power-off may have followed it.
     pub fn is_due(&mut self, target: &NodeName, was_done: bool, now: Moment) -> bool {
         // A recent result may not be committed yet, and a host needs time to boot.
-        let first = (now + if was_done { BOOTS_WITHIN } else { OWED_ON_PAUSE }, 0);
-        let (at, tried) = self.asked.entry(target.clone()).or_insert(first);
-        if now < *at || was_done && *tried >= OWED_ON_AGAIN {
+        let first = (now + if was_done { BOOT_TIMEOUT } else { POWER_ON_RETRY_DELAY }, 0);
+        let (at, attempts) = self.dc_retries.entry(target.clone()).or_insert(first);
+        if now < *at || was_done && *attempts >= POWER_ON_REPEATS {
             return false;
         }
-        *tried += 1;
-        *at = now + pause(*tried);
+        *attempts += 1;
+        *at = now + retry_delay(*attempts);
         true
     }
 }
 
-impl Debt {
+impl PendingPowerOn {
     /// A new attempt ID and its power-on request.
-    fn switches_on(&self, first: AttemptId, next: &mut u64) -> (AttemptId, Effect) {
+    fn power_on_request(&self, first: AttemptId, next: &mut u64) -> (AttemptId, Effect) {
         *next += 1;
         // The top bit keeps the ID distinct from those of any leader.
         let attempt = AttemptId(first.0 | (1 << 63) | *next);
-        let order = DeviceOrder { attempt, action: Action::On, ..(*self.order).clone() };
-        (attempt, Effect::RunDevice(Box::new(order)))
+        let request = FenceDeviceRequest { attempt, action: Action::On, ..(*self.request).clone() };
+        (attempt, Effect::RunDevice(Box::new(request)))
     }
 }

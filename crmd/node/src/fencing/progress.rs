@@ -2,10 +2,10 @@
 
 use rota_fencing::Phase;
 use rota_ids::{NodeName, Text};
-use rota_status::FencingNow;
+use rota_status::PendingFencing;
 
 /// How far the fencing of a node is.
-pub fn progress(target: NodeName, phase: &Phase) -> FencingNow {
+pub fn progress(target: NodeName, phase: &Phase) -> PendingFencing {
     let (words, stuck): (Text, bool) = match phase {
         Phase::Delaying { .. } => ("waiting for the fencing delay".into(), false),
         Phase::Trying { level, failures } if failures.is_empty() => {
@@ -18,5 +18,5 @@ pub fn progress(target: NodeName, phase: &Phase) -> FencingNow {
         Phase::TurningOn => ("powered off; power-on in progress".into(), false),
         Phase::Ended => ("finished".into(), false),
     };
-    FencingNow { target, phase: words, stuck }
+    PendingFencing { target, phase: words, stuck }
 }

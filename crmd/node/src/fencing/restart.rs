@@ -17,11 +17,11 @@ use super::devices::DeviceRunner;
 use super::two_node::TwoNode;
 use crate::context::Context;
 use crate::event::Effect;
-use crate::protocol::level::INSTANCES;
+use crate::log_event::{LogEvent, PEER_POWERED_REASON};
+use crate::protocol::level::INSTANCE_TABLE;
 use crate::protocol::message::Message;
 use crate::retries::Retry;
 use crate::state::ClusterState;
-use crate::story::{PEER_IS_ON, Story};
 
 /// How often the peer's power is queried.
 const QUERY_INTERVAL: Duration = Duration::from_secs(5);
@@ -57,7 +57,7 @@ enum Phase {
 
 #[derive(Debug, PartialEq, thiserror::Error)]
 enum WaitReason {
-    #[error("{PEER_IS_ON}")]
+    #[error("{PEER_POWERED_REASON}")]
     PoweredOn,
     #[error("the peer's power status is unknown: {0}")]
     PowerUnknown(Reply),
@@ -127,9 +127,9 @@ impl RestartCheck {
         self.next_query_at = self.next_query_at.max(now + pause);
     }
 
-    pub fn awaited_peer(&self, state: &ClusterState) -> Option<Story> {
+    pub fn awaited_peer(&self, state: &ClusterState) -> Option<LogEvent> {
         let Phase::Waiting(peer, reason) = &self.phase else { return None };
-        Some(Story::AwaitsPeer {
+        Some(LogEvent::AwaitsPeer {
             peer: state.name_of(*peer)?.clone(),
             why: reason.to_string().into(),
         })
@@ -159,7 +159,7 @@ impl RestartCheck {
     pub fn confirm_peer_down(&mut self, target: &NodeName, cx: &Context<impl LogStore>) -> bool {
         self.unchecked_peer(cx).is_some_and(|peer| {
             cx.state.name_of(peer) == Some(target)
-                && cx.peers.audible_life_of(peer).is_none()
+                && cx.peers.heartbeat_incarnation(peer).is_none()
                 && self.cleared_peers.insert(peer)
         })
     }
@@ -170,7 +170,7 @@ impl RestartCheck {
         let is_current =
             self.has_passed() || is_own_latest_log(state.node_state(me), cx.config.life);
         // An earlier release does not answer the query.
-        if is_current || !cx.replica.is_sole_voter() || state.level() < INSTANCES {
+        if is_current || !cx.replica.is_sole_voter() || state.feature_level() < INSTANCE_TABLE {
             return None;
         }
         state.roster.keys().copied().find(|node| {
@@ -192,7 +192,7 @@ impl RestartCheck {
             cx.send(peer, Message::QueryLog);
         }
         let completed = self.query.take_if(|it| it.replies.values().all(Option::is_some));
-        if cx.peers.audible_life_of(peer).is_some() {
+        if cx.peers.heartbeat_incarnation(peer).is_some() {
             return;
         }
         let waited = cx.now.moment.since(self.started_at);
@@ -221,7 +221,8 @@ impl RestartCheck {
         two_node: &TwoNode,
     ) -> Option<PowerQuery> {
         let (name, mut replies) = (cx.state.name_of(peer)?.clone(), BTreeMap::new());
-        for device in two_node.trusted_devices(&name, cx).into_iter().filter(|it| it.fences(&name))
+        for device in
+            two_node.trusted_devices(&name, cx).into_iter().filter(|it| it.can_fence(&name))
         {
             let Some(plug) = device.targets.plug(&name) else { continue };
             let attempt = AttemptId(self.next_attempt);

@@ -7,19 +7,19 @@ use rota_ids::{Incarnation, NodeName};
 use rota_replica::LogStore;
 
 use crate::context::Context;
-use crate::peers::Neighbours;
+use crate::peers::Peers;
 use crate::state::ClusterState;
 
 /// The incarnation of a node that the log would have fenced.
 pub(super) fn logged_incarnation(target: &NodeName, state: &ClusterState) -> Option<Incarnation> {
     let id = state.node_named(target)?.id;
     let current = state.node_state(id).lost().or_else(|| state.incarnation_of(id));
-    current.or_else(|| state.life_left_behind(id))
+    current.or_else(|| state.departed_with_resources(id))
 }
 
 /// The nodes, including this one, that send heartbeats from the boot that fencing would target.
 pub(super) fn alive_in_logged_boot(cx: &Context<impl LogStore>) -> BTreeSet<NodeName> {
-    let alive = cx.peers.audible().chain([(cx.config.me, cx.config.life)]);
+    let alive = cx.peers.heartbeat_senders().chain([(cx.config.me, cx.config.life)]);
     alive
         .filter_map(|(id, incarnation)| Some((cx.state.name_of(id)?, incarnation.boot)))
         .filter(|(name, boot)| {
@@ -30,10 +30,10 @@ pub(super) fn alive_in_logged_boot(cx: &Context<impl LogStore>) -> BTreeSet<Node
 }
 
 /// Whether a member sends heartbeats, or a remote node has a session.
-pub(super) fn is_up(target: &NodeName, state: &ClusterState, peers: &Neighbours) -> bool {
+pub(super) fn is_up(target: &NodeName, state: &ClusterState, peers: &Peers) -> bool {
     match state.remote_named(target) {
         Some(remote) => state.is_online(remote.node.id),
-        None => state.node_named(target).is_some_and(|member| peers.talks(member.id)),
+        None => state.node_named(target).is_some_and(|member| peers.sends_heartbeats(member.id)),
     }
 }
 
@@ -45,11 +45,11 @@ pub(super) fn later_boot(request: &Request, cx: &Context<impl LogStore>) -> Opti
     let state = &cx.state;
     let node = state.node_named(&request.target)?.id;
     let is_own = node == cx.config.me;
-    let alive = if is_own { cx.config.life } else { cx.peers.audible_life_of(node)? };
+    let alive = if is_own { cx.config.life } else { cx.peers.heartbeat_incarnation(node)? };
     let Some(requested) = request.incarnation else { return Some(alive) };
     let is_logged =
         logged_incarnation(&request.target, state).is_some_and(|it| it.boot == requested.boot);
-    let is_later =
-        !state.has_ended(node, alive.boot) && (is_logged || state.has_ended(node, requested.boot));
-    (alive.boot.ends(requested.boot) && (is_own || is_later)).then_some(alive)
+    let is_later = !state.has_boot_ended(node, alive.boot)
+        && (is_logged || state.has_boot_ended(node, requested.boot));
+    (alive.boot.is_reboot_of(requested.boot) && (is_own || is_later)).then_some(alive)
 }

@@ -7,36 +7,39 @@ mod turns;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use rota_fencing::arp_check::IsolatedHost;
 use rota_fencing::lifecycle::PowerState;
-use rota_fencing::roll_call::CutOff;
 use rota_fencing::two_node::may_take_over;
 use rota_fencing::{
-    AttemptId, Device, Effect, Event, Mistaken, Outcome, Proof, Reply, Verdict, Wish,
+    AttemptId, Device, Effect, Event, FenceGoal, Outcome, Proof, Reply, Verdict, WrongTargetDevice,
 };
 use rota_ids::{Incarnation, Moment, NodeId, NodeName, Text};
 use rota_replica::LogStore;
-use rota_status::FencingNow;
+use rota_status::PendingFencing;
 
 use super::devices::{DeviceRunner, configured_devices};
 use super::targets::alive_in_logged_boot;
-use super::{configured, strangers};
+use super::{configured, wrong_target};
 use crate::cib;
 use crate::context::Context;
-use crate::event::Shown;
-use crate::limits::{RACE_AGAIN, RACE_AGAIN_MAX, RACE_HANDICAP, RACE_IS_LONG, RACE_LOOKS_AGAIN};
+use crate::event::ObservedPowerStatus;
+use crate::limits::{
+    RACE_CLIENT_TIMEOUT, RACE_QUERY_INTERVAL, RACE_RETRY_DELAY, RACE_RETRY_DELAY_MAX,
+    RACE_SECOND_SLOT_DELAY,
+};
+use crate::log_event::LogEvent;
 use crate::protocol::entry::Entry;
 use crate::replica_health::ReplicaHealth;
 use crate::shutdown::Shutdown;
 use crate::state::ClusterState;
-use crate::story::Story;
-use race::{Race, Split};
+use race::{FenceRace, SplitTimes};
 
 /// This node's state in two-node fence races.
 #[derive(Default)]
 pub(super) struct TwoNode {
     lost_peer: Option<LostPeer>,
     /// Runs only while the peer is lost.
-    race: Option<Race>,
+    race: Option<FenceRace>,
     race_count: u64,
     /// Since when the two voters have not received each other's heartbeats in both directions.
     split_since: Option<Moment>,
@@ -45,7 +48,7 @@ pub(super) struct TwoNode {
     /// The incarnation that this node fenced last, which the log may not have yet.
     last_fenced: Option<(NodeId, Incarnation)>,
     /// Devices that have powered off the wrong host, or report a running node as off.
-    miswired_devices: Vec<Mistaken>,
+    miswired_devices: Vec<WrongTargetDevice>,
     last_leader: Option<NodeId>,
 }
 
@@ -84,8 +87,8 @@ impl TwoNode {
         self.last_leader = leader.or(self.last_leader);
     }
 
-    pub fn arp_checked(&mut self, now: Moment, id: AttemptId, result: CutOff) {
-        if result == CutOff::Caller {
+    pub fn arp_checked(&mut self, now: Moment, id: AttemptId, result: IsolatedHost) {
+        if result == IsolatedHost::Caller {
             self.arp_failed_at = Some(now);
         }
         if let Some(race) = &mut self.race {
@@ -98,11 +101,11 @@ impl TwoNode {
         self.lost_peer.as_ref().is_some_and(|lost| lost.method != ConfirmationMethod::Manual)
     }
 
-    pub fn progress(&self, state: &ClusterState) -> Option<FencingNow> {
+    pub fn progress(&self, state: &ClusterState) -> Option<PendingFencing> {
         let lost = self.lost_peer.as_ref()?;
         let phase =
             lost.last_error.clone().unwrap_or("no device has confirmed the power-off yet".into());
-        Some(FencingNow { target: state.name_of(lost.node)?.clone(), phase, stuck: true })
+        Some(PendingFencing { target: state.name_of(lost.node)?.clone(), phase, stuck: true })
     }
 
     /// The incarnation of a node, if it is the peer that this node is trying to fence.
@@ -112,8 +115,12 @@ impl TwoNode {
     }
 
     /// The devices that control the wrong host, according to the log or to this node.
-    pub fn untrusted_devices(&self, cx: &Context<impl LogStore>) -> Vec<Mistaken> {
-        [strangers::known(&cx.state, cx.now.wall, &cx.zone), self.miswired_devices.clone()].concat()
+    pub fn untrusted_devices(&self, cx: &Context<impl LogStore>) -> Vec<WrongTargetDevice> {
+        [
+            wrong_target::recorded_devices(&cx.state, cx.now.wall, &cx.zone),
+            self.miswired_devices.clone(),
+        ]
+        .concat()
     }
 
     /// The devices that can decide a race. Storage and network fencing cannot: they leave the peer running.
@@ -134,22 +141,24 @@ impl TwoNode {
     /// correctly. Returns the events for the DC's fencer.
     pub fn record_power_status(
         &mut self,
-        reports: Vec<Shown>,
+        reports: Vec<ObservedPowerStatus>,
         cx: &Context<impl LogStore>,
     ) -> Vec<Event> {
         let (devices, topology) = (configured_devices(cx), configured::topology(&cx.state));
-        let alive = cx.peers.audible().map(|(id, _)| id).chain([cx.config.me]);
+        let alive = cx.peers.heartbeat_senders().map(|(id, _)| id).chain([cx.config.me]);
         let alive: BTreeSet<NodeName> =
             alive.filter_map(|id| cx.state.name_of(id).cloned()).collect();
-        let record = |Shown { target, device, misleads }| {
-            let is_same = |it: &Mistaken| it.target == target && it.device.id == device;
+        let record = |ObservedPowerStatus { target, device, misleads }| {
+            let is_same = |it: &WrongTargetDevice| it.target == target && it.device.id == device;
             if !misleads {
-                self.miswired_devices.retain(|it| !is_same(it) || !it.is_over(&alive));
+                self.miswired_devices.retain(|it| !is_same(it) || !it.is_cleared_by(&alive));
                 return Some(Event::ShownOn { target, device, heard: alive.clone() });
             }
             // One of two power supplies may be off while the other one is not.
             let is_conclusive = |it: &&Device| {
-                it.id == device && it.shows_power() && topology.stands_alone(&target, &device)
+                it.id == device
+                    && it.reports_power_state()
+                    && topology.is_sole_device(&target, &device)
             };
             let device = devices.iter().find(is_conclusive)?.clone();
             if self.miswired_devices.iter().any(|it| is_same(it) && it.device == device) {
@@ -158,7 +167,7 @@ impl TwoNode {
             self.miswired_devices.retain(|it| !is_same(it));
             let names = cx.state.roster.values().map(|member| &member.name);
             let silent = Some(names.filter(|name| !alive.contains(*name)).cloned().collect());
-            let miswired = Mistaken { target, device, silent };
+            let miswired = WrongTargetDevice { target, device, silent };
             self.miswired_devices.push(miswired.clone());
             Some(Event::Mistaken(Box::new(miswired)))
         };
@@ -175,7 +184,7 @@ impl TwoNode {
     ) {
         debug_assert!(self.race.is_none() || self.lost_peer.is_some());
         let (now, peer) = (cx.now.moment, other_voter(cx));
-        let is_split = peer.is_some_and(|peer| !cx.peers.is_mutual(peer));
+        let is_split = peer.is_some_and(|peer| !cx.peers.is_mutually_reachable(peer));
         self.split_since = is_split.then(|| self.split_since.unwrap_or(now));
         let peer = peer.and_then(|peer| Some((peer, self.peer_state(peer, cx, health, shutdown)?)));
         let Some((node, PeerState::Lost(incarnation))) = peer else {
@@ -197,7 +206,7 @@ impl TwoNode {
         });
         lost.method = method;
         let (peer_lost, is_first_race) = (lost.since, lost.last_error.is_none());
-        if now.since(peer_lost) >= RACE_IS_LONG {
+        if now.since(peer_lost) >= RACE_CLIENT_TIMEOUT {
             cx.refuse_transient_writes();
         }
         let Some(name) = cx.state.name_of(node).cloned() else { return };
@@ -211,10 +220,10 @@ impl TwoNode {
                     }
                     false => "it was lost in a two-node cluster",
                 };
-                cx.log(Story::Fencing { target: name.clone(), why: why.into() });
+                cx.log(LogEvent::Fencing { target: name.clone(), why: why.into() });
             }
         }
-        let split = Split { began: self.split_since.unwrap_or(peer_lost), peer_lost };
+        let split = SplitTimes { began: self.split_since.unwrap_or(peer_lost), peer_lost };
         // A winner that cannot write could recover nothing.
         let may_fence = has_device && !cx.replica.is_disk_stalled();
         let effects = self.advance_race(&name, split, may_fence, cx);
@@ -230,16 +239,16 @@ impl TwoNode {
     ) {
         let Some((race, lost)) = self.race.as_mut().zip(self.lost_peer.as_mut()) else { return };
         let mut effects = Vec::new();
-        race.answered(attempt, reply.clone(), cx.now.moment, &mut effects);
+        race.device_replied(attempt, reply.clone(), cx.now.moment, &mut effects);
         let Some(reply) = race.devices_unreachable() else {
             return self.execute(effects, cx, devices);
         };
         let why = Text::from(format!("no fence device responds: {reply}"));
-        lost.retry_at = cx.now.moment + RACE_LOOKS_AGAIN;
+        lost.retry_at = cx.now.moment + RACE_QUERY_INTERVAL;
         if lost.last_error.replace(why.clone()).is_none()
             && let Some(target) = cx.state.name_of(lost.node).cloned()
         {
-            cx.log(Story::Stuck { target, why });
+            cx.log(LogEvent::Stuck { target, why });
         }
         self.cancel_race(cx, devices);
     }
@@ -249,7 +258,9 @@ impl TwoNode {
     pub fn adopt_verdict(&mut self, verdict: &Verdict, cx: &Context<impl LogStore>) {
         let Proof::PoweredOff { devices } = &verdict.proof else { return };
         let peer = cx.state.node_named(&verdict.target).map(|member| member.id);
-        let Some(peer) = peer.filter(|peer| cx.replica.may_vote_alone(*peer)) else { return };
+        let Some(peer) = peer.filter(|peer| cx.replica.may_become_sole_voter(*peer)) else {
+            return;
+        };
         let trusted = self.trusted_devices(&verdict.target, cx);
         if devices.iter().all(|proof| trusted.iter().any(|device| device.id == proof.device)) {
             self.last_fenced = Some(peer).zip(verdict.incarnation);
@@ -288,12 +299,12 @@ impl TwoNode {
             return Some(PeerState::Gone);
         }
         // After repeated losses, Raft messages arrive before heartbeats count again.
-        let is_reachable = cx.peers.hears(peer) || cx.replica.hears_letters_of(peer);
+        let is_reachable = cx.peers.is_reachable(peer) || cx.replica.has_recent_contact(peer);
         let is_fenced_for_disk = || {
             health.blocks_recovery(peer, cx)
                 && self.confirmation_method(peer, cx) == ConfirmationMethod::Device
         };
-        if !cx.replica.may_vote_alone(peer)
+        if !cx.replica.may_become_sole_voter(peer)
             || !may_take_over(state.node_state(me), cx.config.life)
             || shutdown.is_requested()
             || shutdown.is_departing()
@@ -304,7 +315,7 @@ impl TwoNode {
             return None;
         }
         let has_ended = |it: Incarnation| {
-            state.has_ended(peer, it.boot)
+            state.has_boot_ended(peer, it.boot)
                 || cx.peers.has_left(peer, it)
                 || self.last_fenced == Some((peer, it))
         };
@@ -317,7 +328,7 @@ impl TwoNode {
     }
 
     fn confirmation_method(&self, peer: NodeId, cx: &Context<impl LogStore>) -> ConfirmationMethod {
-        let has_device = |name| self.trusted_devices(name, cx).iter().any(|it| it.fences(name));
+        let has_device = |name| self.trusted_devices(name, cx).iter().any(|it| it.can_fence(name));
         if !cx.is_fencing_enabled() {
             ConfirmationMethod::Manual
         } else if cib::is_maintenance_mode(&cx.state.cib, cx.now.wall, &cx.zone) {
@@ -335,7 +346,7 @@ impl TwoNode {
         has_device: bool,
         cx: &mut Context<impl LogStore>,
         devices: &mut DeviceRunner,
-    ) -> Race {
+    ) -> FenceRace {
         let (state, now, me) = (&cx.state, cx.now, cx.config.me);
         self.race_count += 1;
         let id = AttemptId(
@@ -343,9 +354,9 @@ impl TwoNode {
                 | (u64::from(cx.config.life.start.0) << 32)
                 | ((self.race_count % (1 << 16)) << 16),
         );
-        let action = cib::property(&state.cib, "stonith-action", now.wall, &cx.zone);
-        let stays_off = state.power(name) == PowerState::HeldOff
-            || state.fence_request(name).is_some_and(|it| it.wish == Wish::Off)
+        let action = cib::cluster_property(&state.cib, "stonith-action", now.wall, &cx.zone);
+        let stays_off = state.power_state(name) == PowerState::HeldOff
+            || state.fence_request(name).is_some_and(|it| it.wish == FenceGoal::Off)
             || matches!(action.as_deref(), Some("off" | "poweroff"));
         let turn = turns::own_turn(
             (peer, name),
@@ -354,13 +365,13 @@ impl TwoNode {
             cx,
         );
         let mut race =
-            Race::new((name.clone(), incarnation), me, (turn, stays_off), id, now.moment);
-        if self.arp_failed_at.is_some_and(|at| now.moment.since(at) < RACE_HANDICAP) {
-            race.arp_checked(id, CutOff::Caller);
+            FenceRace::new((name.clone(), incarnation), me, (turn, stays_off), id, now.moment);
+        if self.arp_failed_at.is_some_and(|at| now.moment.since(at) < RACE_SECOND_SLOT_DELAY) {
+            race.arp_checked(id, IsolatedHost::Caller);
         }
         if has_device {
             for (attempt, device) in (id.0..).map(AttemptId).zip(self.trusted_devices(name, cx)) {
-                if let Some(plug) = device.targets.plug(name).filter(|_| device.fences(name)) {
+                if let Some(plug) = device.targets.plug(name).filter(|_| device.can_fence(name)) {
                     race.await_status(attempt, &device);
                     devices.query_power(attempt, device, (name.clone(), plug), cx);
                 }
@@ -373,7 +384,7 @@ impl TwoNode {
     fn advance_race(
         &mut self,
         peer: &NodeName,
-        split: Split,
+        split: SplitTimes,
         may_fence: bool,
         cx: &Context<impl LogStore>,
     ) -> Vec<Effect> {
@@ -407,7 +418,7 @@ impl TwoNode {
         cx: &mut Context<impl LogStore>,
         devices: &mut DeviceRunner,
     ) {
-        let (is_reboot, mut failure) = (self.race.as_ref().is_some_and(Race::reboots), None);
+        let (is_reboot, mut failure) = (self.race.as_ref().is_some_and(FenceRace::reboots), None);
         for effect in effects {
             match effect {
                 Effect::Run { executor, .. } => {
@@ -429,18 +440,18 @@ impl TwoNode {
                 }
                 Effect::Exhausted { target, why, .. } => {
                     failure = Some(why.clone());
-                    cx.log(Story::Stuck { target, why });
+                    cx.log(LogEvent::Stuck { target, why });
                 }
                 Effect::Note(_) | Effect::WakeAt(_) => {}
             }
         }
         if failure.is_some() {
-            self.miswired_devices.extend(self.race.iter().flat_map(Race::strangers));
+            self.miswired_devices.extend(self.race.iter().flat_map(FenceRace::miswired_devices));
             // The next race waits for its turn again, because the devices recover for both nodes at once.
             if let Some(lost) = &mut self.lost_peer {
-                let pause = RACE_AGAIN.saturating_mul(1 << lost.failures.min(8));
+                let pause = RACE_RETRY_DELAY.saturating_mul(1 << lost.failures.min(8));
                 (lost.retry_at, lost.last_error) =
-                    (cx.now.moment + pause.min(RACE_AGAIN_MAX), failure);
+                    (cx.now.moment + pause.min(RACE_RETRY_DELAY_MAX), failure);
                 lost.failures += 1;
             }
             self.cancel_race(cx, devices);
@@ -456,9 +467,9 @@ fn other_voter(cx: &Context<impl LogStore>) -> Option<NodeId> {
 }
 
 fn become_sole_voter(peer: NodeId, cx: &mut Context<impl LogStore>) {
-    if cx.replica.vote_alone(peer)
+    if cx.replica.become_sole_voter(peer)
         && let Some(without) = cx.state.name_of(peer).cloned()
     {
-        cx.log(Story::VotesAlone { without });
+        cx.log(LogEvent::VotesAlone { without });
     }
 }

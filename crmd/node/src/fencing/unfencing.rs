@@ -6,20 +6,20 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use rota_executor::order::Token;
-use rota_fencing::{Action, AttemptId, Device, DeviceId, HistoryEntry, Outcome, Reply, Wish};
+use rota_executor::action_request::FencingToken;
+use rota_fencing::{Action, AttemptId, Device, DeviceId, FenceGoal, HistoryEntry, Outcome, Reply};
 use rota_ids::{Moment, NodeName};
 use rota_replica::LogStore;
 
 use super::devices::{DeviceRunner, configured_devices};
 use super::targets::logged_incarnation;
 use crate::cib;
-use crate::consensus::proposals::Purpose;
+use crate::consensus::proposals::ProposalPurpose;
 use crate::context::Context;
 use crate::controller::Controller;
-use crate::limits::LET_IN_PAUSE;
+use crate::limits::UNFENCE_RETRY_DELAY;
 use crate::protocol::entry::Entry;
-use crate::protocol::message::DeviceOrder;
+use crate::protocol::message::FenceDeviceRequest;
 
 /// The progress of each unfencing in the current transition.
 #[derive(Default)]
@@ -46,10 +46,10 @@ impl Unfencing {
         runner: &mut DeviceRunner,
     ) {
         let Some(controller) = controller else { return self.jobs.clear() };
-        let targets = controller.to_be_let_in();
+        let targets = controller.pending_unfencing();
         self.jobs.retain(|target, _| targets.iter().any(|(name, _)| name == target));
         for (target, purpose) in targets {
-            self.advance_job(target, (purpose, controller.token(&cx.state)), cx, runner);
+            self.advance_job(target, (purpose, controller.fencing_token(&cx.state)), cx, runner);
         }
     }
 
@@ -69,7 +69,7 @@ impl Unfencing {
     fn advance_job(
         &mut self,
         target: NodeName,
-        (purpose, token): (Purpose, Token),
+        (purpose, token): (ProposalPurpose, FencingToken),
         cx: &mut Context<impl LogStore>,
         runner: &mut DeviceRunner,
     ) {
@@ -79,7 +79,7 @@ impl Unfencing {
         }
         let Some(node) = cx.state.node_named(&target).map(|member| member.id) else { return };
         let mut devices = configured_devices(cx);
-        devices.retain(|device| device.unfences && device.fences(&target));
+        devices.retain(|device| device.unfences && device.can_fence(&target));
         if devices.is_empty() {
             let error = format!(
                 "no unfencing device is configured for {target}: add the node to the pcmk_host_list of one"
@@ -91,15 +91,15 @@ impl Unfencing {
         }
         let Some(device) = job.next_device(&devices).cloned() else {
             // Repeat later, in case the proposal is lost.
-            job.retry_at = Some(now + LET_IN_PAUSE);
-            cx.propose_for(purpose, Entry::Change(cib::let_in(node, cx.now.wall)));
+            job.retry_at = Some(now + UNFENCE_RETRY_DELAY);
+            cx.propose_for(purpose, Entry::Change(cib::mark_unfenced(node, cx.now.wall)));
             return record_outcome(&target, Outcome::TurnedOn, cx);
         };
         self.attempt_count += 1;
         // Bit 62 keeps the ID distinct from those of the fencer and of local power-ons.
         let attempt = AttemptId((1 << 62) | (token.term.0 << 32) | self.attempt_count);
         job.in_flight = Some((attempt, device.id.clone(), now + device.timeouts.on));
-        let request = DeviceOrder {
+        let request = FenceDeviceRequest {
             attempt,
             token,
             device: device.id.0,
@@ -138,7 +138,7 @@ impl UnfenceJob {
     }
 
     fn record_failure(&mut self, error: String, now: Moment) -> Option<Outcome> {
-        self.retry_at = Some(now + LET_IN_PAUSE);
+        self.retry_at = Some(now + UNFENCE_RETRY_DELAY);
         let is_first = !std::mem::replace(&mut self.has_reported_failure, true);
         is_first.then(|| Outcome::OnFailed { why: error.into() })
     }
@@ -148,7 +148,7 @@ fn record_outcome(target: &NodeName, outcome: Outcome, cx: &mut Context<impl Log
     cx.propose(Entry::FencingNote(HistoryEntry {
         target: target.clone(),
         incarnation: logged_incarnation(target, &cx.state),
-        wish: Wish::On,
+        wish: FenceGoal::On,
         requested_by: cx.config.name.0.clone(),
         why: "it must be unfenced before resources start there".into(),
         outcome,

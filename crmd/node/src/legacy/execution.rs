@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use rota_executor::OperationResult;
-use rota_executor::order::{Order, OrderId, Token};
+use rota_executor::action_request::{ActionRequest, ActionRequestId, FencingToken};
 use rota_ids::{Moment, Text};
 use rota_instance::ProbeCause;
 use rota_replica::LogStore;
@@ -11,10 +11,10 @@ use rota_transition::{Graph, ResourceOp};
 
 use super::local::{Local, Memory, Taken};
 use super::node::Reprobe;
-use crate::consensus::proposals::Purpose;
+use crate::consensus::proposals::ProposalPurpose;
 use crate::context::Context;
 use crate::event::{AgentOutcome, Effect, RunId};
-use crate::fencing::Kept;
+use crate::fencing::SavedPowerOns;
 
 pub(crate) struct Execution {
     pub(super) local: Local,
@@ -32,7 +32,7 @@ impl Execution {
         }
     }
 
-    pub fn load(cx: &mut Context<impl LogStore>) -> (Self, Kept) {
+    pub fn load(cx: &mut Context<impl LogStore>) -> (Self, SavedPowerOns) {
         let config = &cx.config;
         let saved = super::recall::recall(
             config.memory.as_deref(),
@@ -46,7 +46,7 @@ impl Execution {
     }
 
     /// An executor that has nothing to run.
-    pub fn retired(token: Token, cx: &Context<impl LogStore>) -> Local {
+    pub fn retired(token: FencingToken, cx: &Context<impl LogStore>) -> Local {
         let mut local = Self::new(Some(Memory::default()), cx).local;
         local.see(token);
         local
@@ -56,7 +56,7 @@ impl Execution {
     pub fn retire(
         &mut self,
         effects: &mut Vec<Effect>,
-    ) -> Option<(rota_executor::Memory, RunId, Option<ProbeCause>)> {
+    ) -> Option<(rota_executor::PersistentState, RunId, Option<ProbeCause>)> {
         let (memory, last_run) = self.local.retire(effects)?;
         let after_shutdown = (self.reprobe != Reprobe::Done).then_some(ProbeCause::Refresh);
         Some((
@@ -69,7 +69,7 @@ impl Execution {
     pub fn save(
         &mut self,
         cluster: &Text,
-        power_ons: &Kept,
+        power_ons: &SavedPowerOns,
         have_changed: bool,
     ) -> Option<Vec<u8>> {
         if have_changed {
@@ -85,7 +85,7 @@ impl Execution {
     }
 
     pub fn advance(&mut self, quorate: bool, cx: &mut Context<impl LogStore>) {
-        if cx.state.table().is_none() {
+        if cx.state.instance_table().is_none() {
             self.reprobe_after_shutdown(cx);
             self.probe_orphans(quorate, cx);
         }
@@ -94,7 +94,8 @@ impl Execution {
     pub fn is_in_doubt(&self, cx: &Context<impl LogStore>) -> bool {
         !self.knows_itself
             || self.reprobe.is_due()
-            || cx.state.table().is_none() && cx.proposals.waits_for(Purpose::Itself)
+            || cx.state.instance_table().is_none()
+                && cx.proposals.has_pending(ProposalPurpose::Itself)
     }
 
     pub fn record_shutdown(&mut self) {
@@ -107,7 +108,7 @@ impl Execution {
     }
 
     /// Returns whether the request was accepted.
-    pub fn take(&mut self, request: Order, cx: &mut Context<impl LogStore>) -> bool {
+    pub fn take(&mut self, request: ActionRequest, cx: &mut Context<impl LogStore>) -> bool {
         let mut entries = Vec::new();
         self.local.awaits(cx.state.arrivals_on(&cx.config.name));
         let taken = self.local.take(cx.now, request, &mut entries, &mut cx.effects);
@@ -161,7 +162,7 @@ impl Execution {
         self.local.wake(cx.now, &mut cx.effects);
     }
 
-    pub fn close(&mut self, id: OrderId) {
+    pub fn close(&mut self, id: ActionRequestId) {
         self.local.close(id);
     }
 
@@ -169,11 +170,11 @@ impl Execution {
         self.local.forget_own_steps();
     }
 
-    pub fn newest_token(&self) -> Token {
+    pub fn newest_token(&self) -> FencingToken {
         self.local.newest()
     }
 
-    pub fn raise_token(&mut self, token: Token) {
+    pub fn raise_token(&mut self, token: FencingToken) {
         self.local.see(token);
     }
 
@@ -181,7 +182,7 @@ impl Execution {
         self.local.has_put_down(&op.key.resource)
     }
 
-    pub fn open_requests(&self) -> impl Iterator<Item = &Order> {
+    pub fn open_requests(&self) -> impl Iterator<Item = &ActionRequest> {
         self.local.open_orders()
     }
 

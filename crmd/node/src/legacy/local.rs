@@ -20,12 +20,14 @@ mod watch;
 
 use crate::event::{AgentOutcome, Effect, ExecStatus, Now, RunId};
 use crate::legacy::book;
-use crate::limits::REMEMBERED_ORDERS;
+use crate::limits::REMEMBERED_REQUESTS;
 use crate::protocol::entry::{Entry, OperationResult};
 pub use guessed::Suspect;
 use lost::what_it_did;
 pub use memory::Memory;
-use rota_executor::order::{Order, OrderId, OrderTask, Token};
+use rota_executor::action_request::{
+    ActionRequest, ActionRequestId, FencingToken, RequestedAction,
+};
 pub(crate) use running::NOT_RUNNING;
 use running::Running;
 
@@ -35,7 +37,7 @@ pub enum Taken {
     /// It is, or was, being carried out.
     Yes,
     /// A newer token has been seen.
-    Refused(Token),
+    Refused(FencingToken),
 }
 
 /// A monitor that comes back, as a restarted daemon must know it.
@@ -44,14 +46,14 @@ struct Repeated {
     op: ResourceOp,
     told: Option<i32>,
     /// The order whose first result the log does not hold.
-    order: Option<Order>,
+    order: Option<ActionRequest>,
 }
 
 /// One run of an agent.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 struct Run {
     /// The order that it answers.
-    order: Option<Order>,
+    order: Option<ActionRequest>,
     /// What is run.
     op: ResourceOp,
     /// Whether this looks what became of an operation whose end is lost.
@@ -65,7 +67,7 @@ struct Run {
 struct Recurring {
     op: ResourceOp,
     /// The order whose first result is still to come.
-    order: Option<Order>,
+    order: Option<ActionRequest>,
     next: Moment,
     running: Option<RunId>,
     /// What was last told to the log.
@@ -78,19 +80,19 @@ struct Recurring {
 pub struct Local {
     name: NodeName,
     life: Incarnation,
-    newest: Token,
+    newest: FencingToken,
     next_run: u64,
     call: i64,
     runs: BTreeMap<RunId, Run>,
     recurring: BTreeMap<OpKeyOrd, Recurring>,
     /// Orders taken whose end the log does not hold.
-    open_orders: BTreeMap<OrderId, Order>,
+    open_orders: BTreeMap<ActionRequestId, ActionRequest>,
     /// Orders whose end the log holds, should they be brought again.
-    closed_orders: VecDeque<OrderId>,
+    closed_orders: VecDeque<ActionRequestId>,
     /// Fence devices "started" here: this node watches over them.
     fence_devices: BTreeSet<Text>,
     /// Stops of fence devices that wait for the end of their start.
-    device_stops: Vec<(ResourceOp, Option<Order>)>,
+    device_stops: Vec<(ResourceOp, Option<ActionRequest>)>,
     /// What was begun here, as it was begun.
     running: Running,
     /// Results that the log does not hold, by their call: told again they are told in this order.
@@ -102,7 +104,7 @@ pub struct Local {
     /// since.
     stopped_alone: BTreeSet<Text>,
     /// The latest order for each resource to start, stop, promote … it.
-    steps: BTreeMap<Text, OrderId>,
+    steps: BTreeMap<Text, ActionRequestId>,
     /// The memory of this boot was lost once.
     has_lost_memory: bool,
     /// What an earlier life has begun is not known, and has not been looked for yet.
@@ -170,7 +172,7 @@ impl Local {
     }
 
     /// From now on orders older than this are refused.
-    pub fn see(&mut self, token: Token) {
+    pub fn see(&mut self, token: FencingToken) {
         if token > self.newest {
             self.newest = token;
             self.changed = true;
@@ -186,12 +188,12 @@ impl Local {
     }
 
     /// The newest token seen.
-    pub fn newest(&self) -> Token {
+    pub fn newest(&self) -> FencingToken {
         self.newest
     }
 
     /// Orders taken whose end the log does not hold.
-    pub fn open_orders(&self) -> impl Iterator<Item = &Order> {
+    pub fn open_orders(&self) -> impl Iterator<Item = &ActionRequest> {
         self.open_orders.values()
     }
 
@@ -199,7 +201,7 @@ impl Local {
     pub fn take(
         &mut self,
         now: Now,
-        order: Order,
+        order: ActionRequest,
         entries: &mut Vec<Entry>,
         todo: &mut Vec<Effect>,
     ) -> Taken {
@@ -214,28 +216,28 @@ impl Local {
         match order.task.clone() {
             // It was planned before anybody knew that this node has stopped it: to look would be to
             // find a failure that is none. The same when it has come late, after the order that ended it.
-            OrderTask::Run(op) if self.is_pointless(&op, order.id) => {
+            RequestedAction::Run(op) if self.is_pointless(&op, order.id) => {
                 self.open_orders.insert(order.id, order.clone());
                 entries.push(self.cancelled(order.id, &ord(&op.key)));
             }
-            OrderTask::Run(op) if op.interval > 0 => {
+            RequestedAction::Run(op) if op.interval > 0 => {
                 self.open_orders.insert(order.id, order.clone());
                 self.begin_recurring(now, *op, order, entries, todo);
             }
-            OrderTask::Run(op) => {
+            RequestedAction::Run(op) => {
                 self.note_step(&op, order.id);
                 self.open_orders.insert(order.id, order.clone());
                 self.make_way(&op, entries, todo);
                 self.begin(now, *op, Some(order), entries, todo);
             }
-            OrderTask::Cancel { resource, operation, interval } => {
+            RequestedAction::Cancel { resource, operation, interval } => {
                 let key = (resource, operation, interval);
                 self.end_recurring(&key, entries, todo);
                 self.open_orders.insert(order.id, order.clone());
                 entries.push(self.cancelled(order.id, &key));
             }
             // The node as a whole leaves, not its resources.
-            OrderTask::Leave => {}
+            RequestedAction::Leave => {}
         }
         Taken::Yes
     }
@@ -256,7 +258,7 @@ impl Local {
     }
 
     /// The log holds the end of this order.
-    pub fn close(&mut self, order: OrderId) {
+    pub fn close(&mut self, order: ActionRequestId) {
         if self.open_orders.remove(&order).is_some() {
             let settled = &mut self.settled;
             self.runs.retain(|id, run| {
@@ -265,7 +267,7 @@ impl Local {
                 !is_of_it
             });
             self.closed_orders.push_back(order);
-            if self.closed_orders.len() > REMEMBERED_ORDERS {
+            if self.closed_orders.len() > REMEMBERED_REQUESTS {
                 self.closed_orders.pop_front();
             }
             self.changed = true;
@@ -339,7 +341,7 @@ impl Local {
         &mut self,
         now: Now,
         op: ResourceOp,
-        order: Option<Order>,
+        order: Option<ActionRequest>,
         entries: &mut Vec<Entry>,
         todo: &mut Vec<Effect>,
     ) -> Option<RunId> {
@@ -350,7 +352,7 @@ impl Local {
         if op.class == "stonith"
             && let Some(rc) = self.answer_for_device(&op)
         {
-            let outcome = AgentOutcome::at_once(now, rc);
+            let outcome = AgentOutcome::immediate(now, rc);
             self.tell(&op, order.as_ref(), &outcome, entries);
             return None;
         }
@@ -368,14 +370,14 @@ impl Local {
     fn tell(
         &mut self,
         op: &ResourceOp,
-        order: Option<&Order>,
+        order: Option<&ActionRequest>,
         outcome: &AgentOutcome,
         entries: &mut Vec<Entry>,
     ) {
         self.call += 1;
         self.changed = true;
         let op = &self.has_ended(op, outcome.rc);
-        self.note_alone(op, order.is_none_or(|order| order.id.is_own()), outcome.rc);
+        self.note_alone(op, order.is_none_or(|order| order.id.is_local()), outcome.rc);
         let result = OperationResult {
             node: self.name.clone(),
             life: self.life,

@@ -5,14 +5,14 @@ use std::collections::BTreeMap;
 use rota_cib::Cib;
 use rota_cib::nvset::remove_value;
 use rota_cib::zone::Zone;
-use rota_ids::{NodeName, Text, WallTime, leaf};
+use rota_ids::{NodeName, Text, WallTime, strip_instance_suffix};
 use rota_transition::{Graph, Task};
 
 use crate::execution::schedule_alone as plan;
 use crate::legacy::book::{self, Sign};
 use crate::legacy::local::{Local, Suspect};
 use crate::state::ClusterState;
-use rota_executor::order::OrderTask;
+use rota_executor::action_request::RequestedAction;
 
 /// What has to be stopped for this node to be empty, as far as anybody can know.
 pub fn to_empty_node(
@@ -23,7 +23,7 @@ pub fn to_empty_node(
     zone: &Zone,
 ) -> Vec<Suspect> {
     let (mut cib, signs) = alone(state, name, local, now);
-    book::stop_without_quorum(&mut cib);
+    book::reset_no_quorum_policy(&mut cib);
     // Nobody looks for anything meanwhile, and it may be deleted before that ends.
     remove_value(&mut cib.config.properties, "maintenance-mode");
     suspects(&plan(&mut cib, now, zone), name, &signs)
@@ -40,7 +40,10 @@ pub(super) fn suspects(
             if matches!(op.operation.as_str(), "stop" | "demote")
                 && action.node.as_ref() == Some(name) =>
         {
-            Some(Suspect { op: (**op).clone(), sign: signs.get(leaf(&op.resource)).copied() })
+            Some(Suspect {
+                op: (**op).clone(),
+                sign: signs.get(strip_instance_suffix(&op.resource)).copied(),
+            })
         }
         _ => None,
     });
@@ -63,7 +66,7 @@ pub(super) fn alone(
     let mut cib = Cib::clone(&state.cib);
     cib.header.have_quorum = Some(false);
     for order in local.open_orders() {
-        if let OrderTask::Run(op) = &order.task {
+        if let RequestedAction::Run(op) = &order.task {
             book::write_pending(&mut cib, name, op, Some(order), now);
         }
     }
@@ -80,9 +83,9 @@ pub(super) fn alone(
         book::write_unknown(&mut cib, name, local.has_lost_its_memory());
     }
     if is_held_for_over {
-        book::stop_without_quorum(&mut cib);
+        book::reset_no_quorum_policy(&mut cib);
     }
-    book::leave_only(&mut cib, name);
+    book::mark_other_nodes_down(&mut cib, name);
     (cib, signs)
 }
 
@@ -96,7 +99,7 @@ pub(crate) fn plan_alone(
 ) -> Graph {
     let (mut cib, signs) = alone(state, name, local, now);
     if leaving {
-        book::stop_without_quorum(&mut cib);
+        book::reset_no_quorum_policy(&mut cib);
     }
     let graph = plan(&mut cib, now, zone);
     // An intact memory knows better than the log what was started.

@@ -33,7 +33,7 @@ impl Execution {
     /// named this life a member was followed by new orders.
     pub(crate) fn forget_history(&mut self, entry: &Entry, cx: &mut Context<impl LogStore>) {
         let Entry::Change(Change::ForgetOperations { node, .. }) = entry else { return };
-        let is_here = node.as_ref().is_none_or(|node| *node == book::uuid(cx.config.me));
+        let is_here = node.as_ref().is_none_or(|node| *node == book::node_uuid(cx.config.me));
         if is_here && cx.state.is_member(cx.config.me, cx.config.life) {
             self.local.history_forgotten(cx.now, &cx.state.cib, &mut cx.effects);
         }
@@ -50,6 +50,6 @@ fn failures_forgotten(entry: &Entry, me: NodeId) -> Option<&Text> {
         return None;
     };
     let is_failure = !matches!(filter, OperationFilter::All | OperationFilter::Repeated { .. });
-    let is_here = node.as_ref().is_none_or(|node| *node == book::uuid(me));
+    let is_here = node.as_ref().is_none_or(|node| *node == book::node_uuid(me));
     (is_failure && is_here).then_some(resource)
 }

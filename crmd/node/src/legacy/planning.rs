@@ -3,20 +3,20 @@
 use std::collections::BTreeSet;
 
 use rota_cib::Cib;
-use rota_ids::{NodeName, Text, WallTime, leaf};
+use rota_ids::{NodeName, Text, WallTime, strip_instance_suffix};
 use rota_transition::{Executor, ResourceOp, Task};
 
 use crate::legacy::book;
-use crate::planner::{Expected, ExpectedEnd};
+use crate::planner::{ExpectedEffect, ExpectedResult};
 use crate::state::ClusterState;
 
 /// Assumes that they succeed. Returns the promoted instances that await their first monitor.
 pub(crate) fn assume_success(
     cib: &mut Cib,
-    expected: Vec<&Expected>,
+    expected: Vec<&ExpectedResult>,
     now: WallTime,
 ) -> BTreeSet<(NodeName, Text)> {
-    let (monitors, steps): (Vec<&Expected>, _) =
+    let (monitors, steps): (Vec<&ExpectedResult>, _) =
         expected.into_iter().partition(|one| one.is_repeated());
     steps.into_iter().for_each(|one| one.write_into(cib, now));
     let settling = book::favour_the_newly_promoted(cib);
@@ -24,20 +24,20 @@ pub(crate) fn assume_success(
     settling
 }
 
-impl Expected {
+impl ExpectedResult {
     fn is_repeated(&self) -> bool {
-        matches!(&self.what, ExpectedEnd::Did(op) if op.interval > 0)
+        matches!(&self.what, ExpectedEffect::Did(op) if op.interval > 0)
     }
 
     fn write_into(&self, cib: &mut Cib, now: WallTime) {
         match &self.what {
-            ExpectedEnd::Did(op) if self.is_there => {
+            ExpectedEffect::Did(op) if self.is_there => {
                 book::write_done(cib, &self.node, op, self.order.as_ref(), now);
             }
-            ExpectedEnd::Did(op) => {
+            ExpectedEffect::Did(op) => {
                 book::write_pending(cib, &self.node, op, self.order.as_ref(), now);
             }
-            ExpectedEnd::Ended(key) => book::write_ended(cib, &self.node, key),
+            ExpectedEffect::Ended(key) => book::write_ended(cib, &self.node, key),
         }
     }
 }
@@ -56,7 +56,12 @@ pub(crate) fn migration_targets<'a>(
         Task::Resource(op) => Some(&**op),
         _ => None,
     });
-    let affected: BTreeSet<&str> =
-        waiting.chain(requested).filter(|op| op.interval == 0).map(ResourceOp::leaf).collect();
-    open.filter(|it| affected.contains(leaf(&it.resource))).map(|it| it.target.clone()).collect()
+    let affected: BTreeSet<&str> = waiting
+        .chain(requested)
+        .filter(|op| op.interval == 0)
+        .map(ResourceOp::primitive_id)
+        .collect();
+    open.filter(|it| affected.contains(strip_instance_suffix(&it.resource)))
+        .map(|it| it.target.clone())
+        .collect()
 }

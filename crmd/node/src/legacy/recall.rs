@@ -3,12 +3,12 @@
 use rota_ids::{NodeName, Term, Text};
 
 use crate::legacy::local::Memory;
-use crate::story::Story;
+use crate::log_event::LogEvent;
 
 /// The memory to go on with, and what people must know of one that is not believed.
 pub(crate) struct Recalled {
     pub(crate) memory: Option<Memory>,
-    pub(crate) tales: Vec<Story>,
+    pub(crate) tales: Vec<LogEvent>,
 }
 
 /// Reads what was left.
@@ -26,7 +26,7 @@ pub(crate) fn recall(
     let memory = bytes.and_then(|bytes| match rmp_serde::from_slice::<Memory>(bytes) {
         Ok(memory) if !memory.is_of(cluster) => {
             let running = memory.running();
-            tales.push(Story::OtherMemory { node: node.clone(), running });
+            tales.push(LogEvent::OtherMemory { node: node.clone(), running });
             None
         }
         Ok(mut memory) => {
@@ -35,7 +35,7 @@ pub(crate) fn recall(
         }
         Err(error) => {
             let why = error.to_string().into();
-            tales.push(Story::MemoryLost { node: node.clone(), why });
+            tales.push(LogEvent::MemoryLost { node: node.clone(), why });
             None
         }
     });

@@ -20,10 +20,10 @@ use rota_ids::{NodeName, Text, WallTime};
 use serde::{Deserialize, Serialize};
 
 use crate::state::cib_store::CibStore;
-use crate::state::{ApplyError, ClusterState, News};
+use crate::state::{ApplyError, ClusterState, StateChange};
 pub(crate) use level_zero::Unversioned;
 pub use migrations::Migration;
-use rota_executor::order::OrderId;
+use rota_executor::action_request::ActionRequestId;
 
 /// What the operation history cannot express.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -51,7 +51,7 @@ pub struct SideTables {
     pub(super) being_sent: BTreeSet<(Text, NodeName)>,
     /// Where a look may be older than the wish for it, with the order whose answer was refused for that.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub(super) early_looks: BTreeMap<(Text, NodeName), Option<OrderId>>,
+    pub(super) early_looks: BTreeMap<(Text, NodeName), Option<ActionRequestId>>,
 }
 
 /// Three of the tables were released as fields of the state.
@@ -98,7 +98,7 @@ impl ClusterState {
         &mut self,
         change: &Change,
         at: WallTime,
-        news: &mut Vec<News>,
+        news: &mut Vec<StateChange>,
     ) -> Result<bool, ApplyError> {
         self.note_what_is_forgotten(change);
         let clears_node = matches!(change, Change::ClearTransient { .. } | Change::NodeGone { .. });

@@ -2,13 +2,13 @@
 
 use rota_ids::NodeId;
 use rota_replica::limits::VOTERS_MAX;
-use rota_replica::{LogStore, Refused, Seat, StoreId};
+use rota_replica::{ConfChangeError, LogStore, MemberRole, StoreId};
 
 use crate::context::Context;
 use crate::event::Effect;
+use crate::log_event::LogEvent;
 use crate::protocol::message::Message;
 use crate::retries::Retry;
-use crate::story::Story;
 
 /// Removes the nodes that have left the roster, and promotes learners while there are fewer voters than the limit.
 pub(super) fn reconcile(cx: &mut Context<impl LogStore>) {
@@ -30,17 +30,19 @@ pub(super) fn reconcile(cx: &mut Context<impl LogStore>) {
     for node in members.learners.iter().filter(is_candidate).take(vacancies) {
         if let Some(store) = members.stores.get(node) {
             // Refused if the node's store has changed; retried with the next change.
-            let _ = cx.replica.add_member(*node, *store, Seat::Voter);
+            let _ = cx.replica.add_member(*node, *store, MemberRole::Voter);
         }
     }
 }
 
 /// While the store is empty, asks all peers to have this node added to Raft.
 pub(super) fn request_raft_membership(cx: &mut Context<impl LogStore>) {
-    if cx.replica.members().voters.is_empty() && cx.claim_retry(Retry::AskForSeat) {
+    if cx.replica.members().voters.is_empty() && cx.claim_retry(Retry::JoinRaft) {
         let store = cx.replica.store_id().0;
         cx.effects.extend(
-            cx.peers.heard().map(|to| Effect::Peer { to, message: Message::StoreIsNew { store } }),
+            cx.peers
+                .reachable_peers()
+                .map(|to| Effect::Peer { to, message: Message::StoreIsNew { store } }),
         );
     }
 }
@@ -55,39 +57,46 @@ pub(super) fn add_empty_store(
     let Some(without) = cx.state.name_of(node).cloned() else { return };
     // After a reboot, this node cannot know whether the peer continued alone before it lost its log.
     if cx.is_member() && !cx.state.is_witness(cx.config.me) {
-        match cx.replica.go_on_without(node, store) {
-            Ok(true) => cx.log(Story::VotesAlone { without }),
-            Err(Refused::StaleStore) => return reject_stale_store(node, cx),
+        match cx.replica.remove_wiped_peer(node, store) {
+            Ok(true) => cx.log(LogEvent::VotesAlone { without }),
+            Err(ConfChangeError::StaleStore) => return reject_stale_store(node, cx),
             Ok(false) | Err(_) => {}
         }
     }
     if !is_dc {
         return;
     }
-    match cx.replica.add_member(node, store, Seat::Voter) {
+    match cx.replica.add_member(node, store, MemberRole::Voter) {
         // Refused when the learners are full too; the status then shows the node as pending.
-        Err(Refused::TooMany) => _ = cx.replica.add_member(node, store, Seat::Learner),
-        Err(Refused::StaleStore) => reject_stale_store(node, cx),
+        Err(ConfChangeError::TooMany) => {
+            _ = cx.replica.add_member(node, store, MemberRole::Learner)
+        }
+        Err(ConfChangeError::StaleStore) => reject_stale_store(node, cx),
         // The node retries after a refusal.
-        Ok(()) | Err(Refused::WouldLoseQuorum | Refused::LeaderItself | Refused::NotLeader(_)) => {}
+        Ok(())
+        | Err(
+            ConfChangeError::WouldLoseQuorum
+            | ConfChangeError::LeaderItself
+            | ConfChangeError::NotLeader(_),
+        ) => {}
     }
 }
 
 fn reject_stale_store(node: NodeId, cx: &mut Context<impl LogStore>) {
-    cx.send(node, Message::StoreIsStale { least: cx.replica.least_store(node).0 });
+    cx.send(node, Message::StoreIsStale { least: cx.replica.min_store_id(node).0 });
 }
 
 /// Raises the ID of the empty store. It derives from the clock, which is behind or was once ahead.
 pub(super) fn renumber_store(from: NodeId, minimum: StoreId, cx: &mut Context<impl LogStore>) {
-    if !cx.peers.hears(from) {
+    if !cx.peers.is_reachable(from) {
         return;
     }
-    if let Err(error) = cx.replica.renumber(minimum) {
+    if let Err(error) = cx.replica.raise_store_id(minimum) {
         let message = format!(
             "could not give this node's empty Raft log store the ID {}: {error}",
             minimum.0
         );
         cx.effects.push(Effect::Die(message.into()));
     }
-    cx.retries.hurry(Retry::AskForSeat);
+    cx.retries.make_due(Retry::JoinRaft);
 }

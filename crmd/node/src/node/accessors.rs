@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use rota_cib::zone::Zone;
-use rota_executor::order::Token;
+use rota_executor::action_request::FencingToken;
 use rota_ids::{BootId, Moment, NodeId, NodeName, Text};
-use rota_membership::Hearing;
+use rota_membership::Reachability;
 use rota_replica::{LogStore, Members, Position, Replica};
 
 use super::Node;
@@ -15,13 +15,13 @@ use crate::consensus::stall::CommitStall;
 use crate::controller::Controller;
 use crate::event::Now;
 use crate::execution::Execution;
+use crate::log_event::LogEvent;
 use crate::protocol::disk::DiskReport;
-use crate::protocol::doings::Doings;
 use crate::protocol::entry::Member;
 use crate::protocol::message::ReplicaStatus;
+use crate::protocol::pending_actions::PendingActions;
 use crate::restore::{self, RestoreError};
 use crate::state::ClusterState;
-use crate::story::Story;
 use crate::upgrade;
 
 impl<S: LogStore> Node<S> {
@@ -62,23 +62,23 @@ impl<S: LogStore> Node<S> {
 
     /// Whether messages from this node are accepted. An unknown node may have been added after the end of the local
     /// log. IDs are never reused, so removed nodes are always recognized.
-    pub fn listens_to(&self, from: NodeId) -> bool {
+    pub fn accepts_messages_from(&self, from: NodeId) -> bool {
         !self.cx.state.was_removed(from)
     }
 
     /// Whether the heartbeats of a node that still counts as reachable have stopped.
-    pub fn is_quiet(&self, node: rota_ids::NodeId) -> bool {
-        self.cx.peers.is_quiet(node)
+    pub fn has_missed_heartbeats(&self, node: rota_ids::NodeId) -> bool {
+        self.cx.peers.has_missed_heartbeats(node)
     }
 
     /// The incarnations of peers that have announced their shutdown.
-    pub fn goodbyes(&self) -> impl Iterator<Item = (NodeId, rota_ids::Incarnation)> {
-        self.cx.peers.goodbyes()
+    pub fn departed_peers(&self) -> impl Iterator<Item = (NodeId, rota_ids::Incarnation)> {
+        self.cx.peers.departed_peers()
     }
 
     /// The latest reachability matrix.
-    pub fn hearing(&self) -> &Hearing {
-        self.cx.peers.hearing()
+    pub fn reachability(&self) -> &Reachability {
+        self.cx.peers.reachability()
     }
 
     /// When the next monitor is due, for which the node must be woken between ticks.
@@ -98,13 +98,13 @@ impl<S: LogStore> Node<S> {
     }
 
     /// Whether the others keep their majority when this node leaves.
-    pub fn can_be_spared(&self) -> bool {
+    pub fn others_keep_quorum(&self) -> bool {
         self.cx.others_keep_quorum()
     }
 
     /// Whether the watchdog should have reset this host by now. The loop must then report no progress: peers do not
     /// consider a stalled node fenced while its heartbeats arrive.
-    pub fn is_overdue(&self, now: Moment) -> bool {
+    pub fn is_watchdog_overdue(&self, now: Moment) -> bool {
         self.watchdog.is_overdue(now, &self.cx, &self.execution)
     }
 
@@ -114,25 +114,31 @@ impl<S: LogStore> Node<S> {
     }
 
     /// The members that are not fenced because they are needed for quorum; empty unless this node is the DC.
-    pub fn needed(&self) -> BTreeSet<Text> {
-        self.controller.as_ref().map(|it| it.needed(&self.cx.state)).unwrap_or_default()
+    pub fn members_needed_for_quorum(&self) -> BTreeSet<Text> {
+        self.controller
+            .as_ref()
+            .map(|it| it.members_needed_for_quorum(&self.cx.state))
+            .unwrap_or_default()
     }
 
     /// The cluster's current activity, as far as this node knows.
-    pub fn doings(&self) -> Doings {
+    pub fn pending_actions(&self) -> PendingActions {
         let Self { fencing, watchdog_expiry: expiry, .. } = self;
         self.activity
             .current(&Sources { controller: self.controller.as_ref(), fencing, expiry }, &self.cx)
     }
 
     /// Why resources are stopped or blocked; empty unless this node is the DC.
-    pub fn stuck(&self) -> BTreeMap<Text, Text> {
-        self.controller.as_ref().map(|controller| controller.stuck().clone()).unwrap_or_default()
+    pub fn blocked_reasons(&self) -> BTreeMap<Text, Text> {
+        self.controller
+            .as_ref()
+            .map(|controller| controller.blocked_resources().clone())
+            .unwrap_or_default()
     }
 
     /// The current activity as text.
-    pub fn pending(&self) -> Vec<Text> {
-        self.doings().in_words()
+    pub fn pending_action_lines(&self) -> Vec<Text> {
+        self.pending_actions().descriptions()
     }
 
     /// The boot of a remote node that has a session and answers this member, and how long the cluster
@@ -169,7 +175,7 @@ impl<S: LogStore> Node<S> {
     }
 
     /// Why the cluster cannot be raised to `level` now.
-    pub fn why_not_finalize(&self, level: u32) -> Option<Text> {
+    pub fn finalize_blocker(&self, level: u32) -> Option<Text> {
         upgrade::check_finalize(level, &self.cx, &self.health).err().map(|it| it.to_string().into())
     }
 
@@ -221,17 +227,17 @@ impl<S: LogStore> Node<S> {
     }
 
     /// Whether this node keeps its resources without quorum, because its peer would have to fence it first.
-    pub(crate) fn is_racing(&self) -> bool {
+    pub(crate) fn is_in_fence_race(&self) -> bool {
         self.fencing.is_racing()
     }
 
     /// Why this node, the only voter, does not elect itself.
-    pub(crate) fn awaited_peer(&self) -> Option<Story> {
+    pub(crate) fn awaited_peer(&self) -> Option<LogEvent> {
         self.fencing.awaited_peer(&self.cx.state)
     }
 
     /// The newest fencing token that this node has seen. It refuses requests with an older one.
-    pub fn newest_token(&self) -> Token {
+    pub fn newest_token(&self) -> FencingToken {
         self.execution.newest_token()
     }
 

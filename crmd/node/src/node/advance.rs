@@ -1,6 +1,6 @@
 //! The order in which the components advance after each batch of events.
 
-use rota_executor::order::Token;
+use rota_executor::action_request::FencingToken;
 use rota_replica::{LogStore, Role};
 
 use super::Node;
@@ -35,7 +35,7 @@ impl<S: LogStore> Node<S> {
         }
         self.run_executor();
         // The DC repeats its shutdown requests to other nodes, but not to itself.
-        let transition = self.controller.as_ref().map(|it| it.token(&self.cx.state));
+        let transition = self.controller.as_ref().map(|it| it.fencing_token(&self.cx.state));
         if let Some(transition) = transition.filter(|it| self.shutdown.is_deferred(*it)) {
             self.allow_shutdown(transition);
         }
@@ -60,7 +60,7 @@ impl<S: LogStore> Node<S> {
         self.execution.run_agents(conditions, &mut self.cx);
     }
 
-    pub(super) fn allow_shutdown(&mut self, transition: Token) {
+    pub(super) fn allow_shutdown(&mut self, transition: FencingToken) {
         let must_wait = self.fencing.delays_shutdown(&mut self.cx)
             || self
                 .execution
@@ -90,9 +90,9 @@ impl<S: LogStore> Node<S> {
         let cx = &self.cx;
         let health = self.membership.member_health(cx, &self.fencing, &self.health);
         // Lost nodes that may be about to return must not be fenced.
-        let are_regrouping = cx.peers.are_regrouping(
+        let are_regrouping = cx.peers.are_reconnecting(
             cx.now.moment,
-            controller.began(),
+            controller.elected_at(),
             &cx.state,
             &health.raft_members,
         );
@@ -114,7 +114,7 @@ impl<S: LogStore> Node<S> {
         let Some(controller) = &mut self.controller else { return };
         let is_node_idle =
             cx.proposals.is_empty() && fencing.is_idle() && self.health.commit_stall().is_none();
-        for (node, request) in controller.idle_askers(is_node_idle) {
+        for (node, request) in controller.take_idle_waiters(is_node_idle) {
             self.idle_waiters.notify(node, RequestId(request), cx);
         }
     }
@@ -133,7 +133,7 @@ impl<S: LogStore> Node<S> {
 
     fn advance_watchdogs(&mut self) {
         let cx = &mut self.cx;
-        let timeout = watchdog::wait(&cx.state.cib, cx.now.wall, &cx.zone);
+        let timeout = watchdog::fencing_wait(&cx.state.cib, cx.now.wall, &cx.zone);
         self.watchdog_expiry.advance(timeout, cx, self.controller.as_ref(), &self.fencing);
         self.watchdog.set_fencing_timeout(timeout, cx, &self.shutdown);
         self.route_held_requests();

@@ -1,13 +1,13 @@
 //! Routes the messages of peers.
 
-use rota_executor::order::Order;
+use rota_executor::action_request::ActionRequest;
 use rota_ids::NodeId;
 use rota_replica::{LogIndex, LogStore, StoreId};
 
 use super::Node;
 use crate::context::Context;
 use crate::controller::Input as ToController;
-use crate::event::logged::Logged;
+use crate::event::observer::ObserverEvent;
 use crate::event::{Effect, RequestId};
 use crate::execution::Disposition;
 use crate::fencing::Input as ToFencing;
@@ -64,7 +64,7 @@ impl<S: LogStore> Node<S> {
             Message::Doings(report) => self.activity.receive(*report, cx.now),
             Message::Planned(plan) => {
                 let dc = cx.state.name_of(from).cloned();
-                cx.effects.extend(dc.map(|dc| Effect::Log(Logged::Planned { dc, plan })));
+                cx.effects.extend(dc.map(|dc| Effect::Log(ObserverEvent::Planned { dc, plan })));
             }
             Message::ReplicaStatus { status, wants_reply } => {
                 self.health.receive_status(from, *status, wants_reply)
@@ -81,7 +81,7 @@ impl<S: LogStore> Node<S> {
     }
 
     /// Routes a request that the DC has sent directly, and not through the log.
-    pub(super) fn route_action_request(&mut self, from: NodeId, request: Order) {
+    pub(super) fn route_action_request(&mut self, from: NodeId, request: ActionRequest) {
         let waits_for_lease = self.watchdog.waits_for_lease(&self.cx);
         match self.execution.classify_request(from, &request, waits_for_lease, &self.cx) {
             Disposition::Ignore => {}

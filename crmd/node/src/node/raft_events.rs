@@ -8,18 +8,20 @@ use rota_replica::{self as replica, LogIndex, LogStore, Role};
 use rota_transition::AbortReason;
 
 use super::{Error, Node};
-use crate::consensus::proposals::Purpose;
+use crate::consensus::proposals::ProposalPurpose;
 use crate::controller::{Controller, Input as ToController};
 use crate::controller_inputs;
-use crate::event::logged::Logged;
-use crate::event::{Effect, Told};
+use crate::event::observer::ObserverEvent;
+use crate::event::{ClientReply, Effect};
 use crate::fencing::Input as ToFencing;
+use crate::log_event::LogEvent;
 use crate::membership::Input as ToMembership;
 use crate::protocol::entry::{Entry, Proposal};
 use crate::remote::Input as ToRemotes;
 use crate::retries::Retry;
-use crate::state::{Answer, ApplyError, ClusterState, Ended, News, RemoteChange};
-use crate::story::Story;
+use crate::state::{
+    ApplyError, ClusterState, OperationOutcome, ProposalOutcome, RemoteChange, StateChange,
+};
 
 impl<S: LogStore> Node<S> {
     pub(super) fn route_raft_event(&mut self, event: replica::Effect) -> Result<(), Error> {
@@ -37,7 +39,9 @@ impl<S: LogStore> Node<S> {
                 self.step_fencing(ToFencing::Applied(previous));
                 self.apply(&proposal);
                 self.check_feature_level()?;
-                self.cx.effects.push(Effect::Log(Logged::Applied { at: at.index, proposal }));
+                self.cx
+                    .effects
+                    .push(Effect::Log(ObserverEvent::Applied { at: at.index, proposal }));
             }
             replica::Effect::Role { leader, term, role } => self.role_changed(leader, term, role),
             replica::Effect::Members(_) => self.step_membership(ToMembership::ReconcileVoters),
@@ -49,13 +53,13 @@ impl<S: LogStore> Node<S> {
     }
 
     pub(super) fn role_changed(&mut self, leader: Option<NodeId>, term: Term, role: Role) {
-        self.cx.log(Story::Leader { leader, term });
+        self.cx.log(LogEvent::Leader { leader, term });
         // A diverged replica may lead Raft to pass its log on, but it never becomes the DC.
         let role = if self.is_diverged() { Role::Follower } else { role };
         self.proposer.role_changed(role, &mut self.cx);
         let dc_term = (role == Role::Leader).then_some(term);
         if self.controller.as_ref().is_none_or(|it| Some(it.term()) != dc_term) {
-            self.cx.proposals.forget_decisions();
+            self.cx.proposals.drop_dc_decisions();
             self.controller = None;
             match dc_term {
                 Some(term) => self.become_dc(term),
@@ -74,15 +78,15 @@ impl<S: LogStore> Node<S> {
         let (is_requested, cx) = (std::mem::take(&mut self.is_snapshot_requested), &mut self.cx);
         // A diverged replica keeps its log, from which the right state may still be rebuilt.
         if (is_requested || cx.replica.wants_compaction()) && !self.health.is_diverged() {
-            cx.replica.compact(cx.replica.applied(), cx.state.encode()?)?;
+            cx.replica.compact(cx.replica.applied_index(), cx.state.encode()?)?;
         }
         Ok(())
     }
 
     fn become_dc(&mut self, term: Term) {
-        let controller =
-            Controller::new(self.cx.config.me, term, self.cx.now).in_zone(self.cx.zone.clone());
-        self.execution.raise_token(controller.token(&self.cx.state));
+        let controller = Controller::new(self.cx.config.me, term, self.cx.now)
+            .with_time_zone(self.cx.zone.clone());
+        self.execution.raise_token(controller.fencing_token(&self.cx.state));
         self.controller = Some(controller);
         self.step_controller([ToController::Elected]);
         self.step_remotes(ToRemotes::Elected);
@@ -115,7 +119,7 @@ impl<S: LogStore> Node<S> {
         let before = std::mem::replace(&mut self.cx.state, state.clone());
         self.health.snapshot_restored(at);
         self.execution.snapshot_restored(before, &self.cx);
-        self.cx.effects.push(Effect::Log(Logged::Restored { at, state: Box::new(state) }));
+        self.cx.effects.push(Effect::Log(ObserverEvent::Restored { at, state: Box::new(state) }));
         self.step_remotes(ToRemotes::Restored);
         self.step_membership(ToMembership::RosterChanged);
         self.step_fencing(ToFencing::Restored(at));
@@ -137,14 +141,14 @@ impl<S: LogStore> Node<S> {
         let before = self.execution.state_to_keep(entry, &self.cx);
         let (applied, error) = self.cx.state.apply_with_error(proposal);
         self.execution.keep_old_definitions(before, &self.cx);
-        if let Some(id) = entry.order() {
+        if let Some(id) = entry.request_id() {
             self.execution.result_committed(id, proposal.id.node == self.cx.config.me);
             self.activity.action_ended(id);
             self.step_controller(error.is_some().then_some(ToController::RequestAbandoned(id)));
         }
         self.dampening.entry_applied(entry);
-        let is_accepted = matches!(applied.answer, Some(Answer::Done(_)));
-        let rows = if let Some(News::Instances(keys)) = applied.news.last() {
+        let is_accepted = matches!(applied.answer, Some(ProposalOutcome::Done(_)));
+        let rows = if let Some(StateChange::Instances(keys)) = applied.news.last() {
             keys.as_slice()
         } else {
             &[]
@@ -160,7 +164,7 @@ impl<S: LogStore> Node<S> {
             self.shutdown.state_changed(&change, &self.cx);
             self.route_change(change);
         }
-        if let Some(purpose) = self.cx.proposals.settle(proposal.id) {
+        if let Some(purpose) = self.cx.proposals.mark_committed(proposal.id) {
             self.own_proposal_committed(purpose, applied.answer, error);
         }
         if matches!(entry, Entry::Executor { .. }) {
@@ -173,59 +177,69 @@ impl<S: LogStore> Node<S> {
 
     fn own_proposal_committed(
         &mut self,
-        purpose: Purpose,
-        answer: Option<Answer>,
+        purpose: ProposalPurpose,
+        answer: Option<ProposalOutcome>,
         error: Option<ApplyError>,
     ) {
         match purpose {
-            Purpose::Client(request) => match (answer, error) {
+            ProposalPurpose::Client(request) => match (answer, error) {
                 (_, Some(error)) => self.cx.refuse(request, error.into()),
-                (Some(Answer::Done(version)), _) => self.cx.reply(request, Told::Done(version)),
-                (Some(Answer::Admitted(newcomer)), _) => {
+                (Some(ProposalOutcome::Done(version)), _) => {
+                    self.cx.reply(request, ClientReply::Done(version))
+                }
+                (Some(ProposalOutcome::Admitted(newcomer)), _) => {
                     let members = self.cx.state.roster.values().cloned().collect();
-                    self.cx.reply(request, Told::Admitted { newcomer, members });
+                    self.cx.reply(request, ClientReply::Admitted { newcomer, members });
                 }
                 (duplicate, None) => debug_assert_eq!(duplicate, None, "a refusal has an error"),
             },
-            Purpose::Action { transition, action } => {
+            ProposalPurpose::Action { transition, action } => {
                 self.step_controller([ToController::ActionCommitted { transition, action }])
             }
-            Purpose::Before { transition, action } => {
+            ProposalPurpose::Before { transition, action } => {
                 self.step_controller([ToController::PrerequisiteCommitted { transition, action }])
             }
-            Purpose::Dispatch(id) => {
+            ProposalPurpose::Dispatch(id) => {
                 self.step_controller([ToController::RequestCommitted { id, answer }])
             }
-            Purpose::Void(id) => self.step_controller([ToController::RequestAbandoned(id)]),
-            Purpose::Sessions => self.step_remotes(ToRemotes::SessionsCommitted),
-            Purpose::Remotes | Purpose::View | Purpose::Itself | Purpose::Plain => {}
-            Purpose::Watchdog | Purpose::Starving | Purpose::AssumeDown(_) => {}
+            ProposalPurpose::Void(id) => self.step_controller([ToController::RequestAbandoned(id)]),
+            ProposalPurpose::Sessions => self.step_remotes(ToRemotes::SessionsCommitted),
+            ProposalPurpose::Remotes
+            | ProposalPurpose::View
+            | ProposalPurpose::Itself
+            | ProposalPurpose::Plain => {}
+            ProposalPurpose::Watchdog
+            | ProposalPurpose::Starving
+            | ProposalPurpose::AssumeDown(_) => {}
         }
     }
 
-    fn route_change(&mut self, change: News) {
+    fn route_change(&mut self, change: StateChange) {
         match change {
-            News::Instances(_) | News::FenceAsked(_) => {}
-            News::Configuration => {
+            StateChange::Instances(_) | StateChange::FenceAsked(_) => {}
+            StateChange::Configuration => {
                 self.step_controller(controller_inputs::for_disabled_fencing(&self.cx));
                 self.step_controller([ToController::Abort(AbortReason::Configuration)]);
             }
-            News::Status => self.step_controller([ToController::Abort(AbortReason::Status)]),
-            News::Doubt | News::FenceTakenBack => self.step_controller([ToController::Invalidate]),
-            News::Roster => {
-                self.cx.replica.keep_commit();
+            StateChange::Status => self.step_controller([ToController::Abort(AbortReason::Status)]),
+            StateChange::Doubt | StateChange::FenceTakenBack => {
+                self.step_controller([ToController::Invalidate])
+            }
+            StateChange::Roster => {
+                self.cx.replica.request_commit_save();
                 self.step_membership(ToMembership::RosterChanged);
                 self.step_membership(ToMembership::ReconcileVoters);
                 self.step_controller([ToController::Abort(AbortReason::Membership)]);
             }
-            News::View(change) => self.membership_changed(&change),
-            News::Operation { order: id, node, key, ended: outcome } => {
-                let unexpected = outcome == Ended::Unexpectedly;
-                self.cx.log_committed(Story::Ended { node, key: key.clone(), unexpected });
+            StateChange::View(change) => self.membership_changed(&change),
+            StateChange::Operation { order: id, node, key, ended: outcome } => {
+                let unexpected = outcome == OperationOutcome::Unexpectedly;
+                self.cx.log_committed(LogEvent::Ended { node, key: key.clone(), unexpected });
                 self.step_controller([ToController::OperationEnded { id, key: &key, outcome }]);
             }
-            News::Ended { node: name, proof } => {
-                self.cx.log_committed(Story::Proven { target: name.clone(), proof: proof.clone() });
+            StateChange::Ended { node: name, proof } => {
+                self.cx
+                    .log_committed(LogEvent::Proven { target: name.clone(), proof: proof.clone() });
                 let id = self.cx.state.node_named(&name).map(|member| member.id);
                 match id {
                     Some(id) if id == self.cx.config.me => self.exit_if_fenced(),
@@ -235,15 +249,15 @@ impl<S: LogStore> Node<S> {
                 self.step_fencing(ToFencing::Fenced(&name, proof));
                 self.step_controller([ToController::NodeFenced { name: &name, id }]);
             }
-            News::LeftOut(names) => self.cx.log_committed(Story::LeftOut { names }),
-            News::Remotes(changes) => self.remotes_changed(&changes),
+            StateChange::LeftOut(names) => self.cx.log_committed(LogEvent::LeftOut { names }),
+            StateChange::Remotes(changes) => self.remotes_changed(&changes),
         }
     }
 
     fn membership_changed(&mut self, change: &ViewChange) {
         let (state, own) = (&self.cx.state, (self.cx.config.me, self.cx.config.life));
         let name = |node: &NodeId| state.name_of(*node).cloned();
-        self.cx.log_committed(Story::View {
+        self.cx.log_committed(LogEvent::View {
             id: state.view.id,
             members: state.view.members.keys().filter_map(name).collect(),
             lost: change.lost.iter().filter_map(|(node, _)| name(node)).collect(),
@@ -255,7 +269,7 @@ impl<S: LogStore> Node<S> {
         }
         // Also after a daemon restart, which may have lost the latest token.
         if change.joined.contains(&own) || change.restarted.contains(&own) {
-            self.cx.retries.hurry(Retry::TellLevel);
+            self.cx.retries.make_due(Retry::AnnounceLevel);
             self.execution.joined(&self.cx);
             self.shutdown.repeat_request(&mut self.cx);
         }
@@ -290,7 +304,7 @@ impl<S: LogStore> Node<S> {
         }
         for (change, mut nodes) in names {
             nodes.dedup();
-            self.cx.log_committed(Story::Remotes { nodes, change });
+            self.cx.log_committed(LogEvent::Remotes { nodes, change });
         }
     }
 }

@@ -4,9 +4,9 @@ use rota_ids::{NodeName, Text};
 use rota_replica::LogStore;
 
 use super::Node;
-use crate::event::{Ask, RequestId};
+use crate::event::{ClientRequest, RequestId};
 use crate::protocol::entry::Entry;
-use crate::protocol::level::INSTANCES;
+use crate::protocol::level::INSTANCE_TABLE;
 use crate::request_checks::{
     check_detection_time, check_entry, check_join, check_removal, refuse_if,
 };
@@ -17,61 +17,63 @@ impl<S: LogStore> Node<S> {
     pub(super) fn route_request(
         &mut self,
         id: RequestId,
-        request: Ask,
+        request: ClientRequest,
     ) -> Result<(), RequestError> {
         let cx = &mut self.cx;
         let entry = match request {
-            Ask::Change(mut change) => {
-                if cx.state.level() < INSTANCES {
+            ClientRequest::Change(mut change) => {
+                if cx.state.feature_level() < INSTANCE_TABLE {
                     change.modernize_roles();
                 }
                 Entry::Change(change)
             }
-            Ask::Private { node, name, value } => Entry::Private { node, name, value },
-            Ask::Dampened(write) => Entry::Dampened(write),
-            Ask::Fence { target, wish, by } => fencing::request_entry(target, wish, by, cx)?,
-            Ask::TakeBack { target, by } => Entry::FenceTakenBack { target, by },
-            Ask::Confirm { target, by } => return self.confirm_fencing(id, &target, by),
-            Ask::Token { digest, expires } => Entry::TokenMade { digest, expires },
-            Ask::Admit { digest, name, links, witness } => {
+            ClientRequest::Private { node, name, value } => Entry::Private { node, name, value },
+            ClientRequest::Dampened(write) => Entry::Dampened(write),
+            ClientRequest::Fence { target, wish, by } => {
+                fencing::request_entry(target, wish, by, cx)?
+            }
+            ClientRequest::TakeBack { target, by } => Entry::FenceTakenBack { target, by },
+            ClientRequest::Confirm { target, by } => return self.confirm_fencing(id, &target, by),
+            ClientRequest::Token { digest, expires } => Entry::TokenMade { digest, expires },
+            ClientRequest::Admit { digest, name, links, witness } => {
                 check_join(&digest, cx)?;
-                refuse_if(cx.state.why_not_at(&name, &links))?;
+                refuse_if(cx.state.join_address_refusal(&name, &links))?;
                 Entry::Admitted { digest, name, links, witness }
             }
-            Ask::Rekey(keys) => Entry::KeysMade(keys),
-            Ask::Links(change) => {
-                refuse_if(cx.state.why_no_update(&change))?;
+            ClientRequest::Rekey(keys) => Entry::KeysMade(keys),
+            ClientRequest::Links(change) => {
+                refuse_if(cx.state.link_update_refusal(&change))?;
                 Entry::LinksWanted(change)
             }
-            Ask::LostAfter(time) => {
+            ClientRequest::LostAfter(time) => {
                 check_detection_time(time, cx)?;
                 Entry::LostAfter(time)
             }
-            Ask::Agree(setting) => Entry::Agreed(setting),
-            Ask::Remove { node, keys } => {
+            ClientRequest::Agree(setting) => Entry::Agreed(setting),
+            ClientRequest::Remove { node, keys } => {
                 let node = check_removal(node, cx)?;
                 if let Some(keys) = keys {
                     self.host_settings.rotate_keys_after_removal(node, keys, cx.now.moment);
                 }
                 Entry::Removed { node, keys: None }
             }
-            Ask::Remote(event) => Entry::Remote(vec![event]),
-            Ask::Finalize => {
+            ClientRequest::Remote(event) => Entry::Remote(vec![event]),
+            ClientRequest::Finalize => {
                 upgrade::finalize_upgrade(id, cx, &self.health);
                 return Ok(());
             }
-            Ask::WaitIdle => {
+            ClientRequest::WaitIdle => {
                 let query = self.idle_waiters.add(id, cx);
                 self.step_controller(query);
                 return Ok(());
             }
             // Without quorum, the node stops its resources and leaves without a log entry.
-            Ask::Leave if self.quorum_loss.is_alone() => {
+            ClientRequest::Leave if self.quorum_loss.is_alone() => {
                 self.shutdown.request(cx);
                 cx.reply_done(id);
                 return Ok(());
             }
-            Ask::Leave => self.shutdown.request(cx),
+            ClientRequest::Leave => self.shutdown.request(cx),
         };
         self.submit_entry(id, entry)
     }

@@ -1,13 +1,13 @@
 //! Tests of membership choice and grace periods.
 
-use rota_ids::{BootId, Machine, NodeName, StartId};
+use rota_ids::{BootId, MachineDigest, NodeName, StartId};
 
 use super::*;
-use crate::limits::HEARS_AGAIN;
+use crate::limits::PARTIAL_CONNECTIVITY_GRACE;
 use crate::protocol::entry::Member;
 
 fn on(machine: u16, boot: u64) -> Incarnation {
-    Incarnation { boot: BootId::of(Machine(machine), boot), start: StartId(1) }
+    Incarnation { boot: BootId::new(MachineDigest(machine), boot), start: StartId(1) }
 }
 
 /// Whether n1 and n2 in these incarnations form a group, in a cluster of n1, n2 and n3.
@@ -24,42 +24,45 @@ fn is_whole(first: Incarnation, second: Incarnation, is_vouched_for: bool) -> bo
         let record = rota_fencing::lifecycle::NodeRecord { state: fenced, ..Default::default() };
         crate::state::lifecycle::Lifecycle::new(&mut state).project_record(NodeId(2), &record);
     }
-    let lives = [(NodeId(1), first), (NodeId(2), second)];
-    let row = |(node, life): (NodeId, Incarnation)| {
-        let hears = lives.into_iter().filter(|(other, _)| *other != node).collect();
-        (node, Row { hears, ..Row::deaf(life) })
+    let incarnations = [(NodeId(1), first), (NodeId(2), second)];
+    let row = |(node, incarnation): (NodeId, Incarnation)| {
+        let reaches = incarnations.into_iter().filter(|(other, _)| *other != node).collect();
+        (node, ReachabilityRow { hears: reaches, ..ReachabilityRow::isolated(incarnation) })
     };
-    let hearing = Hearing { rows: lives.into_iter().map(row).collect() };
+    let matrix = Reachability { rows: incarnations.into_iter().map(row).collect() };
     let members = Members { voters: [1, 2, 3].map(NodeId).into(), ..Members::default() };
-    Neighbours::new(NodeId(1), first).group(&hearing, &state, &members).is_some()
+    Peers::new(NodeId(1), first).best_group(&matrix, &state, &members).is_some()
 }
 
 /// How long the leader n1 delays the removal of n3, which reaches these nodes.
-fn waited_for(hears: &[u32]) -> Duration {
-    let lives: BTreeMap<NodeId, Incarnation> =
+fn waited_for(reaches: &[u32]) -> Duration {
+    let incarnations: BTreeMap<NodeId, Incarnation> =
         (1..=3).map(|n: u16| (NodeId(n.into()), on(n, 1))).collect();
     let mut state = ClusterState::default();
-    state.view.members.clone_from(&lives);
-    let mut neighbours = Neighbours::new(NodeId(1), on(1, 1));
-    for (node, life) in &lives {
-        let others = lives.iter().filter(|(other, _)| {
-            *other != node && (*node != NodeId(3) || hears.contains(&other.0))
+    state.view.members.clone_from(&incarnations);
+    let mut peers = Peers::new(NodeId(1), on(1, 1));
+    for (node, incarnation) in &incarnations {
+        let others = incarnations.iter().filter(|(other, _)| {
+            *other != node && (*node != NodeId(3) || reaches.contains(&other.0))
         });
-        let hears = others.map(|(node, life)| (*node, *life)).collect();
-        neighbours.hearing.rows.insert(*node, Row { hears, ..Row::deaf(*life) });
+        let reaches = others.map(|(node, incarnation)| (*node, *incarnation)).collect();
+        peers.matrix.rows.insert(
+            *node,
+            ReachabilityRow { hears: reaches, ..ReachabilityRow::isolated(*incarnation) },
+        );
     }
     let mut view = state.view.clone();
     view.members.remove(&NodeId(3));
     let ends = (0..200).map(|step| Moment::from_millis(step * 100));
     let delay = &mut None;
-    let mut waits = ends.take_while(|now| neighbours.may_trust_soon(delay, *now, &state, &view));
+    let mut waits = ends.take_while(|now| peers.awaits_reconnection(delay, *now, &state, &view));
     Duration::from_millis(100) * u32::try_from(waits.by_ref().count()).unwrap_or(0)
 }
 
 /// The only host that noticed a short link outage must not be fenced for it.
 #[test]
 fn a_partly_connected_member_gets_a_grace_period_and_an_isolated_one_does_not() {
-    assert_eq!(waited_for(&[1]), HEARS_AGAIN);
+    assert_eq!(waited_for(&[1]), PARTIAL_CONNECTIVITY_GRACE);
     assert_eq!(waited_for(&[]), Duration::ZERO);
     assert_eq!(waited_for(&[1, 2]), Duration::ZERO, "that is not why it is given up");
 }
@@ -67,32 +70,36 @@ fn a_partly_connected_member_gets_a_grace_period_and_an_isolated_one_does_not() 
 /// The DC's machine may freeze briefly every night.
 #[test]
 fn the_grace_period_resets_when_connectivity_recovers() {
-    let (me, life) = (NodeId(1), on(1, 1));
+    let (me, incarnation) = (NodeId(1), on(1, 1));
     let mut state = ClusterState::default();
-    let neighbours = Neighbours::new(me, life);
+    let peers = Peers::new(me, incarnation);
     state.roster.insert(me, Member { id: me, name: "n1".into(), links: Vec::new() });
-    state.view.members.insert(me, life);
+    state.view.members.insert(me, incarnation);
     let mut delay = Some(Moment::default());
     let members = Members { voters: [me].into(), ..Members::default() };
     let nobody = BTreeSet::new();
-    assert_eq!(neighbours.next(&mut delay, &state, &members, &nobody, &|_, _| false), None);
+    assert_eq!(peers.next_membership(&mut delay, &state, &members, &nobody, &|_, _| false), None);
     assert_eq!(delay, None);
 }
 
 /// n1 leads and is a witness; it and n3 cannot reach each other.
 #[test]
 fn a_witness_is_excluded_before_a_full_node() {
-    let lives = [1, 2, 3].map(|n: u16| (NodeId(n.into()), on(n, 1)));
-    let row = |(node, life): (NodeId, Incarnation)| {
-        let hears = lives.into_iter().filter(|(other, _)| node.0 + other.0 != 4 || node == *other);
-        (node, Row { hears: hears.collect(), ..Row::deaf(life) })
+    let incarnations = [1, 2, 3].map(|n: u16| (NodeId(n.into()), on(n, 1)));
+    let row = |(node, incarnation): (NodeId, Incarnation)| {
+        let reaches =
+            incarnations.into_iter().filter(|(other, _)| node.0 + other.0 != 4 || node == *other);
+        (
+            node,
+            ReachabilityRow { hears: reaches.collect(), ..ReachabilityRow::isolated(incarnation) },
+        )
     };
-    let hearing = Hearing { rows: lives.into_iter().map(row).collect() };
+    let matrix = Reachability { rows: incarnations.into_iter().map(row).collect() };
     let members = Members { voters: [1, 2, 3].map(NodeId).into(), ..Members::default() };
     let mut state = ClusterState::default();
-    state.view.members = lives.into();
+    state.view.members = incarnations.into();
     let stays = |state: &ClusterState| {
-        let group = Neighbours::new(NodeId(1), on(1, 1)).group(&hearing, state, &members);
+        let group = Peers::new(NodeId(1), on(1, 1)).best_group(&matrix, state, &members);
         group.expect("a majority").members.into_keys().map(|node| node.0).collect::<Vec<_>>()
     };
     assert_eq!(stays(&state), [1, 2], "who leads stays");

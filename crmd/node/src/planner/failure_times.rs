@@ -9,7 +9,7 @@ use rota_cib::Cib;
 use rota_cib::failures::parse_name;
 use rota_ids::{Text, WallTime};
 
-use crate::limits::SAME_CLOCK_S;
+use crate::limits::CLOCK_TOLERANCE_S;
 
 /// By node and recorded time: when this DC first saw that time in the future.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -17,13 +17,13 @@ pub(super) struct FailureTimes(BTreeMap<(Text, i64), i64>);
 
 impl FailureTimes {
     /// Redates the failures in `cib`. Returns the corrections that the next transition has to repeat.
-    pub fn correct(&self, cib: &mut Cib, now: WallTime) -> Self {
+    pub fn correct_future_dates(&self, cib: &mut Cib, now: WallTime) -> Self {
         let mut used = BTreeMap::new();
         for node in &mut cib.status.nodes {
             let id = node.id.clone();
             let mut corrected = |time: i64| {
                 let key = (id.clone(), time);
-                let is_future = time > now.0.saturating_add_unsigned(SAME_CLOCK_S);
+                let is_future = time > now.0.saturating_add_unsigned(CLOCK_TOLERANCE_S);
                 let seen = self.0.get(&key).copied().or(is_future.then_some(now.0))?.min(now.0);
                 used.insert(key, seen);
                 Some(seen)

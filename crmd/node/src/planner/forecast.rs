@@ -4,48 +4,55 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use rota_cib::status::ResourceHistory;
 use rota_cib::{Cib, remote, zone};
-use rota_executor::order::{Order, OrderId, OrderTask, Token};
+use rota_executor::action_request::{
+    ActionRequest, ActionRequestId, FencingToken, RequestedAction,
+};
 use rota_executor::{AgentOutcome, Instance, Now, OperationResult, record};
 use rota_ids::{BootId, Incarnation, NodeId, NodeName, StartId, Text, WallTime};
 use rota_instance::Op;
 use rota_policy::observed::Observations;
 use rota_transition::ResourceOp;
 
-use super::{Expected, ExpectedEnd};
+use super::{ExpectedEffect, ExpectedResult};
 use crate::cib;
-use crate::protocol::entry::Request;
-use crate::table::{Key, Table};
+use crate::protocol::entry::DispatchRequest;
+use crate::table::{InstanceTable, Key};
 
 /// Replaces the histories in `cib`. Returns the facts that go with them, and the promoted instances
 /// that await their first monitor.
-pub(super) fn write(
+pub(super) fn write_forecast(
     cib: &mut Cib,
-    table: &Table,
-    expected: &[&Expected],
+    table: &InstanceTable,
+    expected: &[&ExpectedResult],
     now: WallTime,
 ) -> (Observations, BTreeSet<(NodeName, Text)>) {
-    let nodes = || cib.status.nodes.iter().filter_map(|it| Some((cib::node_id(&it.id)?, it)));
+    let nodes =
+        || cib.status.nodes.iter().filter_map(|it| Some((cib::parse_node_uuid(&it.id)?, it)));
     let ids: BTreeMap<Text, NodeId> = nodes().map(|(id, it)| (it.uname.clone(), id)).collect();
     let online = nodes().filter(|(_, it)| it.crmd.as_deref() == Some("online"));
     let online: BTreeMap<NodeId, Text> = online.map(|(id, it)| (id, it.uname.clone())).collect();
     let mut table = table.clone();
-    for (number, one) in (1..).zip(expected).filter(|(_, one)| one.is_there) {
-        let Some(&node) = ids.get(&one.node.0) else { continue };
-        match &one.what {
-            ExpectedEnd::Ended(key) => {
+    for (number, action) in (1..).zip(expected).filter(|(_, action)| action.is_there) {
+        let Some(&node) = ids.get(&action.node.0) else { continue };
+        match &action.what {
+            ExpectedEffect::Ended(key) => {
                 table.cancel_monitor(
                     &Key { node, name: key.resource.clone() },
                     &key.operation,
                     key.interval,
                 );
             }
-            ExpectedEnd::Did(op) => {
-                let (id, task) =
-                    (OrderId { number, ..OrderId::default() }, OrderTask::Run(op.clone()));
-                let order = Order { id, token: Token::default(), task, afterwards: None };
-                if let Some(request) = Request::parse(node, order, |name| ids.get(&name.0).copied())
+            ExpectedEffect::Did(op) => {
+                let (id, task) = (
+                    ActionRequestId { number, ..ActionRequestId::default() },
+                    RequestedAction::Run(op.clone()),
+                );
+                let order =
+                    ActionRequest { id, token: FencingToken::default(), task, afterwards: None };
+                if let Some(request) =
+                    DispatchRequest::parse(node, order, |name| ids.get(&name.0).copied())
                 {
-                    assume_success(&mut table, request, (&one.node, op), now);
+                    assume_success(&mut table, request, (&action.node, op), now);
                 }
             }
         }
@@ -54,36 +61,37 @@ pub(super) fn write(
     let guests = remote::definitions(&cib.config, now, &zone::UTC).into_iter();
     let stopped = guests.filter(|guest| guest.kind.parent().is_some_and(is_stopped));
     let stopped: BTreeSet<NodeId> = stopped.filter_map(|it| ids.get(&it.name.0).copied()).collect();
-    stopped.iter().for_each(|guest| table.powered_off(*guest));
+    stopped.iter().for_each(|guest| table.on_node_powered_off(*guest));
     let mut rows: BTreeMap<NodeId, Vec<(&Key, &Instance)>> = BTreeMap::new();
     table.rows().for_each(|(key, row)| rows.entry(key.node).or_default().push((key, row)));
     let mut observations = Observations::new();
     for state in &mut cib.status.nodes {
-        let Some(node) = cib::node_id(&state.id) else { continue };
+        let Some(node) = cib::parse_node_uuid(&state.id) else { continue };
         let rows = rows.remove(&node).unwrap_or_default();
         let observe = |&(key, row): &(&Key, _)| {
-            (key.name.clone(), table.observe(key, row, |id| online.get(&id).cloned()))
+            (key.name.clone(), table.observed_state(key, row, |id| online.get(&id).cloned()))
         };
         observations.insert(state.uname.clone(), rows.iter().map(observe).collect());
         if table.is_present(node) || stopped.contains(&node) {
             let name = NodeName(state.uname.clone());
-            state.history = histories(&table, (&name, &rows), &state.history).into_iter().collect();
+            state.history =
+                resource_histories(&table, (&name, &rows), &state.history).into_iter().collect();
         }
     }
-    let settling = cib::favour_new_primaries(cib, |node, history| {
-        let key = cib::node_id(node).map(|node| Key { node, name: history.id.clone() });
+    let unconfirmed_promotions = cib::favour_new_primaries(cib, |node, history| {
+        let key = cib::parse_node_uuid(node).map(|node| Key { node, name: history.id.clone() });
         key.is_some_and(|key| table.records(&key).awaits_promoted_monitor)
     });
-    (observations, settling)
+    (observations, unconfirmed_promotions)
 }
 
 /// Shutdown locks are kept in the CIB, because they outlast a reboot.
-fn histories(
-    table: &Table,
+fn resource_histories(
+    table: &InstanceTable,
     (name, rows): (&NodeName, &[(&Key, &Instance)]),
-    before: &[ResourceHistory],
+    previous: &[ResourceHistory],
 ) -> Vec<ResourceHistory> {
-    let locked = before.iter().filter(|history| history.shutdown_lock.is_some());
+    let locked = previous.iter().filter(|history| history.shutdown_lock.is_some());
     let mut locked: BTreeMap<&Text, &ResourceHistory> = locked.map(|it| (&it.id, it)).collect();
     let mut histories: Vec<_> = rows
         .iter()
@@ -98,29 +106,40 @@ fn histories(
 }
 
 fn assume_success(
-    table: &mut Table,
-    request: Request,
+    table: &mut InstanceTable,
+    request: DispatchRequest,
     (node, call): (&NodeName, &ResourceOp),
     now: WallTime,
 ) {
-    let Request { key, intent, limits } = request;
+    let DispatchRequest { key, intent, limits } = request;
     let (op, row) = (intent.op, table.get(&key));
     let retained = row.and_then(|row| row.definitions.first());
     let call = match (op, retained) {
-        (Op::Monitor { .. }, _) if table.admit(&key, op, &limits).is_ok() => {
+        (Op::Monitor { .. }, _) if table.check_admission(&key, op, &limits).is_ok() => {
             return table.enqueue(&key, intent);
         }
         (Op::Monitor { .. } | Op::Probe { .. } | Op::Notify, _) => return,
         (Op::Start | Op::Reload, _) | (_, None) => call.clone(),
-        (_, Some(definition)) => definition.address(call),
+        (_, Some(definition)) => definition.apply_to(call),
     };
     let logged = row.and_then(|row| row.pending.iter().find(|pending| pending.op == op));
     let id = logged.map_or(intent.id, |logged| logged.id);
     if id == intent.id {
         table.enqueue(&key, intent);
     }
-    let success = AgentOutcome::at_once(Now { wall: now, ..Now::default() }, 0);
-    let record = record::completed(node, &call, None, &success, table.records(&key).sequence + 1);
-    let nobody = Incarnation { boot: BootId(0), start: StartId(0) };
-    table.complete(&key, id, &OperationResult::new(node, nobody, &call, None, record), &[]);
+    let success = AgentOutcome::immediate(Now { wall: now, ..Now::default() }, 0);
+    let record = record::completed_record(
+        node,
+        &call,
+        None,
+        &success,
+        table.records(&key).last_report_number + 1,
+    );
+    let no_incarnation = Incarnation { boot: BootId(0), start: StartId(0) };
+    table.complete_intent(
+        &key,
+        id,
+        &OperationResult::new(node, no_incarnation, &call, None, record),
+        &[],
+    );
 }

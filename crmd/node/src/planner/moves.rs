@@ -7,64 +7,76 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use rota_ids::{NodeName, Text};
-use rota_policy::{Placed, Plan};
+use rota_policy::{InstancePlacement, Plan};
 
 /// The moves that a transition intends.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub(super) struct Moves {
+pub(super) struct PlannedMoves {
     /// The moving resources and their destinations.
-    going: BTreeMap<Text, Option<NodeName>>,
+    destinations: BTreeMap<Text, Option<NodeName>>,
     /// The resources that should stay where they ran when the move began.
-    staying: BTreeSet<(Text, NodeName)>,
+    unmoved_resources: BTreeSet<(Text, NodeName)>,
 }
 
-impl Moves {
+impl PlannedMoves {
     /// The moves of the next transition.
-    pub(super) fn next(&self, plan: &Plan) -> Self {
-        let goes = |one: &&Placed| one.node.is_some() && !one.from.is_empty() && !is_in_place(one);
-        let going = plan.placements.iter().filter(goes);
-        let going: BTreeMap<_, _> =
-            going.map(|one| (one.resource.clone(), one.node.clone())).collect();
-        if going.is_empty() {
-            let mut staying = self.stopped_meanwhile(plan);
-            let starts: BTreeSet<_> = starts(plan).collect();
-            staying.retain(|(resource, node)| starts.contains(&(resource, node)));
-            return Self { going, staying };
+    pub(super) fn updated_for(&self, plan: &Plan) -> Self {
+        let is_moving = |placement: &&InstancePlacement| {
+            placement.node.is_some() && !placement.from.is_empty() && !stays_on_node(placement)
+        };
+        let destinations = plan.placements.iter().filter(is_moving);
+        let destinations: BTreeMap<_, _> = destinations
+            .map(|placement| (placement.resource.clone(), placement.node.clone()))
+            .collect();
+        if destinations.is_empty() {
+            let mut unmoved_resources = self.temporarily_stopped(plan);
+            let starts: BTreeSet<_> = planned_starts(plan).collect();
+            unmoved_resources.retain(|(resource, node)| starts.contains(&(resource, node)));
+            return Self { destinations, unmoved_resources };
         }
-        let in_place = plan.placements.iter().filter(|one| is_in_place(one));
-        let in_place = in_place.filter_map(|one| Some((one.resource.clone(), one.node.clone()?)));
-        Self { going, staying: in_place.chain(self.stopped_meanwhile(plan)).collect() }
+        let in_place = plan.placements.iter().filter(|placement| stays_on_node(placement));
+        let in_place = in_place
+            .filter_map(|placement| Some((placement.resource.clone(), placement.node.clone()?)));
+        Self {
+            destinations,
+            unmoved_resources: in_place.chain(self.temporarily_stopped(plan)).collect(),
+        }
     }
 
     /// Whether a transition keeps a moving resource on a node other than its destination.
-    pub(super) fn are_called_off_by(&self, plan: &Plan) -> bool {
-        let is_elsewhere =
-            |one: &Placed| self.going.get(&one.resource).is_some_and(|to| *to != one.node);
-        plan.placements.iter().any(|one| is_elsewhere(one) && is_in_place(one))
+    pub(super) fn are_reverted_by(&self, plan: &Plan) -> bool {
+        let is_elsewhere = |placement: &InstancePlacement| {
+            self.destinations.get(&placement.resource).is_some_and(|to| *to != placement.node)
+        };
+        plan.placements.iter().any(|placement| is_elsewhere(placement) && stays_on_node(placement))
     }
 
     /// Whether a transition starts a staying resource on another node.
-    pub(super) fn are_left_by(&self, plan: &Plan) -> bool {
+    pub(super) fn displaces_unmoved_resource(&self, plan: &Plan) -> bool {
         let places: BTreeMap<&Text, &NodeName> =
-            self.staying.iter().map(|(id, node)| (id, node)).collect();
-        starts(plan)
+            self.unmoved_resources.iter().map(|(id, node)| (id, node)).collect();
+        planned_starts(plan)
             .any(|(resource, node)| places.get(resource).is_some_and(|place| *place != node))
     }
 
     /// The staying resources that are stopped at the start of this transition.
-    pub(super) fn stopped_meanwhile(&self, plan: &Plan) -> BTreeSet<(Text, NodeName)> {
-        let stopped = plan.placements.iter().filter(|one| one.from.is_empty());
-        let stopped: BTreeSet<&Text> = stopped.map(|one| &one.resource).collect();
-        self.staying.iter().filter(|(resource, _)| stopped.contains(resource)).cloned().collect()
+    pub(super) fn temporarily_stopped(&self, plan: &Plan) -> BTreeSet<(Text, NodeName)> {
+        let stopped = plan.placements.iter().filter(|placement| placement.from.is_empty());
+        let stopped: BTreeSet<&Text> = stopped.map(|placement| &placement.resource).collect();
+        self.unmoved_resources
+            .iter()
+            .filter(|(resource, _)| stopped.contains(resource))
+            .cloned()
+            .collect()
     }
 }
 
 /// The stopped resources that are to start, with their nodes.
-fn starts(plan: &Plan) -> impl Iterator<Item = (&Text, &NodeName)> {
-    let stopped = plan.placements.iter().filter(|one| one.from.is_empty());
-    stopped.filter_map(|one| Some((&one.resource, one.node.as_ref()?)))
+fn planned_starts(plan: &Plan) -> impl Iterator<Item = (&Text, &NodeName)> {
+    let stopped = plan.placements.iter().filter(|placement| placement.from.is_empty());
+    stopped.filter_map(|placement| Some((&placement.resource, placement.node.as_ref()?)))
 }
 
-fn is_in_place(one: &Placed) -> bool {
-    one.node.as_ref().is_some_and(|node| one.from.contains(node))
+fn stays_on_node(placement: &InstancePlacement) -> bool {
+    placement.node.as_ref().is_some_and(|node| placement.from.contains(node))
 }

@@ -52,8 +52,11 @@ impl LocalTransition {
         let mut due_steps = Vec::new();
         executor.step(StepInput::Begin, &mut due_steps);
         // A leaving node does not wait for migrations; the others know what may be active here.
-        let incoming_migrations =
-            if is_shutdown { BTreeSet::new() } else { cx.state.migrating_to(&cx.config.name) };
+        let incoming_migrations = if is_shutdown {
+            BTreeSet::new()
+        } else {
+            cx.state.incoming_migrations(&cx.config.name)
+        };
         Self {
             is_shutdown,
             config_epochs: config_epochs(&cx.state),
@@ -150,7 +153,7 @@ impl LocalTransition {
         let action = self.executor.graph().action(id)?;
         let Task::Resource(op) = &action.task else { return None };
         if action.node.as_ref() != Some(&cx.config.name)
-            || !cib::only_stops(op)
+            || !cib::is_stop_or_demote(op)
             || self.absent_resources.contains(&op.key.resource)
             // Agents fail to demote what is stopped.
             || op.kind() == OpKind::Demote && execution.has_stopped(op)

@@ -6,23 +6,25 @@
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 
-use rota_cib::remote::{Kind, MANAGEMENT};
+use rota_cib::remote::{Kind, MANAGEMENT_NETWORK};
 use rota_executor::Report;
-use rota_executor::remote::{Directory, Downstream, Hello, SILENCE, Upstream};
+use rota_executor::remote::{
+    DownstreamMessage, GatewayDirectory, Hello, IDLE_TIMEOUT, UpstreamMessage,
+};
 use rota_fencing::lifecycle::NodeState;
 use rota_ids::{Incarnation, Moment, NodeId, Term, Text};
 
-use super::checks::Checks;
-use super::configured::Configured;
-use super::directory::Preferences;
-use super::reports::{self, Vetted};
+use super::gateway_ranking::GatewayPreferences;
+use super::network_checks::NetworkChecks;
+use super::report_validation::{self, ReportVerdict};
+use super::settings::RemoteSettings;
 use crate::cib;
 use crate::event::{Effect, Now};
+use crate::log_event::LogEvent;
 use crate::protocol::entry::Entry;
 use crate::protocol::remote::RemoteEvent;
 use crate::protocol::stream::{StreamEvent, StreamId};
-use crate::state::{ClusterState, Remote};
-use crate::story::Story;
+use crate::state::{ClusterState, RemoteNode};
 use crate::table::Key;
 
 /// An executor has one uncommitted report per instance, so more than this is abuse.
@@ -32,15 +34,15 @@ const REPORTS_MAX: usize = 4_096;
 const BATCH_MAX: usize = 256;
 
 /// What the gateway reads, and where its output goes.
-pub struct Context<'a> {
+pub struct GatewayContext<'a> {
     pub me: NodeId,
     pub now: Now,
     pub state: &'a ClusterState,
-    pub configured: &'a Configured,
-    pub preferences: &'a Preferences,
-    pub checks: &'a Checks,
+    pub settings: &'a RemoteSettings,
+    pub preferences: &'a GatewayPreferences,
+    pub checks: &'a NetworkChecks,
     /// Whether fencing is enabled. Evaluated only when needed.
-    pub fences: &'a dyn Fn() -> bool,
+    pub is_fencing_enabled: &'a dyn Fn() -> bool,
     pub effects: &'a mut Vec<Effect>,
     pub entries: &'a mut Vec<Entry>,
 }
@@ -57,7 +59,7 @@ enum Stage {
 struct Session {
     daemon: Incarnation,
     epoch: u64,
-    directory: Directory,
+    directory: GatewayDirectory,
     uncommitted: usize,
     is_leaving: bool,
 }
@@ -65,7 +67,7 @@ struct Session {
 struct Stream {
     id: StreamId,
     address: Option<IpAddr>,
-    heard_at: Moment,
+    last_received_at: Moment,
     stage: Stage,
 }
 
@@ -78,38 +80,51 @@ pub struct Gateway {
 }
 
 impl Gateway {
-    pub fn event(&mut self, id: StreamId, event: StreamEvent, context: &mut Context<'_>) {
+    pub fn handle_event(
+        &mut self,
+        id: StreamId,
+        event: StreamEvent,
+        context: &mut GatewayContext<'_>,
+    ) {
         let node = self.nodes.get(&id).copied();
         match (event, node) {
             (StreamEvent::Opened { node, address }, _) => {
-                self.close(node, Downstream::Close, context);
-                let (heard_at, stage) = (context.now.moment, Stage::Greeting);
-                self.streams.insert(node, Stream { id, address, heard_at, stage });
+                self.close(node, DownstreamMessage::Close, context);
+                let (last_received_at, stage) = (context.now.moment, Stage::Greeting);
+                self.streams.insert(node, Stream { id, address, last_received_at, stage });
                 self.nodes.insert(id, node);
             }
-            (StreamEvent::Received(message), Some(node)) => self.received(node, message, context),
+            (StreamEvent::Received(message), Some(node)) => {
+                self.handle_message(node, message, context)
+            }
             (StreamEvent::Closed, Some(node)) => drop(self.remove(node)),
             (_, None) => {}
         }
     }
 
     /// Pings the nodes, and drops the silent ones. Without quorum this member lets all of them go.
-    pub fn round(&mut self, is_quorate: bool, is_reordered: bool, context: &mut Context<'_>) {
+    pub fn ping_round(
+        &mut self,
+        is_quorate: bool,
+        is_reordered: bool,
+        context: &mut GatewayContext<'_>,
+    ) {
         let now = context.now.moment;
-        let is_gone = |stream: &Stream| !is_quorate || now.since(stream.heard_at) >= SILENCE;
+        let is_gone =
+            |stream: &Stream| !is_quorate || now.since(stream.last_received_at) >= IDLE_TIMEOUT;
         let gone = self.streams.iter().filter(|(_, it)| is_gone(it)).map(|(node, _)| *node);
         for node in gone.collect::<Vec<_>>() {
-            self.close(node, Downstream::Close, context);
+            self.close(node, DownstreamMessage::Close, context);
         }
         for (node, stream) in &mut self.streams {
-            send(stream.id, Downstream::Ping, context);
+            send(stream.id, DownstreamMessage::Ping, context);
             let Stage::Attached(session) = &mut stream.stage else { continue };
             let Some(remote) = context.state.remote(*node) else { continue };
             if is_reordered {
                 send_directory((stream.id, session), remote, context);
             }
             if session.is_leaving {
-                ask_to_leave(remote, session.daemon, context);
+                request_shutdown(remote, session.daemon, context);
             }
         }
     }
@@ -120,7 +135,7 @@ impl Gateway {
         own.filter(|node| !self.streams.contains_key(node) && state.is_online(*node)).collect()
     }
 
-    /// The sessions to commit next. Call [`Self::settle`] once they are in the log.
+    /// The sessions to commit next. Call [`Self::batch_committed`] once they are in the log.
     pub fn take_batch(&mut self, me: NodeId) -> Vec<RemoteEvent> {
         let mut events = Vec::new();
         let has_queued = std::mem::take(&mut self.has_queued);
@@ -138,25 +153,31 @@ impl Gateway {
     }
 
     /// Answers the nodes of the committed batch.
-    pub fn settle(&mut self, term: Term, context: &mut Context<'_>) {
+    pub fn batch_committed(&mut self, term: Term, context: &mut GatewayContext<'_>) {
         let current = (term, context.state.view.id);
         for (node, stream) in &mut self.streams {
             let Stage::Proposed(daemon, epoch) = stream.stage else { continue };
             stream.stage = Stage::Greeting;
             let Some(remote) = context.state.remote(*node) else { continue };
-            if !holds(remote, (daemon, epoch), context) {
-                send(stream.id, Downstream::Epoch(remote.epoch), context);
+            if !is_session_current(remote, (daemon, epoch), context) {
+                send(stream.id, DownstreamMessage::Epoch(remote.epoch), context);
                 continue;
             }
-            let table = context.state.table();
+            let table = context.state.instance_table();
             let rows = table.into_iter().flat_map(|table| table.rows_on(*node));
             let rows: Vec<_> = rows.map(|(key, row)| (key.name.clone(), row.clone())).collect();
             let sequence = |name: &Text| {
-                table.map(|table| table.records(&Key { node: *node, name: name.clone() }).sequence)
+                table.map(|table| {
+                    table.records(&Key { node: *node, name: name.clone() }).last_report_number
+                })
             };
             let sequence = rows.iter().filter_map(|(name, _)| sequence(name)).max().unwrap_or(0);
-            send(stream.id, Downstream::Accepted { epoch, current, sequence, rows }, context);
-            let directory = Directory::default();
+            send(
+                stream.id,
+                DownstreamMessage::Accepted { epoch, current, sequence, rows },
+                context,
+            );
+            let directory = GatewayDirectory::default();
             let mut session =
                 Session { daemon, epoch, directory, uncommitted: 0, is_leaving: false };
             send_directory((stream.id, &mut session), remote, context);
@@ -165,26 +186,34 @@ impl Gateway {
     }
 
     /// Closes a node's stream if the log has ended its session.
-    pub fn review(&mut self, node: NodeId, context: &mut Context<'_>) {
+    pub fn close_if_ended(&mut self, node: NodeId, context: &mut GatewayContext<'_>) {
         let Some(stream) = self.streams.get(&node) else { return };
-        let last = match (context.state.remote(node), &stream.stage) {
-            (None, _) => Downstream::Refused("the node has been removed from the cluster".into()),
+        let final_message = match (context.state.remote(node), &stream.stage) {
+            (None, _) => {
+                DownstreamMessage::Refused("the node has been removed from the cluster".into())
+            }
             (Some(remote), Stage::Attached(Session { daemon, epoch, .. })) => {
                 match context.state.node_state(node) {
-                    _ if holds(remote, (*daemon, *epoch), context) => return,
-                    NodeState::Left(_) => Downstream::Left,
-                    _ if context.state.is_fenced(node, daemon.boot) => Downstream::Fenced,
-                    _ => Downstream::Close,
+                    _ if is_session_current(remote, (*daemon, *epoch), context) => return,
+                    NodeState::Left(_) => DownstreamMessage::Left,
+                    _ if context.state.is_fenced(node, daemon.boot) => DownstreamMessage::Fenced,
+                    _ => DownstreamMessage::Close,
                 }
             }
             (Some(_), _) => return,
         };
-        self.close(node, last, context);
+        self.close(node, final_message, context);
     }
 
     /// Sends the rows that an entry has changed, and acknowledges its report.
-    pub fn follow(&mut self, changed: &[Key], report: Option<&Report>, context: &mut Context<'_>) {
-        let Some(table) = context.state.table().filter(|_| !self.streams.is_empty()) else {
+    pub fn forward_rows(
+        &mut self,
+        changed: &[Key],
+        report: Option<&Report>,
+        context: &mut GatewayContext<'_>,
+    ) {
+        let Some(table) = context.state.instance_table().filter(|_| !self.streams.is_empty())
+        else {
             return;
         };
         let reporter =
@@ -205,20 +234,25 @@ impl Gateway {
             session.uncommitted = session.uncommitted.saturating_sub(own.iter().len());
             let committed = own.map(|(_, it)| (it.instance.clone(), it.sequence));
             let rows = keys.into_iter().map(|key| (key.name.clone(), table.get(key).cloned()));
-            send(*id, Downstream::Rows { rows: rows.collect(), committed }, context);
+            send(*id, DownstreamMessage::Rows { rows: rows.collect(), committed }, context);
         }
     }
 
-    pub fn close(&mut self, node: NodeId, last: Downstream, context: &mut Context<'_>) {
+    pub fn close(
+        &mut self,
+        node: NodeId,
+        final_message: DownstreamMessage,
+        context: &mut GatewayContext<'_>,
+    ) {
         if let Some(stream) = self.remove(node) {
-            send(stream.id, last, context);
+            send(stream.id, final_message, context);
         }
     }
 
     /// For when this member has skipped entries by a snapshot.
-    pub fn close_all(&mut self, context: &mut Context<'_>) {
+    pub fn close_all(&mut self, context: &mut GatewayContext<'_>) {
         while let Some(&node) = self.streams.keys().next() {
-            self.close(node, Downstream::Close, context);
+            self.close(node, DownstreamMessage::Close, context);
         }
     }
 
@@ -226,100 +260,140 @@ impl Gateway {
         self.streams.remove(&node).inspect(|stream| _ = self.nodes.remove(&stream.id))
     }
 
-    fn received(&mut self, node: NodeId, message: Upstream, context: &mut Context<'_>) {
-        let Some(remote) = context.state.remote(node) else { return self.review(node, context) };
+    fn handle_message(
+        &mut self,
+        node: NodeId,
+        message: UpstreamMessage,
+        context: &mut GatewayContext<'_>,
+    ) {
+        let Some(remote) = context.state.remote(node) else {
+            return self.close_if_ended(node, context);
+        };
         let Some(stream) = self.streams.get_mut(&node) else { return };
-        stream.heard_at = context.now.moment;
+        stream.last_received_at = context.now.moment;
         match (message, &mut stream.stage) {
-            (Upstream::Hello(hello), Stage::Greeting) => match refusal(remote, &hello, context) {
-                Some(last) => self.close(node, last, context),
-                // A higher epoch means that this member is behind. The log decides.
-                None if hello.epoch < remote.epoch => {
-                    send(stream.id, Downstream::Epoch(remote.epoch), context);
+            (UpstreamMessage::Hello(hello), Stage::Greeting) => {
+                match session_refusal(remote, &hello, context) {
+                    Some(final_message) => self.close(node, final_message, context),
+                    // A higher epoch means that this member is behind. The log decides.
+                    None if hello.epoch < remote.epoch => {
+                        send(stream.id, DownstreamMessage::Epoch(remote.epoch), context);
+                    }
+                    None => (stream.stage, self.has_queued) = (Stage::Queued(hello), true),
                 }
-                None => (stream.stage, self.has_queued) = (Stage::Queued(hello), true),
-            },
-            (Upstream::Report(report), Stage::Attached(session)) => {
-                match reports::vet(report, (remote, session.daemon), context.state) {
-                    Vetted::Valid(report) if session.uncommitted < REPORTS_MAX => {
+            }
+            (UpstreamMessage::Report(report), Stage::Attached(session)) => {
+                match report_validation::validate_report(
+                    report,
+                    (remote, session.daemon),
+                    context.state,
+                ) {
+                    ReportVerdict::Valid(report) if session.uncommitted < REPORTS_MAX => {
                         session.uncommitted += 1;
                         context.entries.push(Entry::Report(report));
                     }
-                    Vetted::Valid(_) => {
-                        self.forbid(remote, "the remote node sent too many reports", context)
-                    }
-                    Vetted::Obsolete(report) => {
+                    ReportVerdict::Valid(_) => self.close_for_violation(
+                        remote,
+                        "the remote node sent too many reports",
+                        context,
+                    ),
+                    ReportVerdict::Obsolete(report) => {
                         let committed = Some((report.instance, report.sequence));
-                        send(stream.id, Downstream::Rows { rows: Vec::new(), committed }, context);
+                        send(
+                            stream.id,
+                            DownstreamMessage::Rows { rows: Vec::new(), committed },
+                            context,
+                        );
                     }
-                    Vetted::Forbidden(why) => self.forbid(remote, why, context),
+                    ReportVerdict::Forbidden(reason) => {
+                        self.close_for_violation(remote, reason, context)
+                    }
                 }
             }
-            (Upstream::Leave, Stage::Attached(session)) if !session.is_leaving => {
+            (UpstreamMessage::Leave, Stage::Attached(session)) if !session.is_leaving => {
                 session.is_leaving = true;
-                ask_to_leave(remote, session.daemon, context);
+                request_shutdown(remote, session.daemon, context);
             }
             _ => {}
         }
     }
 
-    fn forbid(&mut self, remote: &Remote, why: &'static str, context: &mut Context<'_>) {
-        let story = Story::RemoteRefused { node: remote.node.name.clone(), why: why.into() };
+    fn close_for_violation(
+        &mut self,
+        remote: &RemoteNode,
+        reason: &'static str,
+        context: &mut GatewayContext<'_>,
+    ) {
+        let story = LogEvent::RemoteRefused { node: remote.node.name.clone(), why: reason.into() };
         context.effects.push(Effect::Tale(story));
-        self.close(remote.node.id, Downstream::Refused(why.into()), context);
+        self.close(remote.node.id, DownstreamMessage::Refused(reason.into()), context);
     }
 }
 
-fn send(stream: StreamId, message: Downstream, context: &mut Context<'_>) {
+fn send(stream: StreamId, message: DownstreamMessage, context: &mut GatewayContext<'_>) {
     context.effects.push(Effect::Remote { stream, message });
 }
 
 fn send_directory(
     (id, session): (StreamId, &mut Session),
-    remote: &Remote,
-    context: &mut Context<'_>,
+    remote: &RemoteNode,
+    context: &mut GatewayContext<'_>,
 ) {
     // A replica can reach only the member that it runs on.
     if matches!(remote.kind, Kind::Replica(_)) {
         return;
     }
-    let directory = context.preferences.directory(remote, context.configured, context.me);
+    let directory = context.preferences.directory(remote, context.settings, context.me);
     if directory != session.directory && !directory.gateways.is_empty() {
         session.directory = directory.clone();
-        send(id, Downstream::Directory(directory), context);
+        send(id, DownstreamMessage::Directory(directory), context);
     }
 }
 
-fn holds(remote: &Remote, (daemon, epoch): (Incarnation, u64), context: &Context<'_>) -> bool {
+fn is_session_current(
+    remote: &RemoteNode,
+    (daemon, epoch): (Incarnation, u64),
+    context: &GatewayContext<'_>,
+) -> bool {
     (remote.epoch, remote.gateway) == (epoch, Some(context.me))
         && context.state.incarnation_of(remote.node.id) == Some(daemon)
 }
 
 /// The DC drains the node and shuts it down. It schedules no shutdown for a guest.
-fn ask_to_leave(remote: &Remote, incarnation: Incarnation, context: &mut Context<'_>) {
+fn request_shutdown(
+    remote: &RemoteNode,
+    incarnation: Incarnation,
+    context: &mut GatewayContext<'_>,
+) {
     let (node, state) = (remote.node.id, context.state);
     if remote.kind != Kind::Host && state.services_on(node).is_empty() {
         context.entries.push(Entry::Remote(vec![RemoteEvent::Left { node, incarnation }]));
-    } else if !cib::is_asked_to_leave(&state.cib, node) {
-        context.entries.push(Entry::Change(cib::wants_to_leave(node, context.now.wall)));
+    } else if !cib::has_shutdown_request(&state.cib, node) {
+        context.entries.push(Entry::Change(cib::request_shutdown(node, context.now.wall)));
     }
 }
 
-fn refusal(remote: &Remote, hello: &Hello, context: &Context<'_>) -> Option<Downstream> {
+fn session_refusal(
+    remote: &RemoteNode,
+    hello: &Hello,
+    context: &GatewayContext<'_>,
+) -> Option<DownstreamMessage> {
     let (state, id, daemon) = (context.state, remote.node.id, hello.incarnation);
     if state.is_fenced(id, daemon.boot) {
-        return Some(Downstream::Fenced);
+        return Some(DownstreamMessage::Fenced);
     }
-    let (before, definition) = (state.node_state(id), context.configured.of(remote));
-    let is_recovered =
-        matches!(before, NodeState::Fenced(_)) || remote.is_given_up() && !(context.fences)();
+    let (before, definition) = (state.node_state(id), context.settings.definition_of(remote));
+    let is_recovered = matches!(before, NodeState::Fenced(_))
+        || remote.is_being_recovered() && !(context.is_fencing_enabled)();
     let is_too_early = remote.loss.zip(definition).is_some_and(|(loss, definition)| {
         loss.since.0.abs_diff(context.now.wall.0) < definition.reconnect_interval.as_secs()
     });
-    let is_down = |name: &str| name != MANAGEMENT && remote.networks.get(name) == Some(&false);
-    let is_unanswered = |name: &str| name != MANAGEMENT && context.checks.is_failing(id, name);
-    let why = match definition {
-        _ if !reports::is_well_formed(hello) => "the request contains invalid names",
+    let is_down =
+        |name: &str| name != MANAGEMENT_NETWORK && remote.networks.get(name) == Some(&false);
+    let is_unanswered =
+        |name: &str| name != MANAGEMENT_NETWORK && context.checks.is_failing(id, name);
+    let reason = match definition {
+        _ if !report_validation::is_well_formed(hello) => "the request contains invalid names",
         // A node that still runs resources has to connect in order to stop them.
         None if before.live().is_none() => "the node is no longer configured",
         Some(it) if it.is_disabled && before.live().is_none() => {
@@ -328,23 +402,26 @@ fn refusal(remote: &Remote, hello: &Hello, context: &Context<'_>) -> Option<Down
         _ if is_recovered && is_too_early => "the remote node's reconnect_interval has not passed",
         Some(it)
             if before.lost().is_some_and(|old| old.boot == daemon.boot)
-                && remote.is_given_up()
-                && it.calls_for_fencing(is_down) =>
+                && remote.is_being_recovered()
+                && it.requires_fencing(is_down) =>
         {
             "the remote node is being fenced for a lost network"
         }
         // It would get resources and be fenced again, after every reboot.
-        Some(it) if is_recovered && it.calls_for_fencing(is_unanswered) => {
+        Some(it) if is_recovered && it.requires_fencing(is_unanswered) => {
             "the remote node still does not answer on a network that fence_when_lost requires"
         }
-        _ if remote.kind == Kind::Host && state.is_copy(id, daemon) && (context.fences)() => {
+        _ if remote.kind == Kind::Host
+            && state.is_on_other_hardware(id, daemon)
+            && (context.is_fencing_enabled)() =>
+        {
             "the remote node runs on different hardware than the lost host, which is not fenced yet"
         }
         _ => {
-            return Some(Downstream::Refused(
-                state.why_no_session(remote, daemon)?.to_string().into(),
+            return Some(DownstreamMessage::Refused(
+                state.session_refusal(remote, daemon)?.to_string().into(),
             ));
         }
     };
-    Some(Downstream::Refused(why.into()))
+    Some(DownstreamMessage::Refused(reason.into()))
 }

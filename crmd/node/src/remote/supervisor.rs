@@ -4,18 +4,18 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use rota_cib::remote::{Definition, Kind, MANAGEMENT};
+use rota_cib::remote::{Definition, Kind, MANAGEMENT_NETWORK};
 use rota_cib::value::parse_bool;
 use rota_fencing::lifecycle::NodeState;
 use rota_ids::{NodeId, WallTime};
 
-use super::configured::Configured;
+use super::settings::RemoteSettings;
 use crate::cib;
-use crate::protocol::remote::{Observation, RemoteEvent, Response, Unanswered};
-use crate::state::{ClusterState, Remote};
+use crate::protocol::remote::{LossResponse, RemoteEvent, RemoteReachability, UnansweredChecks};
+use crate::state::{ClusterState, RemoteNode};
 
 /// A member's observation counts for this many rounds.
-const OBSERVATION_HOLDS: u64 = 2;
+const OBSERVATION_ROUNDS: u64 = 2;
 
 /// Fencing resumes this long after the lost share has fallen: the last nodes are probably about to
 /// return too.
@@ -25,17 +25,17 @@ const PAUSE_TAIL: u64 = 60;
 const MINUTE: u64 = 60;
 
 /// A recovered node counts as lost for this many seconds, so that a spreading failure pauses too.
-const COUNTS_FOR_S: u64 = 600;
+const RECENT_LOSS_S: u64 = 600;
 
 /// A guest whose daemon answers checks is restarted after this many timeouts without a session.
-const GUEST_PATIENCE: u32 = 6;
+const GUEST_TIMEOUT_FACTOR: u32 = 6;
 
 /// What the supervisor reads.
-pub struct Situation<'a> {
+pub struct SupervisorInput<'a> {
     pub state: &'a ClusterState,
-    pub configured: &'a Configured,
+    pub settings: &'a RemoteSettings,
     pub now: WallTime,
-    pub fences: bool,
+    pub is_fencing_enabled: bool,
     pub is_maintenance: bool,
 }
 
@@ -43,11 +43,11 @@ pub struct Situation<'a> {
 pub struct Supervisor {
     round: u64,
     /// The latest observation of each member, and the round in which it arrived.
-    observations: BTreeMap<NodeId, (u64, Observation)>,
+    observations: BTreeMap<NodeId, (u64, RemoteReachability)>,
     /// The nodes without a stream: their session's epoch, and for how many rounds.
     disconnected: BTreeMap<NodeId, (u64, u32)>,
     /// The rounds in which nodes were given up.
-    given_up: VecDeque<u64>,
+    recovery_rounds: VecDeque<u64>,
     /// The round until which fencing is paused, and the limit that was exceeded.
     pause: Option<(u64, usize)>,
     /// The round since which each node has been checked in its present boot.
@@ -56,7 +56,7 @@ pub struct Supervisor {
 
 /// The members' checks of one network.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Reach {
+enum NetworkStatus {
     Up,
     /// No member had an answer in the latest round.
     Failing,
@@ -66,18 +66,18 @@ enum Reach {
 }
 
 /// One node in one round.
-struct Finding<'a> {
-    remote: &'a Remote,
+struct SuspectNode<'a> {
+    remote: &'a RemoteNode,
     /// It has had no stream for the timeout, or has stopped answering.
     is_unreachable: bool,
     /// Its networks call for fencing.
-    is_due: bool,
+    needs_fencing: bool,
     /// Either may become true within the timeout.
     is_suspect: bool,
 }
 
 impl Supervisor {
-    pub fn observe(&mut self, member: NodeId, observation: Observation) {
+    pub fn observe(&mut self, member: NodeId, observation: RemoteReachability) {
         self.observations.insert(member, (self.round, observation));
     }
 
@@ -88,41 +88,49 @@ impl Supervisor {
     }
 
     /// Whether a node still responds. If so, a device that reports it as off controls another host.
-    pub fn is_alive(&self, remote: &Remote, state: &ClusterState, configured: &Configured) -> bool {
-        let (id, mut names) = (remote.node.id, network_names(configured.of(remote)));
-        let checks = self.checks_of(id, configured);
-        let answers = |name| reach(&checks, name, true, (state, configured)) == Reach::Up;
+    pub fn is_alive(
+        &self,
+        remote: &RemoteNode,
+        state: &ClusterState,
+        settings: &RemoteSettings,
+    ) -> bool {
+        let (id, mut names) = (remote.node.id, network_names(settings.definition_of(remote)));
+        let checks = self.checks_of(id, settings);
+        let answers =
+            |name| network_status(&checks, name, true, (state, settings)) == NetworkStatus::Up;
         state.is_online(id) && !self.disconnected.contains_key(&id)
             || state.node_state(id).live().is_some() && is_checked(remote) && names.any(answers)
     }
 
     /// One round of one second. Returns the events to log.
-    pub fn round(&mut self, situation: &Situation<'_>) -> Vec<RemoteEvent> {
-        let Situation { state, configured, .. } = *situation;
+    pub fn run_round(&mut self, input: &SupervisorInput<'_>) -> Vec<RemoteEvent> {
+        let SupervisorInput { state, settings, .. } = *input;
         self.round += 1;
         let round = self.round;
-        self.observations
-            .retain(|member, (at, _)| round - *at <= OBSERVATION_HOLDS && state.is_online(*member));
+        self.observations.retain(|member, (at, _)| {
+            round - *at <= OBSERVATION_ROUNDS && state.is_online(*member)
+        });
         self.count_disconnected(state);
         self.checked_since.retain(|node, _| state.node_state(*node).live().is_some());
-        let (mut events, mut findings) = (Vec::new(), Vec::new());
+        let (mut events, mut suspects) = (Vec::new(), Vec::new());
         for remote in state.remotes().filter(|it| state.node_state(it.node.id).live().is_some()) {
             self.checked_since.entry(remote.node.id).or_insert(round);
-            findings.extend(self.examine(remote, situation, &mut events));
+            suspects.extend(self.examine(remote, input, &mut events));
         }
-        self.update_pause(&findings, situation);
-        self.given_up.retain(|at| round - at < MINUTE);
-        for finding in findings.iter().filter(|it| !it.remote.is_given_up()) {
-            let Some(response) = self.respond(finding, situation) else { continue };
-            let Remote { node, epoch, loss, kind, .. } = finding.remote;
+        self.update_pause(&suspects, input);
+        self.recovery_rounds.retain(|at| round - at < MINUTE);
+        for suspect in suspects.iter().filter(|it| !it.remote.is_being_recovered()) {
+            let Some(response) = self.response_to_loss(suspect, input) else { continue };
+            let RemoteNode { node, epoch, loss, kind, .. } = suspect.remote;
             if loss.map(|loss| loss.response) != Some(response) {
                 events.push(RemoteEvent::Lost { node: node.id, epoch: *epoch, response });
             }
-            if response == Response::Recover && *kind == Kind::Host {
-                self.given_up.push_back(round);
+            if response == LossResponse::Recover && *kind == Kind::Host {
+                self.recovery_rounds.push_back(round);
             }
         }
-        let is_obsolete = |it: &&Remote| configured.of(it).is_none() && runs_nothing(it, situation);
+        let is_obsolete =
+            |it: &&RemoteNode| settings.definition_of(it).is_none() && runs_nothing(it, input);
         let obsolete: Vec<_> = state.remotes().filter(is_obsolete).map(|it| it.node.id).collect();
         events.extend((!obsolete.is_empty()).then_some(RemoteEvent::Removed(obsolete)));
         events
@@ -147,81 +155,89 @@ impl Supervisor {
     }
 
     /// For each member that follows the present configuration, its failing checks of a node.
-    fn checks_of(&self, node: NodeId, configured: &Configured) -> Vec<Checks<'_>> {
+    fn checks_of(&self, node: NodeId, settings: &RemoteSettings) -> Vec<Checks<'_>> {
         let all = self.observations.values().map(|(_, observation)| observation);
-        let current = all.filter(|it| Some(it.configuration) == configured.version);
+        let current = all.filter(|it| Some(it.configuration) == settings.version);
         current.map(|it| it.unanswered.get(&node)).collect()
     }
 
     fn examine<'a>(
         &self,
-        remote: &'a Remote,
-        situation: &Situation<'_>,
+        remote: &'a RemoteNode,
+        input: &SupervisorInput<'_>,
         events: &mut Vec<RemoteEvent>,
-    ) -> Option<Finding<'a>> {
-        let Situation { state, configured, .. } = *situation;
-        let (node, definition) = (remote.node.id, configured.of(remote));
+    ) -> Option<SuspectNode<'a>> {
+        let SupervisorInput { state, settings, .. } = *input;
+        let (node, definition) = (remote.node.id, settings.definition_of(remote));
         let silent_for = self.disconnected.get(&node).map(|(_, rounds)| *rounds);
         let is_lost = state.is_lost(node);
         let has_stream = !is_lost && silent_for.is_none();
         // The members' reports lag, and the absence of a failure must not pass for an answer.
-        let is_settled =
-            self.checked_since.get(&node).is_some_and(|at| self.round - at > OBSERVATION_HOLDS + 1);
-        let checks = self.checks_of(node, configured);
-        let reach_of = |name: &str| match reach(&checks, name, has_stream, (state, configured)) {
-            _ if name == MANAGEMENT && has_stream => Reach::Up,
-            _ if !is_checked(remote) => Reach::Unknown,
-            Reach::Up if !is_settled => Reach::Unknown,
-            found => found,
-        };
+        let is_settled = self
+            .checked_since
+            .get(&node)
+            .is_some_and(|at| self.round - at > OBSERVATION_ROUNDS + 1);
+        let checks = self.checks_of(node, settings);
+        let reach_of =
+            |name: &str| match network_status(&checks, name, has_stream, (state, settings)) {
+                _ if name == MANAGEMENT_NETWORK && has_stream => NetworkStatus::Up,
+                _ if !is_checked(remote) => NetworkStatus::Unknown,
+                NetworkStatus::Up if !is_settled => NetworkStatus::Unknown,
+                found => found,
+            };
         for name in network_names(definition) {
             let is_up = match reach_of(name) {
-                Reach::Up => true,
-                Reach::Down => false,
-                Reach::Failing | Reach::Unknown => continue,
+                NetworkStatus::Up => true,
+                NetworkStatus::Down => false,
+                NetworkStatus::Failing | NetworkStatus::Unknown => continue,
             };
             if remote.networks.get(name) != Some(&is_up) {
                 events.push(RemoteEvent::Network { node, name: name.into(), is_up });
             }
         }
         let calls_for = |is_down: &dyn Fn(&str) -> bool| match definition {
-            Some(definition) => definition.calls_for_fencing(is_down),
-            None => is_down(MANAGEMENT),
+            Some(definition) => definition.requires_fencing(is_down),
+            None => is_down(MANAGEMENT_NETWORK),
         };
         let is_silent =
-            |timeouts: u32| silent_for >= Some(configured.timeout.saturating_mul(timeouts));
-        let is_unreachable = is_lost || reach_of(MANAGEMENT) == Reach::Down || is_silent(1);
-        let is_down = calls_for(&|name| reach_of(name) == Reach::Down);
-        let is_due = match remote.kind {
+            |timeouts: u32| silent_for >= Some(settings.timeout.saturating_mul(timeouts));
+        let is_unreachable =
+            is_lost || reach_of(MANAGEMENT_NETWORK) == NetworkStatus::Down || is_silent(1);
+        let is_down = calls_for(&|name| reach_of(name) == NetworkStatus::Down);
+        let needs_fencing = match remote.kind {
             // Without fencing, a node that is connected would keep running its resources.
-            Kind::Host => is_down && (is_unreachable || situation.fences),
-            _ => is_down || is_silent(if is_checked(remote) { GUEST_PATIENCE } else { 1 }),
+            Kind::Host => is_down && (is_unreachable || input.is_fencing_enabled),
+            _ => is_down || is_silent(if is_checked(remote) { GUEST_TIMEOUT_FACTOR } else { 1 }),
         };
         let is_suspect = is_unreachable
-            || calls_for(&|name| matches!(reach_of(name), Reach::Failing | Reach::Down));
-        is_suspect.then_some(Finding { remote, is_unreachable, is_due, is_suspect })
+            || calls_for(&|name| {
+                matches!(reach_of(name), NetworkStatus::Failing | NetworkStatus::Down)
+            });
+        is_suspect.then_some(SuspectNode { remote, is_unreachable, needs_fencing, is_suspect })
     }
 
-    fn update_pause(&mut self, findings: &[Finding<'_>], situation: &Situation<'_>) {
-        let Situation { state, configured, now, .. } = *situation;
-        let is_recent = |remote: &Remote| {
-            remote.loss.is_some_and(|loss| loss.since.0.abs_diff(now.0) < COUNTS_FOR_S)
+    fn update_pause(&mut self, suspects: &[SuspectNode<'_>], input: &SupervisorInput<'_>) {
+        let SupervisorInput { state, settings, now, .. } = *input;
+        let is_recent = |remote: &RemoteNode| {
+            remote.loss.is_some_and(|loss| loss.since.0.abs_diff(now.0) < RECENT_LOSS_S)
         };
         let (mut all, mut lost) = (0, 0);
         for remote in state.remotes().filter(|remote| remote.kind == Kind::Host) {
             let record = state.node_state(remote.node.id);
-            let was_recovered = remote.is_given_up() || matches!(record, NodeState::Fenced(_));
+            let was_recovered =
+                remote.is_being_recovered() || matches!(record, NodeState::Fenced(_));
             let counts = was_recovered && is_recent(remote);
             all += usize::from(counts || record.live().is_some());
             lost += usize::from(counts);
         }
-        let is_open = |it: &&Finding<'_>| it.remote.kind == Kind::Host && !it.remote.is_given_up();
-        lost += findings.iter().filter(is_open).filter(|it| it.is_suspect).count();
-        let limit = configured.max_lost_percent;
+        let is_open =
+            |it: &&SuspectNode<'_>| it.remote.kind == Kind::Host && !it.remote.is_being_recovered();
+        lost += suspects.iter().filter(is_open).filter(|it| it.is_suspect).count();
+        let limit = settings.max_lost_percent;
         let is_inherited = self.round == 1
-            && findings
+            && suspects
                 .iter()
-                .any(|it| it.remote.loss.is_some_and(|it| it.response == Response::Pause));
+                .any(|it| it.remote.loss.is_some_and(|it| it.response == LossResponse::Pause));
         if is_inherited || lost > 1 && lost * 100 > all * limit {
             self.pause = Some((self.round + PAUSE_TAIL, limit));
         }
@@ -230,79 +246,85 @@ impl Supervisor {
     }
 
     /// None for a node that stays online.
-    fn respond(&self, finding: &Finding<'_>, situation: &Situation<'_>) -> Option<Response> {
-        let Finding { remote, is_unreachable, is_due, .. } = *finding;
+    fn response_to_loss(
+        &self,
+        suspect: &SuspectNode<'_>,
+        input: &SupervisorInput<'_>,
+    ) -> Option<LossResponse> {
+        let SuspectNode { remote, is_unreachable, needs_fencing, .. } = *suspect;
         if remote.kind != Kind::Host {
-            return is_due.then_some(Response::Recover);
+            return needs_fencing.then_some(LossResponse::Recover);
         }
-        let response = if !is_due {
-            Response::Wait
-        } else if is_in_maintenance(remote, situation) {
-            Response::Maintenance
+        let response = if !needs_fencing {
+            LossResponse::Wait
+        } else if is_in_maintenance(remote, input) {
+            LossResponse::Maintenance
         } else if self.pause.is_some() {
-            Response::Pause
-        } else if self.given_up.len() >= situation.configured.per_minute {
-            Response::Queue
+            LossResponse::Pause
+        } else if self.recovery_rounds.len() >= input.settings.fencings_per_minute {
+            LossResponse::Queue
         } else {
-            Response::Recover
+            LossResponse::Recover
         };
-        (is_unreachable || response == Response::Recover).then_some(response)
+        (is_unreachable || response == LossResponse::Recover).then_some(response)
     }
 }
 
-type Checks<'a> = Option<&'a BTreeMap<rota_ids::Text, Unanswered>>;
+type Checks<'a> = Option<&'a BTreeMap<rota_ids::Text, UnansweredChecks>>;
 
 /// While the node is `connected`, a member that never had an answer on a network cannot confirm its loss.
-fn reach(
+fn network_status(
     checks: &[Checks<'_>],
     name: &str,
     connected: bool,
-    (state, configured): (&ClusterState, &Configured),
-) -> Reach {
+    (state, settings): (&ClusterState, &RemoteSettings),
+) -> NetworkStatus {
     let failures = || checks.iter().map(|failing| failing.and_then(|it| it.get(name)));
     if failures().any(|failure| failure.is_none()) {
-        return Reach::Up;
+        return NetworkStatus::Up;
     }
     let witnesses = || failures().flatten().filter(|it| it.was_answered || !connected);
     let needed = state.view.members.len().min(2);
     if witnesses().next().is_none() {
-        Reach::Unknown
-    } else if witnesses().count() >= needed && witnesses().all(|it| it.rounds >= configured.timeout)
-    {
-        Reach::Down
+        NetworkStatus::Unknown
+    } else if witnesses().count() >= needed && witnesses().all(|it| it.rounds >= settings.timeout) {
+        NetworkStatus::Down
     } else {
-        Reach::Failing
+        NetworkStatus::Failing
     }
 }
 
-const fn is_checked(remote: &Remote) -> bool {
+const fn is_checked(remote: &RemoteNode) -> bool {
     remote.address.is_some()
 }
 
 fn network_names(definition: Option<&Definition>) -> impl Iterator<Item = &str> {
     let further = definition.into_iter().flat_map(|it| it.network_names().skip(1));
-    [MANAGEMENT].into_iter().chain(further)
+    [MANAGEMENT_NETWORK].into_iter().chain(further)
 }
 
-fn is_in_maintenance(remote: &Remote, situation: &Situation<'_>) -> bool {
-    let attribute = cib::attribute_of(&situation.state.cib, remote.node.id, "maintenance");
-    situation.is_maintenance
-        || situation.configured.of(remote).is_some_and(|it| it.is_unmanaged)
+fn is_in_maintenance(remote: &RemoteNode, input: &SupervisorInput<'_>) -> bool {
+    let attribute = cib::node_attribute_by_id(&input.state.cib, remote.node.id, "maintenance");
+    input.is_maintenance
+        || input.settings.definition_of(remote).is_some_and(|it| it.is_unmanaged)
         || attribute.is_some_and(|value| parse_bool(value) == Some(true))
 }
 
-fn runs_nothing(remote: &Remote, situation: &Situation<'_>) -> bool {
-    let (state, id) = (situation.state, remote.node.id);
+fn runs_nothing(remote: &RemoteNode, input: &SupervisorInput<'_>) -> bool {
+    let (state, id) = (input.state, remote.node.id);
     match state.node_state(id) {
         NodeState::Member(_) => false,
-        NodeState::Lost(_) => remote.is_given_up() && !situation.fences,
+        NodeState::Lost(_) => remote.is_being_recovered() && !input.is_fencing_enabled,
         NodeState::Left(_) => state.services_on(id).is_empty(),
         NodeState::Unknown | NodeState::Fenced(_) => true,
     }
 }
 
 /// The nodes that the configuration defines and the log lacks.
-pub fn missing(state: &ClusterState, configured: &Configured) -> Vec<(rota_ids::NodeName, Kind)> {
-    let missing = configured.definitions.values().filter(|it| state.node_named(&it.name).is_none());
+pub fn unenrolled_nodes(
+    state: &ClusterState,
+    settings: &RemoteSettings,
+) -> Vec<(rota_ids::NodeName, Kind)> {
+    let missing = settings.definitions.values().filter(|it| state.node_named(&it.name).is_none());
     missing.map(|it| (it.name.clone(), it.kind.clone())).collect()
 }

@@ -3,15 +3,15 @@
 use super::warning::Warning;
 use crate::consensus::lost_logs::newest_copy;
 use crate::consensus::stall::StalledDisk;
-use crate::sight::Sight;
+use crate::status_snapshot::StatusSnapshot;
 
 /// Stalled, slow and repaired disks, on all reachable nodes.
-pub(super) fn warnings(sight: &Sight) -> Vec<Warning> {
+pub(super) fn warnings(snapshot: &StatusSnapshot) -> Vec<Warning> {
     let mut warnings = Vec::from_iter(
-        sight.stall.iter().map(|stall| Warning::CommitsStalled { stall: stall.clone() }),
+        snapshot.commit_stall.iter().map(|stall| Warning::CommitsStalled { stall: stall.clone() }),
     );
-    for (node, status) in &sight.replicas {
-        let Some(name) = sight.state.name_of(*node) else { continue };
+    for (node, status) in &snapshot.replicas {
+        let Some(name) = snapshot.state.name_of(*node) else { continue };
         let disk = &status.disk;
         if status.disk_stalled || disk.error.is_some() {
             let stalled = StalledDisk { node: name.clone(), error: disk.error.clone() };
@@ -26,9 +26,9 @@ pub(super) fn warnings(sight: &Sight) -> Vec<Warning> {
 }
 
 /// How to get the configuration back, if no reachable node has a Raft log.
-pub(super) fn all_logs_lost(sight: &Sight) -> Option<Warning> {
-    let (_, holder, saved) = newest_copy(&sight.replicas)?;
-    let lost = sight.replicas.values().filter_map(|status| status.disk.lost_log.as_ref());
+pub(super) fn all_logs_lost_warning(snapshot: &StatusSnapshot) -> Option<Warning> {
+    let (_, holder, saved) = newest_copy(&snapshot.replicas)?;
+    let lost = snapshot.replicas.values().filter_map(|status| status.disk.lost_log.as_ref());
     let nodes = lost.map(|it| it.node.clone()).collect();
     Some(Warning::AllLogsLost { nodes, holder: holder.clone(), path: saved.path.clone() })
 }

@@ -5,25 +5,25 @@ use std::collections::BTreeMap;
 use rota_ids::{NodeName, Text};
 
 use super::warning::{FencingProgress, Warning};
-use crate::sight::Sight;
+use crate::status_snapshot::StatusSnapshot;
 
 use super::{NodeCondition, StatusReport, votes};
 
-fn no_quorum(sight: &Sight) -> Warning {
-    if let Some(awaited) = &sight.awaited_peer {
+fn no_quorum_warning(snapshot: &StatusSnapshot) -> Warning {
+    if let Some(awaited) = &snapshot.awaited_peer {
         return Warning::AwaitsPeer { reason: awaited.clone() };
     }
-    if sight.stall.is_some() {
+    if snapshot.commit_stall.is_some() {
         return Warning::NoQuorumForStalledDisks;
     }
-    if sight.is_racing {
+    if snapshot.is_in_fence_race {
         return Warning::NoQuorumInFenceRace;
     }
     Warning::NoQuorum
 }
 
 pub(super) fn warnings(
-    sight: &Sight,
+    snapshot: &StatusSnapshot,
     report: &StatusReport,
     is_maintenance_mode: bool,
 ) -> Vec<Warning> {
@@ -32,10 +32,10 @@ pub(super) fn warnings(
         report.fencing_now.iter().filter(|f| f.stuck).map(|f| (&f.target, &f.phase)).collect();
     if !report.fencing {
         warnings.push(Warning::FencingDisabled);
-    } else if lacks_fencer(report) {
+    } else if lacks_fence_device(report) {
         warnings.push(Warning::NoFenceDevice);
     }
-    warnings.extend((!report.quorum).then(|| no_quorum(sight)));
+    warnings.extend((!report.quorum).then(|| no_quorum_warning(snapshot)));
     warnings.extend(votes::warnings(&report.nodes, report.quorum));
     for node in report.nodes.iter().filter(|n| n.state == NodeCondition::Unclean) {
         let name = &node.name;
@@ -45,7 +45,7 @@ pub(super) fn warnings(
                 warnings.push(Warning::LostWithoutQuorum { node: name.clone() });
                 continue;
             }
-            Some(why) => FencingProgress::Failing((*why).clone()),
+            Some(reason) => FencingProgress::Failing((*reason).clone()),
             None if !report.fencing => {
                 warnings.push(Warning::LostWithoutFencing { node: name.clone() });
                 continue;
@@ -64,7 +64,7 @@ pub(super) fn warnings(
 }
 
 /// Whether fencing is on, and there is neither a device nor a watchdog that is armed.
-fn lacks_fencer(report: &StatusReport) -> bool {
+fn lacks_fence_device(report: &StatusReport) -> bool {
     report.fencing
         && !report.resources.iter().any(|one| one.agent.starts_with("stonith:"))
         && report.nodes.iter().all(|node| node.watchdog_s.is_none())

@@ -10,14 +10,14 @@ use rota_status::{NodeCondition, NodeReport, RemoteKind, RemoteReport};
 
 use super::warning::{RemoteProblem, Warning};
 use crate::protocol::level::REMOTES;
-use crate::protocol::remote::Response;
-use crate::state::{ClusterState, Remote};
+use crate::protocol::remote::LossResponse;
+use crate::state::{ClusterState, RemoteNode};
 
-/// All remote and guest nodes. `failed` are in standby because of a failure.
-pub(super) fn all(
+/// All remote and guest nodes. `standby_after_failure` are in standby because of a failure.
+pub(super) fn remote_reports(
     state: &ClusterState,
-    fences: bool,
-    failed: &BTreeSet<NodeName>,
+    is_fencing_enabled: bool,
+    standby_after_failure: &BTreeSet<NodeName>,
 ) -> Vec<RemoteReport> {
     let transient = state.cib.status.nodes.iter().map(|it| (&it.uname, &it.attributes));
     let permanent = state.cib.config.nodes.iter().map(|it| (&it.uname, &it.attributes));
@@ -29,13 +29,15 @@ pub(super) fn all(
             }
         }
     }
-    let report = |remote: &Remote| {
+    let report = |remote: &RemoteNode| {
         let (id, name) = (remote.node.id, &remote.node.name);
         let has = |flag| flags.get(&(&name.0, flag)) == Some(&true);
         let condition = match state.node_state(id) {
-            NodeState::Lost(_) if fences || !remote.is_given_up() => NodeCondition::Unclean,
+            NodeState::Lost(_) if is_fencing_enabled || !remote.is_being_recovered() => {
+                NodeCondition::Unclean
+            }
             NodeState::Member(_) if has("maintenance") => NodeCondition::Maintenance,
-            NodeState::Member(_) if has("standby") || failed.contains(name) => {
+            NodeState::Member(_) if has("standby") || standby_after_failure.contains(name) => {
                 NodeCondition::Standby
             }
             NodeState::Member(_) => NodeCondition::Online,
@@ -66,15 +68,16 @@ pub(super) fn all(
                 NodeState::Fenced(incarnation) => Some(incarnation.to_string().into()),
                 _ => None,
             },
-            fencing_withheld: withheld(remote, state).map(|response| response.reason().into()),
+            fencing_withheld: fencing_withheld_reason(remote, state)
+                .map(|response| response.reason().into()),
         }
     };
     state.remotes().map(report).collect()
 }
 
-fn withheld(remote: &Remote, state: &ClusterState) -> Option<Response> {
+fn fencing_withheld_reason(remote: &RemoteNode, state: &ClusterState) -> Option<LossResponse> {
     let loss = remote.loss.filter(|_| state.is_lost(remote.node.id));
-    loss.map(|loss| loss.response).filter(|response| *response != Response::Recover)
+    loss.map(|loss| loss.response).filter(|response| *response != LossResponse::Recover)
 }
 
 /// One warning for each kind of problem, however many nodes have it.
@@ -82,10 +85,10 @@ pub(super) fn warnings(state: &ClusterState, reports: &[RemoteReport]) -> Vec<Wa
     let mut nodes: BTreeMap<RemoteProblem, Vec<NodeName>> = BTreeMap::new();
     for (remote, report) in state.remotes().zip(reports) {
         let mut add = |problem| nodes.entry(problem).or_default().push(remote.node.name.clone());
-        if let Some(response) = withheld(remote, state) {
+        if let Some(response) = fencing_withheld_reason(remote, state) {
             add(RemoteProblem::FencingWithheld {
                 reason: response.reason(),
-                advice: advice(response),
+                advice: recovery_advice(response),
             });
         } else if report.node.state == NodeCondition::Unclean && remote.kind == Kind::Host {
             add(RemoteProblem::Unclean);
@@ -99,9 +102,9 @@ pub(super) fn warnings(state: &ClusterState, reports: &[RemoteReport]) -> Vec<Wa
     nodes.into_iter().map(|(problem, nodes)| Warning::Remotes { nodes, problem }).collect()
 }
 
-const fn advice(response: Response) -> &'static str {
+const fn recovery_advice(response: LossResponse) -> &'static str {
     match response {
-        Response::Pause => {
+        LossResponse::Pause => {
             "Check the network first. To recover anyway, raise remote-max-lost or run 'rota stonith fence NODE'"
         }
         _ => "To recover its resources now, run 'rota stonith fence NODE'",
@@ -109,7 +112,7 @@ const fn advice(response: Response) -> &'static str {
 }
 
 /// An imported configuration may define remote nodes before the cluster can run them.
-pub(super) fn not_finalized(state: &ClusterState) -> Option<Warning> {
-    (state.reached < REMOTES && rota_cib::remote::is_used(&state.cib.config))
+pub(super) fn unfinalized_upgrade_warning(state: &ClusterState) -> Option<Warning> {
+    (state.reached < REMOTES && rota_cib::remote::has_remote_nodes(&state.cib.config))
         .then_some(Warning::RemotesNotFinalized)
 }

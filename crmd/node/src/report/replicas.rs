@@ -1,13 +1,13 @@
 //! Warnings about upgrades and about the health of the replicas.
 
 use super::warning::Warning;
-use crate::sight::Sight;
+use crate::status_snapshot::StatusSnapshot;
 
 /// Diverged replicas, lost changes, and an unfinished upgrade.
-pub(super) fn warnings(sight: &Sight) -> Vec<Warning> {
+pub(super) fn warnings(snapshot: &StatusSnapshot) -> Vec<Warning> {
     let mut warnings = Vec::new();
-    for (node, status) in &sight.replicas {
-        let Some(name) = sight.state.name_of(*node) else { continue };
+    for (node, status) in &snapshot.replicas {
+        let Some(name) = snapshot.state.name_of(*node) else { continue };
         if status.diverged {
             warnings.push(Warning::StateDiverged { node: name.clone() });
         }
@@ -18,14 +18,14 @@ pub(super) fn warnings(sight: &Sight) -> Vec<Warning> {
                 .map(|store| Warning::CommitsLost { node: name.clone(), store: store.clone() }),
         );
     }
-    warnings.extend(upgrade(sight));
+    warnings.extend(upgrade_warning(snapshot));
     warnings
 }
 
-fn upgrade(sight: &Sight) -> Option<Warning> {
-    let (nodes, level) = (&sight.state.roster, sight.state.level());
-    let newest = nodes.keys().filter_map(|node| sight.supported_level(*node)).max()?;
-    let behind = nodes.values().filter(|node| sight.supported_level(node.id) != Some(newest));
+fn upgrade_warning(snapshot: &StatusSnapshot) -> Option<Warning> {
+    let (nodes, level) = (&snapshot.state.roster, snapshot.state.feature_level());
+    let newest = nodes.keys().filter_map(|node| snapshot.supported_level(*node)).max()?;
+    let behind = nodes.values().filter(|node| snapshot.supported_level(node.id) != Some(newest));
     let behind: Vec<_> = behind.map(|node| node.name.clone()).collect();
     (level < newest).then(|| match behind.is_empty() {
         true => Warning::UpgradeNotFinalized { level, newest },

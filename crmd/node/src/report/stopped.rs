@@ -5,26 +5,27 @@ use std::collections::BTreeSet;
 use rota_ids::{NodeId, Term, Text, WallTime};
 use rota_transition::Task;
 
-use crate::planner::{PlanJob, Ticket};
-use crate::sight::Sight;
+use crate::planner::{SchedulerJob, SchedulerRunId};
+use crate::status_snapshot::StatusSnapshot;
 
 /// Whether no instance of these primitives may be active, or is about to be probed or started.
 ///
 /// Nodes that have left the cluster are not considered. This may run the scheduler, so it can take long.
-pub fn are_stopped(sight: &Sight, resources: &BTreeSet<Text>, now: WallTime) -> bool {
-    let state = &sight.state;
-    let may_be_active = state.table().is_some_and(|table| {
+pub fn are_stopped(snapshot: &StatusSnapshot, resources: &BTreeSet<Text>, now: WallTime) -> bool {
+    let state = &snapshot.state;
+    let may_be_active = state.instance_table().is_some_and(|table| {
         let mut rows = resources.iter().flat_map(|id| table.rows_of(id));
-        rows.any(|(key, _)| table.is_present(key.node) && table.may_serve(key))
+        rows.any(|(key, _)| table.is_present(key.node) && table.may_run_service(key))
     });
     if may_be_active {
         return false;
     }
     // An instance that was never probed has no row, and only the scheduler knows where probes are due.
-    let (ticket, dc) = (Ticket { term: Term(0), number: 0 }, sight.leader.unwrap_or(NodeId(0)));
-    let plan = PlanJob::new(ticket, state, dc, now, sight.zone.clone()).run();
+    let (ticket, dc) =
+        (SchedulerRunId { term: Term(0), number: 0 }, snapshot.leader.unwrap_or(NodeId(0)));
+    let plan = SchedulerJob::new(ticket, state, dc, now, snapshot.zone.clone()).run();
     !plan.graph.iter().flat_map(|graph| &graph.actions).any(|action| {
         matches!(&action.task, Task::Resource(op)
-            if resources.contains(op.leaf()) && op.key.interval == 0)
+            if resources.contains(op.primitive_id()) && op.key.interval == 0)
     })
 }

@@ -1,18 +1,20 @@
 //! Warnings about the number of votes and offline witnesses.
 
+pub use crate::compat::report_votes_aliases::*;
 pub use rota_status::votes::*;
 
 use super::warning::Warning;
 use super::{NodeCondition, NodeReport};
 
-pub(super) fn warnings(nodes: &[NodeReport], quorum: bool) -> Vec<Warning> {
+pub(super) fn warnings(nodes: &[NodeReport], has_quorum: bool) -> Vec<Warning> {
     let votes = nodes.iter().filter(|node| node.votes).count();
     let mut warnings: Vec<Warning> =
-        even(votes).map(|_| Warning::EvenVotes { votes }).into_iter().collect();
-    let away = |node: &&NodeReport| node.witness && node.state == NodeCondition::Offline;
-    warnings.extend(nodes.iter().filter(away).map(|node| {
+        even_votes_warning(votes).map(|_| Warning::EvenVotes { votes }).into_iter().collect();
+    let is_offline_witness =
+        |node: &&NodeReport| node.witness && node.state == NodeCondition::Offline;
+    warnings.extend(nodes.iter().filter(is_offline_witness).map(|node| {
         let name = &node.name;
-        if !quorum {
+        if !has_quorum {
             return Warning::WitnessNeeded { node: name.clone() };
         }
         Warning::WitnessOffline { node: name.clone() }
@@ -47,8 +49,8 @@ mod tests {
     #[test]
     fn only_an_offline_witness_gets_a_warning() {
         assert!(warnings(&nodes(3, Some(NodeCondition::Standby)), true).is_empty());
-        for (quorum, word) in [(true, "resources are unaffected"), (false, "start it")] {
-            let found = warnings(&nodes(3, Some(NodeCondition::Offline)), quorum);
+        for (has_quorum, word) in [(true, "resources are unaffected"), (false, "start it")] {
+            let found = warnings(&nodes(3, Some(NodeCondition::Offline)), has_quorum);
             assert!(found.len() == 1 && found[0].to_string().contains(word), "{found:?}");
         }
     }

@@ -3,11 +3,11 @@
 use rota_cib::validate::Finding;
 use rota_fencing::DeviceId;
 use rota_ids::{NodeName, Text};
-use rota_status::{Conditions, NO_FENCER};
+use rota_status::{Conditions, NO_FENCE_DEVICE_WARNING};
 
-use super::masakari::UNIT;
+use super::masakari::NOTIFIER_UNIT;
 use crate::consensus::stall::{CommitStall, StalledDisk};
-use crate::story::{Names, Story};
+use crate::log_event::{LogEvent, NodeList};
 
 /// A problem that follows from the cluster state. Its text includes the remedy.
 #[derive(Debug, thiserror::Error)]
@@ -18,7 +18,7 @@ pub(super) enum Warning {
     )]
     NoRaftLog,
     #[error("this node has no quorum yet: {reason}")]
-    AwaitsPeer { reason: Story },
+    AwaitsPeer { reason: LogEvent },
     #[error("this node has no quorum until enough nodes can write their Raft log")]
     NoQuorumForStalledDisks,
     #[error(
@@ -36,7 +36,7 @@ pub(super) enum Warning {
          devices with 'rota stonith create', then run 'rota property set stonith-enabled=true'"
     )]
     FencingDisabled,
-    #[error("{NO_FENCER}")]
+    #[error("{NO_FENCE_DEVICE_WARNING}")]
     NoFenceDevice,
     #[error(
         "{node} was lost, and without quorum no node is fenced and no resource is recovered. Start a lost node, \
@@ -54,7 +54,7 @@ pub(super) enum Warning {
     Unclean { node: NodeName, fencing: FencingProgress },
     #[error(
         "{}",
-        rota_status::votes::even(*.votes).unwrap_or_default()
+        rota_status::votes::even_votes_warning(*.votes).unwrap_or_default()
     )]
     EvenVotes { votes: usize },
     #[error("the witness {node} is offline, and its vote is needed: start it")]
@@ -97,7 +97,7 @@ pub(super) enum Warning {
     #[error(
         "remote {} {}: {problem}",
         if .nodes.len() == 1 { "node" } else { "nodes" },
-        Names(.nodes).first(8)
+        NodeList(.nodes).format_truncated(8)
     )]
     Remotes { nodes: Vec<NodeName>, problem: RemoteProblem },
     #[error(
@@ -107,15 +107,15 @@ pub(super) enum Warning {
     RemotesNotFinalized,
     #[error(
         "Masakari has not accepted a notification for {}, so no instance is evacuated from there. See \
-         'journalctl -u {UNIT}' on the node that runs the notifier",
-        Names(.hosts).first(8)
+         'journalctl -u {NOTIFIER_UNIT}' on the node that runs the notifier",
+        NodeList(.hosts).format_truncated(8)
     )]
     MasakariNotNotified { hosts: Vec<NodeName> },
     #[error(
         "no fence device is configured for {}, or its device is disabled, so resources could not be recovered \
          from there. Run 'rota stonith enable', add the node to a device's pcmk_host_list, or run 'rota stonith \
          create'",
-        Names(.nodes).first(12)
+        NodeList(.nodes).format_truncated(12)
     )]
     NodesWithoutDevice { nodes: Vec<NodeName> },
     #[error("{0}")]
@@ -151,7 +151,7 @@ pub(super) enum Warning {
     #[error(
         "the key rotation is waiting for {}: until then the old keys stay valid, also on removed hosts. It \
          resumes when the node rejoins; if the node is permanently lost, run 'rota cluster node remove {first_node}'",
-        Names(.nodes)
+        NodeList(.nodes)
     )]
     KeyRotationWaiting { first_node: NodeName, nodes: Vec<NodeName> },
     #[error("{node} was removed but still has valid cluster keys: run 'rota cluster keys rotate'")]
@@ -202,7 +202,7 @@ pub(super) enum Warning {
     #[error(
         "upgrade in progress; offline or on an older release: {}. The cluster stays at feature level {level} \
          until all nodes are upgraded and you run 'rota upgrade finalize'",
-        Names(.outdated_nodes)
+        NodeList(.outdated_nodes)
     )]
     UpgradeInProgress { level: u32, outdated_nodes: Vec<NodeName> },
     #[error(
@@ -218,7 +218,7 @@ pub(super) enum Warning {
     WatchdogUnusable { node: NodeName, reason: Text },
     #[error(
         "the last call of alert {alert} failed on {} ({outcome}); the daemon log there has its output",
-        Names(.nodes)
+        NodeList(.nodes)
     )]
     AlertFailed { alert: Text, nodes: Vec<NodeName>, outcome: Text },
     #[error(
@@ -289,7 +289,7 @@ impl Warning {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::story::PEER_IS_ON;
+    use crate::log_event::PEER_POWERED_REASON;
 
     #[test]
     fn the_sentences_that_released_clients_match_are_unchanged() {
@@ -300,7 +300,7 @@ mod tests {
              Create one for each node with 'rota stonith create', or use watchdogs: 'rota property set \
              stonith-watchdog-timeout=30s'"
         );
-        let reason = Story::AwaitsPeer { peer: "n2".into(), why: PEER_IS_ON.into() };
+        let reason = LogEvent::AwaitsPeer { peer: "n2".into(), why: PEER_POWERED_REASON.into() };
         assert!(Warning::AwaitsPeer { reason }.to_string().ends_with(
             "waiting for n2, which may have newer state: the peer is powered on, but does not respond. Start the \
              cluster on n2, or make sure that it is down and run 'rota stonith confirm n2'"

@@ -24,7 +24,7 @@ use serde::{Deserialize, Serialize};
 use super::roster::Directory;
 use super::{ApplyError, ClusterState};
 use crate::cib;
-use crate::protocol::entry::{Dampening, Entry};
+use crate::protocol::entry::{DampenedWrite, Entry};
 use crate::protocol::level::ATTRIBUTE;
 
 /// Private attributes by node and name.
@@ -41,7 +41,7 @@ struct AttributeWrite {
 
 /// An attribute with a delay.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Dampened {
+pub struct DampenedAttribute {
     /// How long changes are collected.
     pub delay: Duration,
     /// The pending values by node; none for a deletion.
@@ -51,7 +51,7 @@ pub struct Dampened {
 /// The private and the dampened attributes.
 pub(crate) struct Attributes<'a> {
     private: &'a mut PrivateAttributes,
-    dampened: &'a mut BTreeMap<Text, Dampened>,
+    dampened: &'a mut BTreeMap<Text, DampenedAttribute>,
     cib: &'a Cib,
     directory: Directory<'a>,
 }
@@ -97,7 +97,7 @@ impl<'a> Attributes<'a> {
     }
 
     /// Sets a delay, as attrd_updater(8) specifies. Returns whether an existing attribute's delay has changed.
-    pub fn set_delay(&mut self, request: &Dampening) -> bool {
+    pub fn set_delay(&mut self, request: &DampenedWrite) -> bool {
         let exists =
             self.dampened.contains_key(&request.name) || self.reader().is_public(&request.name);
         if exists && !request.sets_delay {
@@ -127,7 +127,7 @@ impl<'a> Attributes<'a> {
             self.private.remove(name);
         }
         for attribute in self.dampened.values_mut() {
-            attribute.waiting.retain(|id, _| cib::uuid(*id) != *node);
+            attribute.waiting.retain(|id, _| cib::node_uuid(*id) != *node);
         }
     }
 
@@ -179,19 +179,21 @@ impl<'a> Attributes<'a> {
     fn defer_write(&mut self, entry: &Entry, at: WallTime) -> Result<bool, ApplyError> {
         let Some(write) = self.reader().parse_write(entry) else { return Ok(false) };
         let (node, name) = (write.node, write.name.clone());
-        let Some(known) = self.dampened.get(&name).filter(|known| !known.delay.is_zero()) else {
+        let Some(attribute) =
+            self.dampened.get(&name).filter(|attribute| !attribute.delay.is_zero())
+        else {
             return Ok(false);
         };
         debug_assert!(!self.reader().is_private(&name));
         let written = self.reader().public_value(node, &name);
-        let latest = known.waiting.get(&node).cloned().unwrap_or_else(|| written.clone());
+        let latest = attribute.waiting.get(&node).cloned().unwrap_or_else(|| written.clone());
         let value =
             value_after_write(&transient_change(write.node, write.name, write.value), latest, at)?;
-        if let Some(known) = self.dampened.get_mut(&name) {
+        if let Some(attribute) = self.dampened.get_mut(&name) {
             if value == written {
-                known.waiting.remove(&node);
+                attribute.waiting.remove(&node);
             } else {
-                known.waiting.insert(node, value);
+                attribute.waiting.insert(node, value);
             }
         }
         Ok(true)
@@ -202,7 +204,7 @@ impl<'a> Attributes<'a> {
 #[derive(Clone, Copy)]
 pub(crate) struct AttributeReader<'a> {
     private: &'a PrivateAttributes,
-    dampened: &'a BTreeMap<Text, Dampened>,
+    dampened: &'a BTreeMap<Text, DampenedAttribute>,
     cib: &'a Cib,
     directory: Directory<'a>,
 }
@@ -226,7 +228,7 @@ impl<'a> AttributeReader<'a> {
     }
 
     /// Whether a request leaves the attribute's delay as it is.
-    pub fn keeps_delay(&self, request: &Dampening) -> bool {
+    pub fn keeps_delay(&self, request: &DampenedWrite) -> bool {
         let delay = self.dampened.get(&request.name).map(|known| known.delay);
         delay == Some(request.delay)
             || (!request.sets_delay && (delay.is_some() || self.is_public(&request.name)))
@@ -266,8 +268,8 @@ impl<'a> AttributeReader<'a> {
     /// Whether a write equals the pending value; none if no value is pending.
     fn equals_pending(&self, entry: &Entry) -> Option<bool> {
         let write = self.parse_write(entry)?;
-        let known = self.dampened.get(&write.name)?;
-        let waiting = known.waiting.get(&write.node)?;
+        let attribute = self.dampened.get(&write.name)?;
+        let waiting = attribute.waiting.get(&write.node)?;
         Some(match &write.value {
             NewValue::Set(value) => waiting.as_ref() == Some(value),
             NewValue::Unset => waiting.is_none(),
@@ -295,8 +297,8 @@ impl<'a> AttributeReader<'a> {
     }
 
     fn node_with_uuid(&self, uuid: &Text) -> Option<NodeId> {
-        cib::node_id(uuid)
-            .filter(|id| cib::uuid(*id) == *uuid && self.directory.name_of(*id).is_some())
+        cib::parse_node_uuid(uuid)
+            .filter(|id| cib::node_uuid(*id) == *uuid && self.directory.name_of(*id).is_some())
     }
 
     fn is_private(&self, name: &Text) -> bool {
@@ -313,7 +315,7 @@ impl<'a> AttributeReader<'a> {
     }
 
     fn public_value(&self, node: NodeId, name: &Text) -> Option<Text> {
-        let uuid = cib::uuid(node);
+        let uuid = cib::node_uuid(node);
         let state = self.cib.status.node(&uuid)?;
         state.attributes.iter().find_map(|set| set.get(name)).cloned()
     }
@@ -355,7 +357,7 @@ fn scratch_cib(request: &AttributeChange, value: Option<Text>) -> Cib {
 
 fn transient_change(node: NodeId, name: Text, value: NewValue) -> AttributeChange {
     AttributeChange {
-        node: cib::uuid(node),
+        node: cib::node_uuid(node),
         name,
         value,
         lifetime: Lifetime::UntilReboot,

@@ -6,35 +6,39 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use rota_cib::Cib;
-use rota_cib::change::{self, Change, Recorded, Rules};
+use rota_cib::change::{self, Change, RecordedOperation, Rules};
 use rota_cib::node::Node as NodeEntry;
 use rota_cib::nvset::{NvPair, NvSet};
 use rota_cib::status::ResourceHistory;
 use rota_ids::{NodeId, WallTime};
 
-use super::remotes::Remotes;
+use super::remotes::RemoteNodes;
 use super::roster::Directory;
-use super::{ApplyError, ClusterState, News};
+use super::{ApplyError, ClusterState, StateChange};
 use crate::cib;
 use crate::protocol::entry::Roster;
-use crate::protocol::level::VALIDATED;
-use crate::table::{Key, Role, Table};
+use crate::protocol::level::LEADER_VALIDATION;
+use crate::table::{InstanceTable, Key, Role};
 
 /// The CIB, kept consistent with the roster and the instance table.
 pub(crate) struct CibStore<'a> {
     cib: &'a mut Arc<Cib>,
     rules: Rules,
     roster: &'a Roster,
-    remotes: &'a Remotes,
+    remotes: &'a RemoteNodes,
     witnesses: &'a BTreeSet<NodeId>,
-    table: Option<&'a Table>,
+    table: Option<&'a InstanceTable>,
 }
 
 impl<'a> CibStore<'a> {
     pub fn new(state: &'a mut ClusterState) -> Self {
         Self {
             cib: &mut state.cib,
-            rules: if state.reached >= VALIDATED { Rules::Validated } else { Rules::Level29 },
+            rules: if state.reached >= LEADER_VALIDATION {
+                Rules::Validated
+            } else {
+                Rules::Level29
+            },
             roster: &state.roster,
             remotes: &state.remotes,
             witnesses: &state.witnesses,
@@ -49,13 +53,13 @@ impl<'a> CibStore<'a> {
     }
 
     /// Corrects the nodes after an edit, which may have been written for another cluster.
-    pub fn reconcile_nodes(&mut self, before: &[NodeEntry]) -> Option<News> {
+    pub fn reconcile_nodes(&mut self, before: &[NodeEntry]) -> Option<StateChange> {
         let remotes = self.remotes.iter().map(|it| (it.node.name.0.clone(), it.node.id)).collect();
         let cib = Arc::make_mut(self.cib);
         node_entries::reconcile_remotes(cib, before, &remotes);
         let unknown = node_entries::reconcile_members(cib, before, self.roster);
         debug_assert!(cib.config.nodes.len() >= self.roster.len());
-        (!unknown.is_empty()).then_some(News::LeftOut(unknown))
+        (!unknown.is_empty()).then_some(StateChange::LeftOut(unknown))
     }
 
     pub fn may_unstandby_witness(&self, change: &Change) -> bool {
@@ -94,7 +98,7 @@ impl<'a> CibStore<'a> {
     pub fn project_row(&mut self, key: &Key, new_lock: Option<i64>, at: WallTime) {
         let Some(table) = self.table else { return };
         let (operations, identity, node) =
-            (table.history(key), table.identity(key), cib::uuid(key.node));
+            (table.history(key), table.empty_history(key), cib::node_uuid(key.node));
         let is_stopped = table.get(key).is_none_or(|row| row.presumed == Role::Stopped);
         let Some(index) = self.cib.status.position(&node) else { return };
         let cib = Arc::make_mut(self.cib);
@@ -109,7 +113,8 @@ impl<'a> CibStore<'a> {
             (Some(_), None) => cib.status.nodes[index].history.retain(|it| it.id != key.name),
             (Some(shown), Some(_)) => *shown = history,
             (None, Some(record)) => {
-                let recorded = Recorded { node, record: record.clone(), resource: history };
+                let recorded =
+                    RecordedOperation { node, record: record.clone(), resource: history };
                 // The change creates the history, which is then filled in.
                 if self.apply(&Change::RecordOperation(Box::new(recorded)), at).is_ok() {
                     self.project_row(key, new_lock, at);

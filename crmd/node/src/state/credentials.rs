@@ -7,8 +7,8 @@ use rota_ids::{NodeId, NodeName, WallTime};
 use super::{ApplyError, ClusterState};
 use crate::limits::{KEYS_IN_USE_MAX, TOKENS_MAX};
 use crate::protocol::entry::Roster;
-use crate::protocol::keys::{KeyChange, KeySet, Step};
-use crate::protocol::level::DISPLACED;
+use crate::protocol::keys::{KeyRotation, KeySet, RotationStep};
+use crate::protocol::level::CONFIRM_REPLACED_HOST;
 
 /// The refusal of an invalid join token.
 pub const NO_SUCH_TOKEN: &str = "the join token has expired or was already used; create a new one with 'rota cluster \
@@ -16,7 +16,7 @@ pub const NO_SUCH_TOKEN: &str = "the join token has expired or was already used;
 
 /// The cluster's keys, and the join tokens that depend on them.
 pub(crate) struct Credentials<'a> {
-    rotation: &'a mut Option<KeyChange>,
+    rotation: &'a mut Option<KeyRotation>,
     removed_key_holder: &'a mut Option<(NodeName, WallTime)>,
     tokens: &'a mut VecDeque<([u8; 32], WallTime)>,
     roster: &'a Roster,
@@ -26,7 +26,7 @@ pub(crate) struct Credentials<'a> {
 impl<'a> Credentials<'a> {
     pub fn new(state: &'a mut ClusterState) -> Self {
         Self {
-            feature_level: state.level(),
+            feature_level: state.feature_level(),
             rotation: &mut state.keys,
             removed_key_holder: &mut state.left_with_keys,
             tokens: &mut state.tokens,
@@ -59,9 +59,9 @@ impl<'a> Credentials<'a> {
     /// Starts a requested rotation. It may replace one that waits for an offline node, so that a removed node's keys
     /// are not valid for that long.
     pub fn request_rotation(&mut self, keys: &KeySet) -> Result<(), ApplyError> {
-        if self.feature_level >= DISPLACED {
+        if self.feature_level >= CONFIRM_REPLACED_HOST {
             self.check_rotation_limit()?;
-        } else if self.rotation.as_ref().is_some_and(KeyChange::is_open) {
+        } else if self.rotation.as_ref().is_some_and(KeyRotation::is_in_progress) {
             let waiting_for = pending_nodes(self.rotation.as_ref(), self.roster);
             return Err(ApplyError::RotationInProgress { waiting_for });
         }
@@ -87,13 +87,13 @@ impl<'a> Credentials<'a> {
         // Existing join tokens name the old certificate authority.
         self.tokens.clear();
         *self.removed_key_holder = None;
-        let (step, keys, done) = (Step::Accept, keys.clone(), BTreeSet::new());
+        let (step, keys, done) = (RotationStep::Accept, keys.clone(), BTreeSet::new());
         debug_assert!(in_use.iter().all(|used| *used < number));
-        *self.rotation = Some(KeyChange { number, step, keys, in_use, done });
+        *self.rotation = Some(KeyRotation { number, step, keys, in_use, done });
     }
 
     /// A node has done a step.
-    pub fn record_step(&mut self, node: NodeId, number: u64, step: Step) {
+    pub fn record_step(&mut self, node: NodeId, number: u64, step: RotationStep) {
         if let Some(change) = self.rotation.as_mut()
             && (change.number, change.step) == (number, step)
         {
@@ -109,15 +109,15 @@ impl<'a> Credentials<'a> {
             return;
         }
         match change.step {
-            Step::Accept => {
-                change.step = Step::Use;
+            RotationStep::Accept => {
+                change.step = RotationStep::Use;
                 change.in_use.insert(change.number);
             }
-            Step::Use => {
-                change.step = Step::Forget;
+            RotationStep::Use => {
+                change.step = RotationStep::Forget;
                 change.in_use = BTreeSet::from([change.number]);
             }
-            Step::Forget => return,
+            RotationStep::Forget => return,
         }
         change.done.clear();
     }
@@ -138,8 +138,8 @@ impl<'a> Credentials<'a> {
 }
 
 /// The nodes that the rotation is waiting for.
-pub(super) fn pending_nodes(rotation: Option<&KeyChange>, roster: &Roster) -> Vec<NodeName> {
-    let Some(change) = rotation.filter(|change| change.is_open()) else {
+pub(super) fn pending_nodes(rotation: Option<&KeyRotation>, roster: &Roster) -> Vec<NodeName> {
+    let Some(change) = rotation.filter(|change| change.is_in_progress()) else {
         return Vec::new();
     };
     let pending = roster.values().filter(|member| !change.done.contains(&member.id));

@@ -6,60 +6,72 @@ use rota_ids::{Incarnation, NodeId};
 use serde::{Deserialize, Serialize};
 
 use super::ClusterState;
-use crate::limits::REMEMBERED_LIVES;
+use crate::limits::REMEMBERED_INCARNATIONS;
 use crate::protocol::entry::{Proposal, ProposalId};
 
 /// The applied proposals of one incarnation.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub(crate) struct Seen {
-    life: Option<Incarnation>,
-    below: u64,
-    numbers: BTreeSet<u64>,
+pub(crate) struct AppliedProposals {
+    #[serde(rename = "life")]
+    incarnation: Option<Incarnation>,
+    #[serde(rename = "below")]
+    applied_below: u64,
+    #[serde(rename = "numbers")]
+    applied_numbers: BTreeSet<u64>,
 }
 
-impl Seen {
+impl AppliedProposals {
     /// Records a proposal. Returns whether it is new.
-    fn note(&mut self, proposal: &Proposal) -> bool {
-        if proposal.id.number < self.below || !self.numbers.insert(proposal.id.number) {
+    fn record_if_new(&mut self, proposal: &Proposal) -> bool {
+        if proposal.id.number < self.applied_below
+            || !self.applied_numbers.insert(proposal.id.number)
+        {
             return false;
         }
-        if proposal.settled_below > self.below {
-            self.below = proposal.settled_below;
-            self.numbers = self.numbers.split_off(&self.below);
+        if proposal.settled_below > self.applied_below {
+            self.applied_below = proposal.settled_below;
+            self.applied_numbers = self.applied_numbers.split_off(&self.applied_below);
         }
-        debug_assert!(self.numbers.first().is_none_or(|first| *first >= self.below));
+        debug_assert!(
+            self.applied_numbers.first().is_none_or(|first| *first >= self.applied_below)
+        );
         true
     }
 }
 
 /// The applied proposals of all nodes.
 pub(crate) struct Deduplication<'a> {
-    latest: &'a mut BTreeMap<NodeId, Seen>,
-    earlier: &'a mut BTreeMap<NodeId, VecDeque<Seen>>,
+    latest: &'a mut BTreeMap<NodeId, AppliedProposals>,
+    earlier: &'a mut BTreeMap<NodeId, VecDeque<AppliedProposals>>,
 }
 
 impl<'a> Deduplication<'a> {
     pub fn new(state: &'a mut ClusterState) -> Self {
-        Self { latest: &mut state.seen, earlier: &mut state.seen_before }
+        Self { latest: &mut state.applied_proposals, earlier: &mut state.earlier_applied_proposals }
     }
 
     /// Records a proposal. Returns false if it was applied before.
     pub fn record_if_new(&mut self, proposal: &Proposal) -> bool {
-        let ProposalId { node, life, .. } = proposal.id;
+        let ProposalId { node, life: incarnation, .. } = proposal.id;
         let newest = self.latest.entry(node).or_default();
-        if newest.life == Some(life) {
-            return newest.note(proposal);
+        if newest.incarnation == Some(incarnation) {
+            return newest.record_if_new(proposal);
         }
         let before = self.earlier.entry(node).or_default();
-        if let Some(older) = before.iter_mut().find(|seen| seen.life == Some(life)) {
-            return older.note(proposal);
+        if let Some(older) =
+            before.iter_mut().find(|applied| applied.incarnation == Some(incarnation))
+        {
+            return older.record_if_new(proposal);
         }
-        let last = std::mem::replace(newest, Seen { life: Some(life), ..Seen::default() });
-        before.extend(last.life.is_some().then_some(last));
-        while before.len() > REMEMBERED_LIVES {
+        let last = std::mem::replace(
+            newest,
+            AppliedProposals { incarnation: Some(incarnation), ..AppliedProposals::default() },
+        );
+        before.extend(last.incarnation.is_some().then_some(last));
+        while before.len() > REMEMBERED_INCARNATIONS {
             before.pop_front();
         }
-        newest.note(proposal)
+        newest.record_if_new(proposal)
     }
 
     pub fn remove_node(&mut self, node: NodeId) {

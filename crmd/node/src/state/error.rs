@@ -2,7 +2,7 @@
 
 use std::net::SocketAddr;
 
-use rota_cib::change::Refused;
+use rota_cib::change::ChangeError;
 use rota_ids::{BadNodeName, NodeId, NodeName, Text};
 use rota_instance::Role;
 use rota_membership::LINKS_MAX;
@@ -15,7 +15,7 @@ use crate::protocol::timing::{LOST_AFTER_MAX, LOST_AFTER_MIN};
 #[derive(Clone, Debug, PartialEq, thiserror::Error)]
 pub(crate) enum ApplyError {
     #[error(transparent)]
-    Cib(#[from] Refused),
+    Cib(#[from] ChangeError),
     #[error(transparent)]
     Link(#[from] LinkError),
     #[error(transparent)]
@@ -202,7 +202,7 @@ pub(crate) enum RemoteError {
     GuestNotStarted,
 }
 
-/// Why [`super::ClusterState::resumed`] failed.
+/// Why [`super::ClusterState::resume_with_members`] failed.
 #[derive(Clone, Debug, PartialEq, thiserror::Error)]
 #[error(transparent)]
 pub struct ResumeError(pub(super) ApplyError);
@@ -211,7 +211,7 @@ impl ApplyError {
     /// The kind by which clients choose their exit code.
     pub fn kind(&self) -> RefusalKind {
         match self {
-            Self::Cib(Refused::Stale { .. }) => RefusalKind::Stale,
+            Self::Cib(ChangeError::Stale { .. }) => RefusalKind::Stale,
             Self::InvalidToken => RefusalKind::InvalidToken,
             Self::Rejected(text) => Refusal::from_text(text.clone()).kind,
             _ => RefusalKind::Other,

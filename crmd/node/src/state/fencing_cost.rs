@@ -8,32 +8,37 @@ use rota_cib::Cib;
 use rota_cib::change::{Change, OperationFilter};
 use rota_cib::status::{NodeState, OperationRecord, ResourceHistory};
 use rota_executor::OperationResult;
-use rota_ids::{NodeId, NodeName, OpKind, Text, WallTime, leaf};
+use rota_ids::{NodeId, NodeName, OpKind, Text, WallTime, strip_instance_suffix};
 use serde::{Deserialize, Serialize};
 
 use super::roster::Directory;
-use crate::protocol::level::DISPLACED;
+use crate::protocol::level::CONFIRM_REPLACED_HOST;
 
 /// How long a resource causes no further fencing. A later failure is a separate incident, and is recovered again.
-const COUNTS_FOR: Duration = Duration::from_secs(60 * 60);
+const INCIDENT_WINDOW: Duration = Duration::from_secs(60 * 60);
 
 /// How many nodes may be fenced for one resource in that time if a replica is waiting to take over.
-const WITH_A_STANDBY: usize = 2;
+const TAKEOVER_FENCINGS_MAX: usize = 2;
 
 /// The fencing that a resource's failed stops have caused since its last cleanup.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Cost {
+pub struct FencingCost {
     /// Nodes that were fenced for it and have not stopped it successfully since. They are not fenced for it again.
-    nodes: BTreeSet<NodeName>,
+    #[serde(rename = "nodes")]
+    fenced_nodes: BTreeSet<NodeName>,
     /// The times of recent fencing; cleared by a successful stop on any node.
-    lately: Vec<WallTime>,
+    #[serde(rename = "lately")]
+    recent_fencing_times: Vec<WallTime>,
     /// Nodes that are not fenced although the stop failed there.
-    spared: BTreeSet<NodeName>,
+    #[serde(rename = "spared")]
+    exempt_nodes: BTreeSet<NodeName>,
 }
 
-impl Cost {
-    fn is_nothing(&self) -> bool {
-        self.nodes.is_empty() && self.lately.is_empty() && self.spared.is_empty()
+impl FencingCost {
+    fn is_empty(&self) -> bool {
+        self.fenced_nodes.is_empty()
+            && self.recent_fencing_times.is_empty()
+            && self.exempt_nodes.is_empty()
     }
 }
 
@@ -41,7 +46,7 @@ impl Cost {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(transparent)]
 pub(crate) struct FencingCosts {
-    by_resource: BTreeMap<Text, Cost>,
+    by_resource: BTreeMap<Text, FencingCost>,
 }
 
 impl FencingCosts {
@@ -55,13 +60,13 @@ impl FencingCosts {
         &self,
         blocks_takeover: impl Fn(&NodeName, &str) -> bool,
     ) -> BTreeSet<(Text, NodeName)> {
-        let exempt = |(resource, cost): (&Text, &Cost)| {
-            let may_cost = |node: &NodeName| {
-                cost.lately.len() < WITH_A_STANDBY
-                    && !cost.nodes.contains(node)
+        let exempt = |(resource, cost): (&Text, &FencingCost)| {
+            let may_fence = |node: &NodeName| {
+                cost.recent_fencing_times.len() < TAKEOVER_FENCINGS_MAX
+                    && !cost.fenced_nodes.contains(node)
                     && blocks_takeover(node, resource)
             };
-            let spared = cost.spared.iter().filter(|node| !may_cost(node));
+            let spared = cost.exempt_nodes.iter().filter(|node| !may_fence(node));
             spared.map(|node| (resource.clone(), node.clone())).collect::<Vec<_>>()
         };
         self.by_resource.iter().flat_map(exempt).collect()
@@ -76,21 +81,23 @@ impl FencingCosts {
         at: WallTime,
     ) {
         let failed = failed_stops(cib);
-        for pair @ (resource, _) in failed.iter().filter(|(_, place)| place == node) {
+        for pair @ (resource, _) in failed.iter().filter(|(_, failed_node)| failed_node == node) {
             let cost = self.by_resource.entry(resource.clone()).or_default();
-            cost.lately.retain(|cost| counts(*cost, at));
+            cost.recent_fencing_times.retain(|cost| is_recent(*cost, at));
             // A spared node was fenced for another reason.
             if !exemptions.contains(pair) {
-                cost.lately.push(at);
+                cost.recent_fencing_times.push(at);
             }
-            cost.nodes.insert(node.clone());
+            cost.fenced_nodes.insert(node.clone());
             // It may have failed everywhere at once.
-            let same = failed.iter().filter(|(other, place)| other == resource && place != node);
-            cost.spared.extend(same.map(|(_, place)| place.clone()));
+            let same = failed
+                .iter()
+                .filter(|(other, failed_node)| other == resource && failed_node != node);
+            cost.exempt_nodes.extend(same.map(|(_, failed_node)| failed_node.clone()));
         }
         self.by_resource.retain(|_, cost| {
-            cost.spared.remove(node);
-            !cost.is_nothing()
+            cost.exempt_nodes.remove(node);
+            !cost.is_empty()
         });
     }
 
@@ -104,7 +111,7 @@ impl FencingCosts {
     ) {
         let Change::ForgetOperations { resource, node, filter } = change else { return };
         let is_manual = match filter {
-            OperationFilter::All => node.is_none() || feature_level < DISPLACED,
+            OperationFilter::All => node.is_none() || feature_level < CONFIRM_REPLACED_HOST,
             OperationFilter::Failed => true,
             OperationFilter::FailuresOf { operation, .. } => {
                 OpKind::from_name(operation) == OpKind::Stop
@@ -117,35 +124,37 @@ impl FencingCosts {
         // A cleanup on one node must not cause fencing for a failed stop on another.
         let name =
             node.as_ref().and_then(|id| directory.name_of(NodeId(id.parse().ok()?))).cloned();
-        if let Some(cost) = self.by_resource.get_mut(leaf(resource))
+        if let Some(cost) = self.by_resource.get_mut(strip_instance_suffix(resource))
             && let Some(name) = name
         {
-            cost.nodes.remove(&name);
-            cost.spared.remove(&name);
-            cost.lately.clear();
+            cost.fenced_nodes.remove(&name);
+            cost.exempt_nodes.remove(&name);
+            cost.recent_fencing_times.clear();
         } else {
-            self.by_resource.remove(leaf(resource));
+            self.by_resource.remove(strip_instance_suffix(resource));
         }
     }
 
     /// Updates a resource's record after a stop. A success resets it, except for other nodes with a failed stop. A
     /// failure spares the node if the resource has recently caused a fencing.
     pub fn record_stop_result(&mut self, result: &OperationResult, at: WallTime) {
-        let (resource, node) = (leaf(&result.resource), &result.node);
+        let (resource, node) = (strip_instance_suffix(&result.resource), &result.node);
         if result.record.kind() != OpKind::Stop {
             return;
         }
         let Some(mut cost) = self.by_resource.remove(resource) else { return };
         if result.is_unexpected() {
-            if cost.nodes.contains(node) || cost.lately.iter().any(|cost| counts(*cost, at)) {
-                cost.spared.insert(node.clone());
+            if cost.fenced_nodes.contains(node)
+                || cost.recent_fencing_times.iter().any(|cost| is_recent(*cost, at))
+            {
+                cost.exempt_nodes.insert(node.clone());
             }
         } else {
-            cost.nodes.remove(node);
-            cost.spared.remove(node);
-            cost.lately.clear();
+            cost.fenced_nodes.remove(node);
+            cost.exempt_nodes.remove(node);
+            cost.recent_fencing_times.clear();
         }
-        if !cost.is_nothing() {
+        if !cost.is_empty() {
             self.by_resource.insert(resource.into(), cost);
         }
     }
@@ -154,7 +163,7 @@ impl FencingCosts {
     pub fn import_old_format(&mut self, resources: &BTreeSet<Text>, cib: &Cib) {
         for (resource, node) in failed_stops(cib) {
             if resources.contains(&resource) {
-                self.by_resource.entry(resource).or_default().spared.insert(node);
+                self.by_resource.entry(resource).or_default().exempt_nodes.insert(node);
             }
         }
     }
@@ -164,15 +173,17 @@ impl FencingCosts {
 fn failed_stops(cib: &Cib) -> BTreeSet<(Text, NodeName)> {
     let on_node = |state: &NodeState| {
         let failed = state.history.iter().filter(|history| failed_to_stop(&history.operations));
-        let pair = |one: &ResourceHistory| (leaf(&one.id).into(), NodeName(state.uname.clone()));
+        let pair = |history: &ResourceHistory| {
+            (strip_instance_suffix(&history.id).into(), NodeName(state.uname.clone()))
+        };
         failed.map(pair).collect::<Vec<_>>()
     };
     cib.status.nodes.iter().flat_map(on_node).collect()
 }
 
 /// Whether a fencing is recent enough to belong to the same incident.
-fn counts(cost: WallTime, at: WallTime) -> bool {
-    at.0.saturating_sub(cost.0) < COUNTS_FOR.as_secs().cast_signed()
+fn is_recent(fenced_at: WallTime, now: WallTime) -> bool {
+    now.0.saturating_sub(fenced_at.0) < INCIDENT_WINDOW.as_secs().cast_signed()
 }
 
 /// Whether the last non-recurring operation is a failed stop.

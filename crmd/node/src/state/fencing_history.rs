@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use rota_fencing::lifecycle::FenceAsked;
-use rota_fencing::{History, HistoryEntry, Outcome, Proof, Verdict, Wish};
+use rota_fencing::lifecycle::ManualFenceRequest;
+use rota_fencing::{FenceGoal, History, HistoryEntry, Outcome, Proof, Verdict};
 use rota_ids::{NodeName, Text, WallTime};
 
 use super::ClusterState;
@@ -21,7 +21,7 @@ impl<'a> FencingHistory<'a> {
     /// Records the result of a job, unless it only repeats a cancellation.
     pub fn record_job(&mut self, job: &HistoryEntry, at: WallTime) {
         let is_cancelled =
-            latest_entry(self.history, &job.target).is_some_and(HistoryEntry::is_taken_back);
+            latest_entry(self.history, &job.target).is_some_and(HistoryEntry::is_cancelled);
         if !(is_cancelled && job.outcome == Outcome::Withdrawn) {
             self.history.push(at, job.clone());
         }
@@ -30,12 +30,12 @@ impl<'a> FencingHistory<'a> {
     pub fn record_cancellation(
         &mut self,
         target: &NodeName,
-        request: &FenceAsked,
+        request: &ManualFenceRequest,
         user: &Text,
         at: WallTime,
     ) {
         let entry =
-            HistoryEntry::taken_back(target.clone(), request.life, request.wish, user.clone());
+            HistoryEntry::cancelled(target.clone(), request.life, request.wish, user.clone());
         self.history.push(at, entry);
     }
 
@@ -46,7 +46,7 @@ impl<'a> FencingHistory<'a> {
         let entry = HistoryEntry {
             target: verdict.target.clone(),
             incarnation: verdict.incarnation,
-            wish: Wish::Off,
+            wish: FenceGoal::Off,
             requested_by: who.clone(),
             why: "confirmed by hand".into(),
             outcome: Outcome::Proven(verdict.proof.clone()),

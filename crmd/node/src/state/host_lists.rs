@@ -5,11 +5,11 @@ use std::collections::BTreeMap;
 use rota_cib::Config;
 use rota_cib::nvset::NvSet;
 use rota_cib::resource::Primitive;
-use rota_executor::{OperationResult, Plugs};
+use rota_executor::{OperationResult, PlugsByNode};
 use rota_ids::Text;
 
 use super::ClusterState;
-use crate::protocol::level::LISTS_END;
+use crate::protocol::level::HOST_LIST_RESET;
 
 /// What the hosts of a device depend on: agents and parameters, its own and those of its template.
 #[derive(PartialEq)]
@@ -20,14 +20,14 @@ impl DeviceDefinition {
         let device = config.all_primitives().find(|primitive| primitive.id == *id)?;
         let templates = config.templates.iter();
         let template = templates.filter(|known| Some(&known.id) == device.template.as_ref());
-        let part = |one: &Primitive| (one.agent.clone(), one.parameters.clone());
+        let part = |primitive: &Primitive| (primitive.agent.clone(), primitive.parameters.clone());
         Some(Self(std::iter::once(device).chain(template).map(part).collect()))
     }
 }
 
 /// The dynamic host lists of fence devices.
 pub(crate) struct HostLists<'a> {
-    by_device: &'a mut BTreeMap<Text, Plugs>,
+    by_device: &'a mut BTreeMap<Text, PlugsByNode>,
     config: &'a Config,
     feature_level: u32,
 }
@@ -35,7 +35,7 @@ pub(crate) struct HostLists<'a> {
 impl<'a> HostLists<'a> {
     pub fn new(state: &'a mut ClusterState) -> Self {
         Self {
-            feature_level: state.level(),
+            feature_level: state.feature_level(),
             by_device: &mut state.listed,
             config: &state.cib.config,
         }
@@ -48,7 +48,7 @@ impl<'a> HostLists<'a> {
     /// The devices that have listed hosts, as they are configured.
     pub fn device_definitions(&self) -> Vec<(Text, Option<DeviceDefinition>)> {
         // Replicas below this level would keep the lists, and their state would differ.
-        if self.by_device.is_empty() || self.feature_level < LISTS_END {
+        if self.by_device.is_empty() || self.feature_level < HOST_LIST_RESET {
             return Vec::new();
         }
         let ids = self.by_device.keys();

@@ -14,9 +14,9 @@ use rota_instance::{Op, ProbeCause};
 use rota_membership::View;
 
 use super::roster::Directory;
-use super::{ApplyError, ClusterState, News};
-use crate::protocol::entry::Request;
-use crate::table::{Event, Key, Role, Table};
+use super::{ApplyError, ClusterState, StateChange};
+use crate::protocol::entry::DispatchRequest;
+use crate::table::{Event, InstanceTable, Key, Role};
 
 pub(crate) use reader::InstanceReader;
 
@@ -31,7 +31,7 @@ pub(crate) enum HostEvent {
 
 /// The instance table, if it is active.
 pub(crate) struct Instances<'a> {
-    table: &'a mut Option<Arc<Table>>,
+    table: &'a mut Option<Arc<InstanceTable>>,
     cib: &'a Cib,
     view: &'a View,
     directory: Directory<'a>,
@@ -52,17 +52,17 @@ impl<'a> Instances<'a> {
         Ok(InstanceReader::from_parts(table, self.cib, self.view, self.directory))
     }
 
-    fn table_mut(&mut self) -> Result<&mut Table, ApplyError> {
+    fn table_mut(&mut self) -> Result<&mut InstanceTable, ApplyError> {
         self.table.as_mut().map(Arc::make_mut).ok_or(ApplyError::TableInactive)
     }
 
     pub fn on_host_event(&mut self, node: NodeId, event: HostEvent) {
         let Ok(table) = self.table_mut() else { return };
         match event {
-            HostEvent::Joined(boot) => table.joined(node, boot),
-            HostEvent::Lost => table.lost(node),
-            HostEvent::Departed => table.departed(node),
-            HostEvent::PoweredOff => table.powered_off(node),
+            HostEvent::Joined(boot) => table.on_node_joined(node, boot),
+            HostEvent::Lost => table.on_node_lost(node),
+            HostEvent::Departed => table.on_node_departed(node),
+            HostEvent::PoweredOff => table.on_node_powered_off(node),
         }
         debug_assert!(
             !matches!(event, HostEvent::Departed | HostEvent::PoweredOff)
@@ -71,11 +71,15 @@ impl<'a> Instances<'a> {
     }
 
     /// Admits an intent. `is_target_lost` is about the target of a migration.
-    pub fn dispatch(&mut self, request: &Request, is_target_lost: bool) -> Result<(), ApplyError> {
+    pub fn dispatch(
+        &mut self,
+        request: &DispatchRequest,
+        is_target_lost: bool,
+    ) -> Result<(), ApplyError> {
         self.reader()?.check_admission(request, is_target_lost)?;
         self.table_mut()?.enqueue(&request.key, request.intent.clone());
         for alias in self.reader()?.aliases_affected_by(request) {
-            self.table_mut()?.step(&alias, Event::Invalidated(ProbeCause::Unknown));
+            self.table_mut()?.apply_event(&alias, Event::Invalidated(ProbeCause::Unknown));
         }
         Ok(())
     }
@@ -85,35 +89,36 @@ impl<'a> Instances<'a> {
         &mut self,
         report: &Report,
 
-        news: &mut Vec<News>,
+        state_changes: &mut Vec<StateChange>,
     ) -> Result<Option<Key>, ApplyError> {
         let node = self.directory.node_named(&report.node).ok_or(ApplyError::UnknownReporter)?.id;
         let (key, id) = (Key { node, name: report.instance.clone() }, report.order.into());
         let table = self.table_mut()?;
-        if !table.accepts(node, report.incarnation) {
+        if !table.accepts_reports_from(node, report.incarnation) {
             return Err(ApplyError::OutdatedReport);
         }
         let Some(result) = &report.result else {
-            table.step(&key, Event::Abandoned(id));
+            table.apply_event(&key, Event::Abandoned(id));
             return Ok(None);
         };
         let row = table.get(&key);
         let is_pending = row.is_some_and(|row| row.pending.iter().any(|intent| intent.id == id));
-        if !is_pending && report.sequence <= table.records(&key).sequence {
+        if !is_pending && report.sequence <= table.records(&key).last_report_number {
             return Err(ApplyError::DuplicateReport);
         }
         let monitors = |row: Option<&Instance>| row.map_or(0, |row| row.monitors.len());
         let monitors_before = monitors(row);
-        if report.order.is_own() {
+        if report.order.is_local() {
             let op = if result.record.kind() == OpKind::Stop { Op::Stop } else { Op::Demote };
-            table.step(&key, Event::RanAlone(op, result.code()));
-            table.record(&key, op, None, result);
-        } else if !table.complete(&key, id, result, &report.definitions) {
-            self.suspect_delivery(result);
+            table.apply_event(&key, Event::RanAlone(op, result.code()));
+            table.record_result(&key, op, None, result);
+        } else if !table.complete_intent(&key, id, result, &report.definitions) {
+            self.suspect_migration_target(result);
             return Ok(None);
         }
         // The transition may count on a monitor that a change of role has ended.
-        news.extend((monitors(table.get(&key)) < monitors_before).then_some(News::Status));
+        state_changes
+            .extend((monitors(table.get(&key)) < monitors_before).then_some(StateChange::Status));
         Ok(Some(key))
     }
 
@@ -133,18 +138,18 @@ impl<'a> Instances<'a> {
             _ => (Op::Start, Role::Started),
         };
         let table = self.table_mut()?;
-        table.step(key, Event::Suspected(role, Vec::new()));
-        table.step(key, Event::Invalidated(ProbeCause::Unknown));
+        table.apply_event(key, Event::Suspected(role, Vec::new()));
+        table.apply_event(key, Event::Invalidated(ProbeCause::Unknown));
         if result.is_failure() {
-            table.record(key, op, None, result);
+            table.record_result(key, op, None, result);
         }
 
-        self.suspect_delivery(result);
+        self.suspect_migration_target(result);
         Ok(())
     }
 
     /// A `migrate_to` that the table did not wait for may have delivered its instance.
-    fn suspect_delivery(&mut self, result: &OperationResult) {
+    fn suspect_migration_target(&mut self, result: &OperationResult) {
         let target = result
             .record
             .migrate_target
@@ -159,8 +164,8 @@ impl<'a> Instances<'a> {
         if let Ok(table) = self.table_mut()
             && table.is_present(node)
         {
-            table.step(&key, Event::Suspected(Role::Started, Vec::new()));
-            table.step(&key, Event::Invalidated(ProbeCause::Unknown));
+            table.apply_event(&key, Event::Suspected(Role::Started, Vec::new()));
+            table.apply_event(&key, Event::Invalidated(ProbeCause::Unknown));
         }
     }
 
@@ -197,20 +202,20 @@ impl<'a> Instances<'a> {
         running: &BTreeMap<Text, Vec<Arc<Definition>>>,
     ) -> Result<(), ApplyError> {
         let table = self.table_mut()?;
-        table.register(node, daemon);
+        table.register_executor(node, daemon);
         for (name, definitions) in running {
             let key = Key { node, name: name.clone() };
             if table.get(&key).is_none_or(|row| row.probe_due.is_none()) {
-                table.step(&key, Event::Invalidated(ProbeCause::Unknown));
+                table.apply_event(&key, Event::Invalidated(ProbeCause::Unknown));
             }
-            table.step(&key, Event::Suspected(Role::Started, definitions.clone()));
+            table.apply_event(&key, Event::Suspected(Role::Started, definitions.clone()));
         }
         Ok(())
     }
 
     pub fn request_probe(&mut self, key: &Key, cause: ProbeCause) -> Result<(), ApplyError> {
         let table = self.table_mut()?;
-        table.step(key, Event::Invalidated(cause));
+        table.apply_event(key, Event::Invalidated(cause));
         // As after a departure that was committed.
         if cause == ProbeCause::Refresh {
             table.reset(key, cause);
@@ -237,16 +242,16 @@ impl<'a> Instances<'a> {
 
     /// Takes the rows that the entry has changed.
     pub fn take_changes(&mut self) -> Vec<Key> {
-        self.table_mut().map(Table::take_changes).unwrap_or_default()
+        self.table_mut().map(InstanceTable::take_changes).unwrap_or_default()
     }
 }
 
-fn edit_row(table: &mut Table, key: &Key, change: &Change) {
+fn edit_row(table: &mut InstanceTable, key: &Key, change: &Change) {
     // The edit has touched the projection, which has to be written again in any case.
     table.records_mut(key);
     match change {
         Change::RecordOperation(recorded) => {
-            table.inject(key, &recorded.resource, &recorded.record)
+            table.inject_record(key, &recorded.resource, &recorded.record)
         }
         Change::ForgetOperations { filter, .. } => match filter {
             OperationFilter::All | OperationFilter::Failed => table.reset(key, ProbeCause::Refresh),

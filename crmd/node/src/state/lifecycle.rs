@@ -5,13 +5,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rota_fencing::lifecycle::{FenceAsked, NodeEvent, NodeRecord, NodeState, PowerState};
+use rota_fencing::lifecycle::{ManualFenceRequest, NodeEvent, NodeRecord, NodeState, PowerState};
 use rota_ids::{Incarnation, NodeId, NodeName, WallTime};
 use rota_membership::View;
 
 use super::node_records::NodeRecords;
 use super::roster::Directory;
-use super::{ClusterState, FIRST_REMOTE};
+use super::{ClusterState, FIRST_REMOTE_ID};
 use crate::protocol::entry::Member;
 
 /// The membership, the node records and their projection.
@@ -20,7 +20,7 @@ pub(crate) struct Lifecycle<'a> {
     view: &'a mut View,
     unclean: &'a mut BTreeMap<NodeId, Incarnation>,
     last_ended: &'a mut BTreeMap<NodeId, Incarnation>,
-    fence_requests: &'a mut BTreeMap<NodeName, FenceAsked>,
+    fence_requests: &'a mut BTreeMap<NodeName, ManualFenceRequest>,
     power_on_due: &'a mut BTreeSet<NodeName>,
     powered_on_at: &'a mut BTreeMap<NodeName, WallTime>,
     held_off: &'a mut BTreeSet<NodeName>,
@@ -87,7 +87,7 @@ impl<'a> Lifecycle<'a> {
         self.view.left.clear();
         self.unclean.clear();
         self.last_ended.clear();
-        let members = self.records.range(..FIRST_REMOTE).map(|(node, it)| (*node, it.clone()));
+        let members = self.records.range(..FIRST_REMOTE_ID).map(|(node, it)| (*node, it.clone()));
         for (node, record) in members.collect::<Vec<_>>() {
             let member = self.view.members.get(&node).copied();
             let state = member.map_or(NodeState::Unknown, NodeState::Member);
@@ -114,7 +114,7 @@ pub(crate) struct LifecycleReader<'a> {
     view: &'a View,
     unclean: &'a BTreeMap<NodeId, Incarnation>,
     last_ended: &'a BTreeMap<NodeId, Incarnation>,
-    fence_requests: &'a BTreeMap<NodeName, FenceAsked>,
+    fence_requests: &'a BTreeMap<NodeName, ManualFenceRequest>,
     power_on_due: &'a BTreeSet<NodeName>,
     powered_on_at: &'a BTreeMap<NodeName, WallTime>,
     held_off: &'a BTreeSet<NodeName>,
@@ -156,18 +156,18 @@ impl<'a> LifecycleReader<'a> {
             .map_or_else(|| self.projected_power(&member.name), |it| it.power)
     }
 
-    pub fn fence_request(&self, name: &NodeName) -> Option<&'a FenceAsked> {
+    pub fn fence_request(&self, name: &NodeName) -> Option<&'a ManualFenceRequest> {
         self.record_of(name).map_or_else(|| self.fence_requests.get(name), |it| it.request.as_ref())
     }
 
     /// The remote nodes that have a manual fencing request, or whose power was changed.
     pub fn remotes_in_fencing(self) -> impl Iterator<Item = (&'a NodeName, &'a NodeRecord)> {
-        let records = self.records.in_fencing(FIRST_REMOTE);
+        let records = self.records.with_fencing_state(FIRST_REMOTE_ID);
         records.filter_map(move |(id, record)| Some((self.directory.name_of(*id)?, record)))
     }
 
     pub fn lost_remotes(self) -> impl Iterator<Item = (NodeId, Incarnation)> {
-        self.records.range(FIRST_REMOTE..).filter_map(|(id, it)| Some((*id, it.state.lost()?)))
+        self.records.range(FIRST_REMOTE_ID..).filter_map(|(id, it)| Some((*id, it.state.lost()?)))
     }
 
     fn record_of(&self, name: &NodeName) -> Option<&'a NodeRecord> {

@@ -9,7 +9,7 @@ use rota_membership::{LINKS_MAX, View};
 use super::roster::Directory;
 use super::{ClusterState, LinkError};
 use crate::protocol::entry::Roster;
-use crate::protocol::links::{LinkOutcome, LinkTrial, LinkWish, NO_LINK, on};
+use crate::protocol::links::{LinkChangeRequest, LinkOutcome, LinkTrial, NO_LINK, address_on_link};
 
 /// The link change under test, and the link priorities.
 pub(crate) struct Links<'a> {
@@ -32,16 +32,18 @@ impl<'a> Links<'a> {
     }
 
     /// Starts the test of a requested link change.
-    pub fn start_trial(&mut self, request: &LinkWish) -> Result<(), LinkError> {
+    pub fn start_trial(&mut self, request: &LinkChangeRequest) -> Result<(), LinkError> {
         if self.trial.as_ref().is_some_and(|trial| trial.outcome.is_none()) {
             return Err(LinkError::ChangeInProgress);
         }
         let (link, addresses) = match request {
-            LinkWish::Add(addresses) => {
+            LinkChangeRequest::Add(addresses) => {
                 (self.first_unused_link()?, self.resolve_addresses(addresses)?)
             }
-            LinkWish::Remove(link) => (*link, BTreeMap::new()),
-            LinkWish::Update(link, addresses) => (*link, self.resolve_addresses(addresses)?),
+            LinkChangeRequest::Remove(link) => (*link, BTreeMap::new()),
+            LinkChangeRequest::Update(link, addresses) => {
+                (*link, self.resolve_addresses(addresses)?)
+            }
         };
         let missing = self
             .roster
@@ -49,11 +51,13 @@ impl<'a> Links<'a> {
             .find(|member| !addresses.contains_key(&member.id))
             .map(|m| &m.name);
         match (request, missing) {
-            (LinkWish::Add(_), Some(name)) => {
+            (LinkChangeRequest::Add(_), Some(name)) => {
                 return Err(LinkError::AddressMissing { name: name.clone() });
             }
-            (LinkWish::Remove(_) | LinkWish::Update(..), _) => self.check_redundant(link)?,
-            (LinkWish::Add(_), None) => {}
+            (LinkChangeRequest::Remove(_) | LinkChangeRequest::Update(..), _) => {
+                self.check_redundant(link)?
+            }
+            (LinkChangeRequest::Add(_), None) => {}
         }
         let number = self.trial.as_ref().map_or(1, |trial| trial.number + 1);
         let (agreed, outcome) = (BTreeSet::new(), None);
@@ -133,7 +137,9 @@ impl<'a> Links<'a> {
 
     fn first_unused_link(&self) -> Result<u8, LinkError> {
         let is_free = |link: &u8| {
-            self.roster.values().all(|member| on(&member.links, usize::from(*link)).is_none())
+            self.roster
+                .values()
+                .all(|member| address_on_link(&member.links, usize::from(*link)).is_none())
         };
         (0..).take(LINKS_MAX).find(is_free).ok_or(LinkError::TooManyLinks)
     }
@@ -169,9 +175,9 @@ impl<'a> Links<'a> {
             if !self.view.members.contains_key(&member.id) {
                 return Err(LinkError::NodeOffline { name: name.clone(), address: *address });
             }
-            let user = self.roster.values().find(|one| one.links.contains(address));
-            if let Some(user) = user {
-                let name = &user.name;
+            let owner = self.roster.values().find(|other| other.links.contains(address));
+            if let Some(owner) = owner {
+                let name = &owner.name;
                 return Err(LinkError::AddressInUse { address: *address, name: name.clone() });
             }
             if addresses.values().any(|known| known == address) {
@@ -188,7 +194,8 @@ impl<'a> Links<'a> {
 
 /// The numbers of the existing links.
 pub(super) fn link_numbers(roster: &Roster) -> Vec<u8> {
-    let exists =
-        |link: &u8| roster.values().any(|member| on(&member.links, usize::from(*link)).is_some());
+    let exists = |link: &u8| {
+        roster.values().any(|member| address_on_link(&member.links, usize::from(*link)).is_some())
+    };
     (0..).take(LINKS_MAX).filter(exists).collect()
 }

@@ -7,46 +7,50 @@ use rota_fencing::lifecycle::{NodeRecord, PowerState};
 use rota_ids::NodeId;
 use serde::{Deserialize, Serialize, Serializer};
 
-type ById = BTreeMap<NodeId, NodeRecord>;
+type RecordsById = BTreeMap<NodeId, NodeRecord>;
 
 /// Encoded as the map alone.
 #[derive(Clone, Debug, Default, PartialEq, Deserialize)]
-#[serde(from = "ById")]
+#[serde(from = "RecordsById")]
 pub(super) struct NodeRecords {
-    by_id: ById,
-    in_fencing: BTreeSet<NodeId>,
+    by_id: RecordsById,
+    #[serde(rename = "in_fencing")]
+    with_fencing_state: BTreeSet<NodeId>,
 }
 
 impl NodeRecords {
     pub fn insert(&mut self, node: NodeId, record: NodeRecord) {
         self.remove(&node);
         if record.request.is_some() || record.power != PowerState::On {
-            self.in_fencing.insert(node);
+            self.with_fencing_state.insert(node);
         }
         self.by_id.insert(node, record);
     }
 
     pub fn remove(&mut self, node: &NodeId) -> Option<NodeRecord> {
-        self.in_fencing.remove(node);
+        self.with_fencing_state.remove(node);
         self.by_id.remove(node)
     }
 
     /// The nodes from this id on that have a manual fencing request, or whose power was changed.
-    pub fn in_fencing(&self, from: NodeId) -> impl Iterator<Item = (&NodeId, &NodeRecord)> {
-        self.in_fencing.range(from..).filter_map(|node| self.by_id.get_key_value(node))
+    pub fn with_fencing_state(
+        &self,
+        first_id: NodeId,
+    ) -> impl Iterator<Item = (&NodeId, &NodeRecord)> {
+        self.with_fencing_state.range(first_id..).filter_map(|node| self.by_id.get_key_value(node))
     }
 }
 
 impl Deref for NodeRecords {
-    type Target = ById;
+    type Target = RecordsById;
 
-    fn deref(&self) -> &ById {
+    fn deref(&self) -> &RecordsById {
         &self.by_id
     }
 }
 
-impl From<ById> for NodeRecords {
-    fn from(by_id: ById) -> Self {
+impl From<RecordsById> for NodeRecords {
+    fn from(by_id: RecordsById) -> Self {
         let mut records = Self::default();
         by_id.into_iter().for_each(|(node, record)| records.insert(node, record));
         records

@@ -1,27 +1,31 @@
 //! The post-notifications that clone instances have not received yet.
 
 use rota_executor::OperationResult;
-use rota_executor::notices::Notices;
-use rota_ids::{NodeName, OpKind, leaf};
+use rota_executor::notifications::PostNotifications;
+use rota_ids::{NodeName, OpKind, strip_instance_suffix};
 use rota_transition::ResourceOp;
 
 use super::ClusterState;
-use crate::protocol::level::TRIED;
+use crate::protocol::level::NOTIFY_AFTER_FAILURE;
 
 /// The pending post-notifications.
 pub(crate) struct Notifications<'a> {
-    pending: &'a mut Vec<Notices>,
+    pending: &'a mut Vec<PostNotifications>,
     feature_level: u32,
 }
 
 impl<'a> Notifications<'a> {
     pub fn new(state: &'a mut ClusterState) -> Self {
-        Self { feature_level: state.level(), pending: &mut state.unheard }
+        Self { feature_level: state.feature_level(), pending: &mut state.unheard }
     }
 
     /// Adds the post-notifications of a clone operation, or removes one that was delivered. `deliverable` is the
     /// part of the result's notifications whose recipients can still receive them.
-    pub fn record_result(&mut self, result: &OperationResult, deliverable: Option<Notices>) {
+    pub fn record_result(
+        &mut self,
+        result: &OperationResult,
+        deliverable: Option<PostNotifications>,
+    ) {
         let (operation, resource) = (&result.record.operation, &result.resource);
         let is_reporter =
             |node: &NodeName, op: &ResourceOp| *node == result.node && op.resource == *resource;
@@ -33,7 +37,9 @@ impl<'a> Notifications<'a> {
         }
         let notifies_on_failure =
             matches!(result.record.kind(), OpKind::Start | OpKind::Promote | OpKind::Demote);
-        if result.is_unexpected() && !(notifies_on_failure && self.feature_level >= TRIED) {
+        if result.is_unexpected()
+            && !(notifies_on_failure && self.feature_level >= NOTIFY_AFTER_FAILURE)
+        {
             return;
         }
         if result.record.kind() == OpKind::Stop {
@@ -42,7 +48,8 @@ impl<'a> Notifications<'a> {
         let Some(next) = &result.afterwards else { return };
         // The clone's next operation supersedes the notifications of the previous one.
         self.pending.retain_mut(|notices| {
-            notices.unit == next.unit || notices.keep(|_, op| op.leaf() != leaf(resource))
+            notices.unit == next.unit
+                || notices.retain(|_, op| op.primitive_id() != strip_instance_suffix(resource))
         });
         if self.pending.iter().all(|notices| notices.unit != next.unit) {
             debug_assert!(deliverable.as_ref().is_none_or(|notices| notices.unit == next.unit));
@@ -56,6 +63,6 @@ impl<'a> Notifications<'a> {
     }
 
     fn remove_matching(&mut self, matches: impl Fn(&NodeName, &ResourceOp) -> bool) {
-        self.pending.retain_mut(|notices| notices.keep(|node, op| !matches(node, op)));
+        self.pending.retain_mut(|notices| notices.retain(|node, op| !matches(node, op)));
     }
 }

@@ -9,14 +9,14 @@ use rota_fencing::lifecycle::NodeState;
 use rota_ids::{Incarnation, NodeName, WallTime};
 
 use super::attributes::AttributeReader;
-use super::{ApplyError, ClusterState, LinkError, Remote, RemoteError};
+use super::{ApplyError, ClusterState, LinkError, RemoteError, RemoteNode};
 use crate::protocol::entry::{Entry, Member};
 use crate::protocol::level::REMOTES;
-use crate::protocol::links::{LinkWish, NO_LINK};
+use crate::protocol::links::{LinkChangeRequest, NO_LINK};
 
 impl ClusterState {
     /// Whether an entry would leave everything as it is.
-    pub fn changes_nothing(&self, entry: &Entry) -> bool {
+    pub fn is_noop(&self, entry: &Entry) -> bool {
         if self.is_unversioned() {
             return false;
         }
@@ -26,7 +26,7 @@ impl ClusterState {
                 attributes.keeps_delay(request)
                     && request.write.as_ref().is_none_or(|(node, value)| {
                         let change = attributes.cib_change(node, &request.name, value);
-                        change.is_ok_and(|change| self.changes_nothing(&Entry::Change(change)))
+                        change.is_ok_and(|change| self.is_noop(&Entry::Change(change)))
                     })
             }
             Entry::Change(change) => {
@@ -37,45 +37,49 @@ impl ClusterState {
     }
 
     /// Why an entry of this level is refused: an offline node may be unable to read it.
-    pub(crate) fn why_not_yet(&self, level: u32) -> Option<ApplyError> {
+    pub(crate) fn feature_level_refusal(&self, level: u32) -> Option<ApplyError> {
         let mut nodes = self.roster.values();
-        let away = &nodes.find(|node| !self.view.members.contains_key(&node.id))?.name;
-        (self.reached < level).then(|| ApplyError::OfflineNodeMayBeOlder { node: away.clone() })
+        let offline = &nodes.find(|node| !self.view.members.contains_key(&node.id))?.name;
+        (self.reached < level).then(|| ApplyError::OfflineNodeMayBeOlder { node: offline.clone() })
     }
 
     /// Why addresses cannot change now. An offline node knows only the old ones, and could never reach its peers once
     /// all of them had changed.
-    pub(crate) fn why_no_update(&self, wish: &LinkWish) -> Option<ApplyError> {
-        let LinkWish::Update(_, addresses) = wish else { return None };
-        let is_away = |member: &&Member| !self.view.members.contains_key(&member.id);
-        let away = &self.roster.values().find(is_away)?.name;
+    pub(crate) fn link_update_refusal(&self, request: &LinkChangeRequest) -> Option<ApplyError> {
+        let LinkChangeRequest::Update(_, addresses) = request else { return None };
+        let is_offline = |member: &&Member| !self.view.members.contains_key(&member.id);
+        let offline = &self.roster.values().find(is_offline)?.name;
         let moved = addresses.keys().cloned().collect();
-        Some(LinkError::PeerOffline { peer: away.clone(), moved }.into())
+        Some(LinkError::PeerOffline { peer: offline.clone(), moved }.into())
     }
 
     /// Why a new node cannot use these addresses. It would be the same host as another node, and be fenced in its
     /// place.
-    pub(crate) fn why_not_at(&self, name: &NodeName, links: &[SocketAddr]) -> Option<ApplyError> {
+    pub(crate) fn join_address_refusal(
+        &self,
+        name: &NodeName,
+        links: &[SocketAddr],
+    ) -> Option<ApplyError> {
         // A duplicate name is rejected when the entry is applied.
         let others = self.roster.values().filter(|member| member.name != *name);
         let mut known = others.flat_map(|member| member.links.iter().map(|at| (&member.name, at)));
-        let (user, address) = known.find(|(_, at)| **at != NO_LINK && links.contains(at))?;
-        Some(LinkError::JoinAddressInUse { address: *address, owner: user.clone() }.into())
+        let (owner, address) = known.find(|(_, at)| **at != NO_LINK && links.contains(at))?;
+        Some(LinkError::JoinAddressInUse { address: *address, owner: owner.clone() }.into())
     }
 
     /// Why the remote nodes of an edited configuration cannot be used in this cluster.
-    pub(crate) fn why_not_these_remotes(
+    pub(crate) fn remote_config_refusal(
         &self,
-        after: &Config,
+        edited: &Config,
         at: WallTime,
     ) -> Option<RemoteError> {
-        let after = definitions(after, at, &zone::UTC);
+        let edited = definitions(edited, at, &zone::UTC);
         if self.reached < REMOTES {
             let before = definitions(&self.cib.config, at, &zone::UTC);
-            let new = after.iter().find(|new| before.iter().all(|old| old.name != new.name))?;
+            let new = edited.iter().find(|new| before.iter().all(|old| old.name != new.name))?;
             return Some(RemoteError::DefinitionNeedsUpgrade { name: new.name.clone() });
         }
-        after.iter().find_map(|Definition { name, kind, .. }| {
+        edited.iter().find_map(|Definition { name, kind, .. }| {
             let is_taken = self.node_named(name).is_some();
             (is_taken && self.remote_named(name).is_none_or(|known| known.kind != *kind))
                 .then(|| RemoteError::NameInUse { name: name.clone() })
@@ -83,9 +87,9 @@ impl ClusterState {
     }
 
     /// Why this daemon cannot have a session, whatever the configuration says.
-    pub(crate) fn why_no_session(
+    pub(crate) fn session_refusal(
         &self,
-        remote: &Remote,
+        remote: &RemoteNode,
         daemon: Incarnation,
     ) -> Option<RemoteError> {
         let id = remote.node.id;
@@ -100,7 +104,7 @@ impl ClusterState {
             {
                 Some(RemoteError::NewerDaemonConnected)
             }
-            _ if !self.may_have_power(remote) => Some(RemoteError::GuestNotStarted),
+            _ if !self.may_be_powered_on(remote) => Some(RemoteError::GuestNotStarted),
             _ => None,
         }
     }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use rota_cib::remote::Kind;
 use rota_fencing::HistoryEntry;
-use rota_fencing::lifecycle::{FenceAsked, NodeState, PowerState};
+use rota_fencing::lifecycle::{ManualFenceRequest, NodeState, PowerState};
 use rota_ids::{BootId, Incarnation, NodeId, NodeName, Text};
 use rota_membership::Timing;
 use rota_transition::AbortReason;
@@ -14,11 +14,11 @@ use super::fencing_cost::failed_to_stop;
 use super::instances::InstanceReader;
 use super::lifecycle::LifecycleReader;
 use super::roster::Directory;
-use super::{ClusterState, FIRST_REMOTE, Remote, credentials, fencing_history, links};
+use super::{ClusterState, FIRST_REMOTE_ID, RemoteNode, credentials, fencing_history, links};
 use crate::protocol::entry::Member;
-use crate::protocol::level::{ATTRIBUTE, LOCKS};
-use crate::protocol::watchdog::Armed;
-use crate::table::Table;
+use crate::protocol::level::{ATTRIBUTE, SHUTDOWN_LOCKS};
+use crate::protocol::watchdog::ArmedWatchdogRecord;
+use crate::table::InstanceTable;
 
 /// Nodes.
 impl ClusterState {
@@ -48,7 +48,7 @@ impl ClusterState {
     }
 
     /// Whether this join token exists and is unused. It may have expired.
-    pub fn knows_token(&self, digest: &[u8; 32]) -> bool {
+    pub fn has_join_token(&self, digest: &[u8; 32]) -> bool {
         self.tokens.iter().any(|(known, _)| known == digest)
     }
 
@@ -59,28 +59,28 @@ impl ClusterState {
 
     /// Whether a node is a witness with no active resource. A resource that was started there outside the cluster
     /// counts as on any other node.
-    pub fn runs_nothing(&self, node: NodeId) -> bool {
+    pub fn is_idle_witness(&self, node: NodeId) -> bool {
         self.is_witness(node) && self.services_on(node).is_empty()
     }
 
     /// The remote and guest nodes, by id.
-    pub fn remotes(&self) -> impl ExactSizeIterator<Item = &Remote> {
+    pub fn remotes(&self) -> impl ExactSizeIterator<Item = &RemoteNode> {
         self.remotes.iter()
     }
 
     /// The remote or guest node with this id.
-    pub fn remote(&self, node: NodeId) -> Option<&Remote> {
+    pub fn remote(&self, node: NodeId) -> Option<&RemoteNode> {
         self.remotes.get(node)
     }
 
     /// The remote or guest node with this name.
-    pub fn remote_named(&self, name: &NodeName) -> Option<&Remote> {
+    pub fn remote_named(&self, name: &NodeName) -> Option<&RemoteNode> {
         self.remotes.by_name(name)
     }
 
     /// The guest that runs in a resource.
-    pub fn guest_in(&self, resource: &str) -> Option<NodeId> {
-        self.remotes.guest_in(resource)
+    pub fn guest_of_resource(&self, resource: &str) -> Option<NodeId> {
+        self.remotes.guest_of_resource(resource)
     }
 
     /// Members first, then remote and guest nodes.
@@ -89,14 +89,16 @@ impl ClusterState {
     }
 
     /// The nodes that a fence device can power off: members and remote hosts.
-    pub fn hosts(&self) -> impl Iterator<Item = &Member> {
+    pub fn fenceable_hosts(&self) -> impl Iterator<Item = &Member> {
         let remote_hosts = self.remotes().filter(|remote| remote.kind == Kind::Host);
         self.roster.values().chain(remote_hosts.map(|remote| &remote.node))
     }
 
     /// Whether the resource that a guest runs in may be active. True for a remote host.
-    pub fn may_have_power(&self, remote: &Remote) -> bool {
-        let Some((parent, table)) = remote.kind.parent().zip(self.table()) else { return true };
+    pub fn may_be_powered_on(&self, remote: &RemoteNode) -> bool {
+        let Some((parent, table)) = remote.kind.parent().zip(self.instance_table()) else {
+            return true;
+        };
         table.rows_of(parent).any(|(_, row)| row.may_be_active())
     }
 }
@@ -109,19 +111,19 @@ impl ClusterState {
     }
 
     /// The last incarnation of a node that has left or was fenced.
-    pub fn last_ended(&self, node: NodeId) -> Option<Incarnation> {
+    pub fn last_ended_incarnation(&self, node: NodeId) -> Option<Incarnation> {
         LifecycleReader::new(self).last_ended(node)
     }
 
     /// Whether this incarnation of the node is in the current membership.
-    pub fn is_member(&self, node: NodeId, life: Incarnation) -> bool {
-        self.view.members.get(&node) == Some(&life)
+    pub fn is_member(&self, node: NodeId, incarnation: Incarnation) -> bool {
+        self.view.members.get(&node) == Some(&incarnation)
     }
 
     /// The incarnation with which a node is in the membership, or has a session.
     pub fn incarnation_of(&self, node: NodeId) -> Option<Incarnation> {
         match self.node_state(node) {
-            _ if node < FIRST_REMOTE => self.view.members.get(&node).copied(),
+            _ if node < FIRST_REMOTE_ID => self.view.members.get(&node).copied(),
             NodeState::Member(incarnation) => Some(incarnation),
             _ => None,
         }
@@ -134,7 +136,7 @@ impl ClusterState {
 
     /// The incarnation with which a node is in the membership.
     pub(crate) fn member_incarnation(&self, target: &NodeName) -> Option<Incarnation> {
-        let node = self.node_named(target).filter(|_| self.level() >= LOCKS)?.id;
+        let node = self.node_named(target).filter(|_| self.feature_level() >= SHUTDOWN_LOCKS)?.id;
         self.incarnation_of(node)
     }
 
@@ -149,45 +151,50 @@ impl ClusterState {
     }
 
     /// Whether the node has left or was fenced in this boot.
-    pub fn has_ended(&self, node: NodeId, boot: BootId) -> bool {
-        self.last_ended(node).is_some_and(|ended| ended.boot == boot)
+    pub fn has_boot_ended(&self, node: NodeId, boot: BootId) -> bool {
+        self.last_ended_incarnation(node).is_some_and(|ended| ended.boot == boot)
     }
 
     /// The remote and guest nodes that are unreachable and not fenced.
-    pub fn lost_remotes(&self) -> impl Iterator<Item = (&Remote, Incarnation)> {
+    pub fn lost_remotes(&self) -> impl Iterator<Item = (&RemoteNode, Incarnation)> {
         let lost = LifecycleReader::new(self).lost_remotes();
         lost.filter_map(|(id, incarnation)| Some((self.remote(id)?, incarnation)))
     }
 
     /// Whether this incarnation runs on a different machine than the lost, unfenced one. It is then a copy, and the
     /// original may resume with all its resources.
-    pub(crate) fn is_copy(&self, node: NodeId, life: Incarnation) -> bool {
-        let lost = self.node_state(node).lost().or_else(|| self.life_left_behind(node));
-        lost.is_some_and(|lost| life.boot.is_elsewhere(lost.boot))
+    pub(crate) fn is_on_other_hardware(&self, node: NodeId, incarnation: Incarnation) -> bool {
+        let lost = self.node_state(node).lost().or_else(|| self.departed_with_resources(node));
+        lost.is_some_and(|lost| incarnation.boot.is_other_machine(lost.boot))
     }
 
     /// The member incarnation that this one, from another machine, would replace. Without quorum its loss is not
     /// recorded, and it may be frozen or partitioned.
-    pub(crate) fn displaced_by(&self, node: NodeId, life: Incarnation) -> Option<Incarnation> {
+    pub(crate) fn displaced_incarnation(
+        &self,
+        node: NodeId,
+        incarnation: Incarnation,
+    ) -> Option<Incarnation> {
         let old = *self.view.members.get(&node)?;
-        (life.boot.is_elsewhere(old.boot) && !self.has_ended(node, old.boot)).then_some(old)
+        (incarnation.boot.is_other_machine(old.boot) && !self.has_boot_ended(node, old.boot))
+            .then_some(old)
     }
 
     /// The incarnation with which a node left, if it left resources running.
-    pub fn life_left_behind(&self, node: NodeId) -> Option<Incarnation> {
-        let life = self.last_ended(node)?;
-        let has_left_some = match self.table() {
+    pub fn departed_with_resources(&self, node: NodeId) -> Option<Incarnation> {
+        let incarnation = self.last_ended_incarnation(node)?;
+        let has_resources = match self.instance_table() {
             Some(table) => table.has_departed(node) && table.services_on(node).next().is_some(),
-            None => self.left_running().contains_key(self.name_of(node)?),
+            None => self.resources_left_running().contains_key(self.name_of(node)?),
         };
-        has_left_some.then_some(life)
+        has_resources.then_some(incarnation)
     }
 
     /// Whether the cluster considers this boot of a node fenced.
     pub(crate) fn is_fenced(&self, node: NodeId, boot: rota_ids::BootId) -> bool {
         match self.node_state(node) {
             NodeState::Left(_) => false,
-            _ => self.has_ended(node, boot),
+            _ => self.has_boot_ended(node, boot),
         }
     }
 }
@@ -195,17 +202,17 @@ impl ClusterState {
 /// Fencing.
 impl ClusterState {
     /// What fencing has done to a node's power.
-    pub fn power(&self, name: &NodeName) -> PowerState {
+    pub fn power_state(&self, name: &NodeName) -> PowerState {
         LifecycleReader::new(self).power(name)
     }
 
     /// The pending manual fencing request for a node.
-    pub fn fence_request(&self, name: &NodeName) -> Option<&FenceAsked> {
+    pub fn fence_request(&self, name: &NodeName) -> Option<&ManualFenceRequest> {
         LifecycleReader::new(self).fence_request(name)
     }
 
     /// All pending manual fencing requests.
-    pub fn fence_requests(&self) -> impl Iterator<Item = (&NodeName, &FenceAsked)> {
+    pub fn fence_requests(&self) -> impl Iterator<Item = (&NodeName, &ManualFenceRequest)> {
         let members =
             self.roster.values().filter_map(|it| Some((&it.name, self.fence_request(&it.name)?)));
         let remotes = LifecycleReader::new(self).remotes_in_fencing();
@@ -221,40 +228,40 @@ impl ClusterState {
     }
 
     /// The newest entry of the fencing history about a node.
-    pub(crate) fn last_of_fencing(&self, target: &NodeName) -> Option<&HistoryEntry> {
+    pub(crate) fn last_fencing_entry(&self, target: &NodeName) -> Option<&HistoryEntry> {
         fencing_history::latest_entry(&self.fencing, target)
     }
 
-    /// Whether the DC fences this node, now or once it is lost. `fences` says whether the scheduler does.
-    pub(crate) fn is_to_be_off(&self, target: &NodeName, fences: bool) -> bool {
+    /// Whether the DC fences this node, now or once it is lost. `is_fencing_enabled` says whether the scheduler does.
+    pub(crate) fn will_be_fenced(&self, target: &NodeName, is_fencing_enabled: bool) -> bool {
         let is_live = |id| self.is_lost(id) || self.incarnation_of(id).is_some();
-        let is_planned = |id| fences && is_live(id) && !self.runs_nothing(id);
+        let is_planned = |id| is_fencing_enabled && is_live(id) && !self.is_idle_witness(id);
         self.fence_request(target).is_some_and(|request| request.wish.needs_off())
             || self.node_named(target).is_some_and(|member| is_planned(member.id))
     }
 
     /// The armed watchdog of the node of this name.
-    pub fn watchdog_of(&self, name: &NodeName) -> Option<Armed> {
+    pub fn watchdog_of(&self, name: &NodeName) -> Option<ArmedWatchdogRecord> {
         self.watchdogs.armed.get(&self.node_named(name)?.id).copied()
     }
 
     /// Whether this boot of a node may feed its watchdog now.
-    pub(crate) fn may_feed(&self, node: NodeId, boot: BootId) -> bool {
-        self.view.members.get(&node).is_some_and(|life| life.boot == boot)
-            && !self.has_ended(node, boot)
-            && !self.watchdogs.of(node, boot).is_some_and(|armed| armed.is_doomed)
+    pub(crate) fn may_feed_watchdog(&self, node: NodeId, boot: BootId) -> bool {
+        self.view.members.get(&node).is_some_and(|incarnation| incarnation.boot == boot)
+            && !self.has_boot_ended(node, boot)
+            && !self.watchdogs.armed_in_boot(node, boot).is_some_and(|armed| armed.is_doomed)
     }
 
     /// The resources and nodes for which a failed stop causes no fencing. A node is still fenced if that lets a replica
     /// take over, even one that has returned since.
-    pub fn spared(&self) -> BTreeSet<(Text, NodeName)> {
-        self.costs.exemptions(|node, resource| {
+    pub fn fencing_exemptions(&self) -> BTreeSet<(Text, NodeName)> {
+        self.fencing_costs.exemptions(|node, resource| {
             self.node_named(node).is_some_and(|member| self.blocks_takeover(member.id, resource))
         })
     }
 
     /// The lost nodes with a failed stop, to which their fencing will be attributed.
-    pub(crate) fn lost_with_a_failed_stop(&self) -> impl Iterator<Item = &NodeName> {
+    pub(crate) fn lost_with_failed_stop(&self) -> impl Iterator<Item = &NodeName> {
         self.lost_nodes().filter_map(|(node, _)| self.name_of(node)).filter(|name| {
             let states = self.cib.status.nodes.iter().filter(|state| state.uname == name.0);
             states
@@ -267,18 +274,18 @@ impl ClusterState {
 /// Instances.
 impl ClusterState {
     /// The instance table; none below feature level 31.
-    pub fn table(&self) -> Option<&Table> {
+    pub fn instance_table(&self) -> Option<&InstanceTable> {
         self.instances.as_deref()
     }
 
-    pub(crate) fn unprobed_on(&self, node: NodeId) -> impl Iterator<Item = &Text> {
-        let rows = self.table().into_iter().flat_map(move |table| table.rows_on(node));
+    pub(crate) fn unprobed_instances(&self, node: NodeId) -> impl Iterator<Item = &Text> {
+        let rows = self.instance_table().into_iter().flat_map(move |table| table.rows_on(node));
         let due = rows.filter(|(_, row)| row.probe_due.is_some() && row.may_be_active());
         due.map(|(key, _)| &key.name)
     }
 
     /// The members whose daemon has yet to register its executor.
-    pub(crate) fn unregistered(&self) -> impl Iterator<Item = NodeId> {
+    pub(crate) fn unregistered_members(&self) -> impl Iterator<Item = NodeId> {
         InstanceReader::new(self).into_iter().flat_map(InstanceReader::unregistered_members)
     }
 }
@@ -286,9 +293,9 @@ impl ClusterState {
 /// Feature level and settings.
 impl ClusterState {
     /// The level that a member has announced.
-    pub fn level_of(&self, name: &NodeName) -> u32 {
-        let said = self.private.get(name).and_then(|known| known.get(ATTRIBUTE));
-        said.and_then(|level| level.parse().ok()).unwrap_or(0)
+    pub fn announced_level(&self, name: &NodeName) -> u32 {
+        let announced = self.private.get(name).and_then(|known| known.get(ATTRIBUTE));
+        announced.and_then(|level| level.parse().ok()).unwrap_or(0)
     }
 
     /// The level in effect: the recorded one or, before level 9 is reached, the lowest that the members have
@@ -296,26 +303,26 @@ impl ClusterState {
     ///
     /// The recorded level never decreases. Otherwise a member that has not announced its level yet would drop the
     /// cluster to level 0, and a host that missed an upgrade would apply entries by older rules than its peers.
-    pub fn level(&self) -> u32 {
+    pub fn feature_level(&self) -> u32 {
         if self.reached > 0 { self.reached } else { self.lowest_announced_level() }
     }
 
     pub(crate) fn lowest_announced_level(&self) -> u32 {
         let names = self.view.members.keys().filter_map(|node| self.name_of(*node));
-        names.map(|name| self.level_of(name)).min().unwrap_or(0)
+        names.map(|name| self.announced_level(name)).min().unwrap_or(0)
     }
 
     /// The members with a lower level.
-    pub fn older_than(&self, level: u32) -> Vec<&NodeName> {
+    pub fn members_below_level(&self, level: u32) -> Vec<&NodeName> {
         if self.reached >= level {
             return Vec::new();
         }
         let names = self.view.members.keys().filter_map(|node| self.name_of(*node));
-        names.filter(|name| self.level_of(name) < level).collect()
+        names.filter(|name| self.announced_level(name) < level).collect()
     }
 
     /// The nodes that the rotation is waiting for.
-    pub fn keys_wait_for(&self) -> Vec<NodeName> {
+    pub fn nodes_pending_rotation(&self) -> Vec<NodeName> {
         credentials::pending_nodes(self.keys.as_ref(), &self.roster)
     }
 
@@ -325,7 +332,7 @@ impl ClusterState {
     }
 
     /// How much the detection time exceeds the default, which all limits assume.
-    pub(crate) fn more_patience(&self) -> Duration {
+    pub(crate) fn extra_detection_time(&self) -> Duration {
         self.lost_after.unwrap_or_default().saturating_sub(Timing::default().silence)
     }
 }

@@ -18,7 +18,7 @@ use crate::protocol::entry::{CodecError, Member, Proposal};
 
 /// A node that the recovery removed.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Gone {
+pub struct RemovedNode {
     /// Its name and addresses.
     pub member: Member,
     /// Its removed CIB entry.
@@ -30,7 +30,7 @@ impl ClusterState {
     ///
     /// # Errors
     /// When the copy cannot be read.
-    pub fn of_log(snapshot: &[u8], entries: &[Vec<u8>]) -> Result<Self, CodecError> {
+    pub fn replay_log(snapshot: &[u8], entries: &[Vec<u8>]) -> Result<Self, CodecError> {
         let mut state = Self::decode(snapshot)?;
         for entry in entries {
             state.apply(&Proposal::decode(entry)?);
@@ -38,37 +38,37 @@ impl ClusterState {
         Ok(state)
     }
 
-    /// The state from the log of `me`, with `me` as the only node, and the removed nodes. The configuration is kept,
+    /// The state from the log of `survivor`, with `survivor` as the only node, and the removed nodes. The configuration is kept,
     /// and the other nodes' resources may start here.
     ///
     /// # Errors
     /// When the copy cannot be read.
-    pub fn survivor(
+    pub fn recover_single_node(
         snapshot: &[u8],
         entries: &[Vec<u8>],
-        me: NodeId,
+        survivor: NodeId,
         at: WallTime,
-    ) -> Result<(Self, Vec<Gone>), CodecError> {
-        let mut state = Self::of_log(snapshot, entries)?;
-        Lifecycle::new(&mut state).reset_to_survivor(me);
-        state.assume_peers_off(me);
+    ) -> Result<(Self, Vec<RemovedNode>), CodecError> {
+        let mut state = Self::replay_log(snapshot, entries)?;
+        Lifecycle::new(&mut state).reset_to_survivor(survivor);
+        state.assume_peers_off(survivor);
         state.watchdogs = Watchdogs::default();
-        let others = state.roster.values().filter(|member| member.id != me).cloned();
+        let others = state.roster.values().filter(|member| member.id != survivor).cloned();
         let with_entry = |member: Member| {
-            let id = cib::uuid(member.id);
+            let id = cib::node_uuid(member.id);
             let entry = state.cib.config.nodes.iter().find(|entry| entry.id == id).cloned();
-            Gone { member, entry }
+            RemovedNode { member, entry }
         };
-        let gone: Vec<Gone> = others.map(with_entry).collect();
-        for one in &gone {
+        let removed: Vec<RemovedNode> = others.map(with_entry).collect();
+        for node in &removed {
             // This fails only for online or unclean nodes.
-            let _ = state.remove_node(one.member.id, at);
+            let _ = state.remove_node(node.member.id, at);
         }
         // The removed nodes are a majority in their own logs. With the old keys this node can tell them that they were
         // removed; after a rotation they would re-form the old cluster.
         Credentials::new(&mut state).waive_rotation();
         operations::project_changes(&mut state, at, &mut Vec::new());
-        Ok((state, gone))
+        Ok((state, removed))
     }
 
     /// What administrators have configured: resources, nodes, keys and links. Whatever the cluster has
@@ -98,25 +98,25 @@ impl ClusterState {
     }
 
     /// Turns a [`Self::without_status`] into a state in which these members have just joined.
-    /// Memberships and sessions are numbered from `serial`, which must exceed all earlier numbers.
+    /// Memberships and sessions are numbered from `first_epoch`, which must exceed all earlier numbers.
     ///
     /// Remote nodes may be running resources, and cannot be probed until they have reconnected. A
     /// cluster that has any therefore resumes in maintenance mode.
     ///
     /// # Errors
     /// When the configuration contradicts the list of nodes.
-    pub fn resumed(
+    pub fn resume_with_members(
         mut self,
         members: BTreeMap<NodeId, Incarnation>,
-        serial: u64,
+        first_epoch: u64,
         at: WallTime,
     ) -> Result<Self, ResumeError> {
-        self.view.id = ViewId(serial);
+        self.view.id = ViewId(first_epoch);
         if self.remotes().len() > 0 {
-            self.remotes = Arc::new(self.remotes.without_sessions(serial));
+            self.remotes = Arc::new(self.remotes.without_sessions(first_epoch));
             let remotes: Vec<_> =
                 self.remotes().map(|it| (it.node.id, it.node.name.clone())).collect();
-            let changes = cib::remotes_enrolled(&self.cib, &remotes);
+            let changes = cib::add_remotes(&self.cib, &remotes);
             change_cib_all(&mut self, changes, at).map_err(ResumeError)?;
             CibStore::new(&mut self).set_maintenance_mode();
         }

@@ -13,14 +13,14 @@ use serde::{Deserialize, Serialize};
 
 use super::{ApplyError, RemoteError};
 use crate::protocol::entry::Member;
-use crate::protocol::remote::{Digest, Loss, Response};
+use crate::protocol::remote::{Digest, LossResponse, RemoteLoss};
 
 /// The ids of remote nodes begin here, so that those of members stay small and consecutive.
-pub const FIRST_REMOTE: NodeId = NodeId(1_000_001);
+pub const FIRST_REMOTE_ID: NodeId = NodeId(1_000_001);
 
 /// A remote or guest node.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Remote {
+pub struct RemoteNode {
     /// Its id and name. It has no links.
     pub node: Member,
     /// What it runs on.
@@ -38,30 +38,32 @@ pub struct Remote {
     /// The release of its daemon.
     pub version: Text,
     /// Set if its latest session has failed.
-    pub loss: Option<Loss>,
+    pub loss: Option<RemoteLoss>,
     /// Whether each of its checked networks is up.
     pub networks: BTreeMap<Text, bool>,
 }
 
-impl Remote {
+impl RemoteNode {
     /// Whether the DC has decided to recover from its loss.
-    pub fn is_given_up(&self) -> bool {
-        self.loss.is_some_and(|loss| loss.response == Response::Recover)
+    pub fn is_being_recovered(&self) -> bool {
+        self.loss.is_some_and(|loss| loss.response == LossResponse::Recover)
     }
 }
 
 /// All remote and guest nodes.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub(super) struct Remotes {
-    by_id: BTreeMap<NodeId, Remote>,
+pub(super) struct RemoteNodes {
+    by_id: BTreeMap<NodeId, RemoteNode>,
     ids: BTreeMap<NodeName, NodeId>,
     /// The guests, by the resource that they run in.
-    guests: BTreeMap<Text, NodeId>,
+    #[serde(rename = "guests")]
+    guests_by_resource: BTreeMap<Text, NodeId>,
     /// How many ids were given out. None is used twice, so a removal revokes the certificate.
-    count: u32,
+    #[serde(rename = "count")]
+    allocated_ids: u32,
 }
 
-impl Remotes {
+impl RemoteNodes {
     /// The nodes and their keys. Those that have ever connected get this session number.
     pub fn without_sessions(&self, epoch: u64) -> Self {
         let mut copy = self.clone();
@@ -74,36 +76,36 @@ impl Remotes {
     }
 
     pub fn is_unused(&self) -> bool {
-        self.count == 0
+        self.allocated_ids == 0
     }
 
-    pub fn iter(&self) -> impl ExactSizeIterator<Item = &Remote> {
+    pub fn iter(&self) -> impl ExactSizeIterator<Item = &RemoteNode> {
         self.by_id.values()
     }
 
-    pub fn get(&self, node: NodeId) -> Option<&Remote> {
+    pub fn get(&self, node: NodeId) -> Option<&RemoteNode> {
         self.by_id.get(&node)
     }
 
-    pub fn by_name(&self, name: &NodeName) -> Option<&Remote> {
+    pub fn by_name(&self, name: &NodeName) -> Option<&RemoteNode> {
         self.get(*self.ids.get(name)?)
     }
 
-    pub fn guest_in(&self, resource: &str) -> Option<NodeId> {
-        self.guests.get(resource).copied()
+    pub fn guest_of_resource(&self, resource: &str) -> Option<NodeId> {
+        self.guests_by_resource.get(resource).copied()
     }
 
     pub fn has_guests(&self) -> bool {
-        !self.guests.is_empty()
+        !self.guests_by_resource.is_empty()
     }
 
-    fn get_mut(&mut self, node: NodeId) -> Result<&mut Remote, RemoteError> {
+    fn get_mut(&mut self, node: NodeId) -> Result<&mut RemoteNode, RemoteError> {
         self.by_id.get_mut(&node).ok_or(RemoteError::UnknownNode)
     }
 
     pub fn add(&mut self, name: &NodeName, kind: &Kind) -> NodeId {
-        let id = NodeId(FIRST_REMOTE.0 + self.count);
-        let remote = Remote {
+        let id = NodeId(FIRST_REMOTE_ID.0 + self.allocated_ids);
+        let remote = RemoteNode {
             node: Member { id, name: name.clone(), links: Vec::new() },
             kind: kind.clone(),
             key: None,
@@ -115,10 +117,10 @@ impl Remotes {
             loss: None,
             networks: BTreeMap::new(),
         };
-        self.count += 1;
+        self.allocated_ids += 1;
         self.by_id.insert(id, remote);
         self.ids.insert(name.clone(), id);
-        self.guests.extend(kind.parent().map(|parent| (parent.clone(), id)));
+        self.guests_by_resource.extend(kind.parent().map(|parent| (parent.clone(), id)));
         debug_assert_eq!(self.ids.len(), self.by_id.len());
         id
     }
@@ -126,7 +128,7 @@ impl Remotes {
     pub fn remove(&mut self, node: NodeId) {
         let Some(remote) = self.by_id.remove(&node) else { return };
         self.ids.remove(&remote.node.name);
-        self.guests.retain(|_, guest| *guest != node);
+        self.guests_by_resource.retain(|_, guest| *guest != node);
         debug_assert_eq!(self.ids.len(), self.by_id.len());
     }
 
@@ -173,10 +175,10 @@ impl Remotes {
         &mut self,
         node: NodeId,
         epoch: u64,
-        loss: Loss,
+        loss: RemoteLoss,
     ) -> Result<NodeName, RemoteError> {
         let remote = self.get_mut(node)?;
-        if remote.epoch != epoch || remote.is_given_up() {
+        if remote.epoch != epoch || remote.is_being_recovered() {
             return Err(RemoteError::Outdated);
         }
         remote.loss = Some(loss);
@@ -214,7 +216,7 @@ pub enum RemoteChange {
     /// It has replaced a working session.
     Reconnected,
     /// It is lost, with this response.
-    Lost(Response),
+    Lost(LossResponse),
     /// It has shut down gracefully.
     Left,
     /// The resource that it ran in has stopped.

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use rota_ids::{NodeId, NodeName};
 
-use super::remotes::Remotes;
+use super::remotes::RemoteNodes;
 use super::{ApplyError, ClusterState};
 use crate::protocol::entry::{Member, Roster};
 use crate::protocol::links::{LinkOutcome, LinkTrial, NO_LINK};
@@ -16,11 +16,11 @@ use crate::protocol::links::{LinkOutcome, LinkTrial, NO_LINK};
 #[derive(Clone, Copy)]
 pub(super) struct Directory<'a> {
     roster: &'a Roster,
-    remotes: &'a Remotes,
+    remotes: &'a RemoteNodes,
 }
 
 impl<'a> Directory<'a> {
-    pub fn new(roster: &'a Roster, remotes: &'a Remotes) -> Self {
+    pub fn new(roster: &'a Roster, remotes: &'a RemoteNodes) -> Self {
         Self { roster, remotes }
     }
 
@@ -39,7 +39,7 @@ pub(crate) struct Enrollment<'a> {
     roster: &'a mut Roster,
     highest_id: &'a mut u32,
     witnesses: &'a mut BTreeSet<NodeId>,
-    remotes: &'a Remotes,
+    remotes: &'a RemoteNodes,
 }
 
 impl<'a> Enrollment<'a> {
@@ -54,7 +54,7 @@ impl<'a> Enrollment<'a> {
 
     /// Checks the name of a new node, and allocates its ID.
     pub fn allocate_id(&mut self, name: &NodeName, is_witness: bool) -> Result<NodeId, ApplyError> {
-        name.check().map_err(|cause| ApplyError::InvalidNodeName { cause })?;
+        name.validate().map_err(|cause| ApplyError::InvalidNodeName { cause })?;
         if let Some(known) = Directory::new(self.roster, self.remotes).node_named(name) {
             return Err(ApplyError::NodeExists { name: name.clone(), id: known.id });
         }

@@ -10,14 +10,14 @@ pub(crate) mod operations;
 mod remote_nodes;
 mod scheduled_attributes;
 
-use rota_fencing::lifecycle::FenceAsked;
+use rota_fencing::lifecycle::ManualFenceRequest;
 use rota_ids::WallTime;
 
 use super::credentials::Credentials;
 use super::instances::Instances;
 use super::links::Links;
 use super::settings::Settings;
-use super::{ApplyError, ClusterState, Ended, News};
+use super::{ApplyError, ClusterState, OperationOutcome, StateChange};
 use crate::protocol::entry::{Entry, Member};
 
 /// Applies an entry. Returns the new member if it admits one.
@@ -25,49 +25,56 @@ pub(crate) fn apply(
     state: &mut ClusterState,
     entry: &Entry,
     at: WallTime,
-    news: &mut Vec<News>,
+    state_changes: &mut Vec<StateChange>,
 ) -> Result<Option<Member>, ApplyError> {
     match entry {
         Entry::Found { .. } => return Err(ApplyError::ClusterExists),
         Entry::Rejected { why } => return Err(ApplyError::Rejected(why.clone())),
-        Entry::Change(_) | Entry::Private { .. } => changes::apply_write(state, entry, at, news)?,
-        Entry::Dampened(request) => changes::dampen(state, request, at, news)?,
-        Entry::Released { name } => changes::flush_dampened(state, name, at, news)?,
-        Entry::Agreed(setting) => changes::apply_setting(state, setting, at, news)?,
+        Entry::Change(_) | Entry::Private { .. } => {
+            changes::apply_write(state, entry, at, state_changes)?
+        }
+        Entry::Dampened(request) => changes::dampen(state, request, at, state_changes)?,
+        Entry::Released { name } => changes::flush_dampened(state, name, at, state_changes)?,
+        Entry::Agreed(setting) => changes::apply_setting(state, setting, at, state_changes)?,
         Entry::Dispatch(request) => operations::dispatch(state, request)?,
-        Entry::Report(report) => operations::apply_report(state, report, at, news)?,
-        Entry::Result(result) => operations::apply_late_result(state, result, at, news)?,
+        Entry::Report(report) => operations::apply_report(state, report, at, state_changes)?,
+        Entry::Result(result) => operations::apply_late_result(state, result, at, state_changes)?,
         Entry::Executor { node, event } => {
-            operations::apply_executor_event(state, *node, event, at, news)?
+            operations::apply_executor_event(state, *node, event, at, state_changes)?
         }
         Entry::Cancelled { node, order, resource, operation, interval } => {
             Instances::new(state).cancel_monitor(node, resource, operation, *interval)?;
             let key = format!("cancel {resource}_{operation}_{interval}").into();
             let (order, node) = (Some(*order), node.clone());
-            news.push(News::Operation { order, node, key, ended: Ended::Cancelled });
+            state_changes.push(StateChange::Operation {
+                order,
+                node,
+                key,
+                ended: OperationOutcome::Cancelled,
+            });
         }
         // The instance table learns of a migration from its intent.
         Entry::Migrating { .. } => {}
-        Entry::View(view) => membership::apply(state, view, at, news)?,
-        Entry::Verdict(verdict) => fencing::apply_verdict(state, verdict, at, news)?,
+        Entry::View(view) => membership::apply(state, view, at, state_changes)?,
+        Entry::Verdict(verdict) => fencing::apply_verdict(state, verdict, at, state_changes)?,
         Entry::FencingNote(job) => fencing::record_job(state, job, at),
         Entry::FenceAsked { target, wish, by, life } => {
-            let request = FenceAsked { wish: *wish, by: by.clone(), life: *life };
-            fencing::add_request(state, target, request, at, news)?;
+            let request = ManualFenceRequest { wish: *wish, by: by.clone(), life: *life };
+            fencing::add_request(state, target, request, at, state_changes)?;
         }
         Entry::FenceTakenBack { target, by } => {
-            fencing::cancel_request(state, target, by, at, news)?
+            fencing::cancel_request(state, target, by, at, state_changes)?
         }
         Entry::Watchdog { node, boot, word } => fencing::update_watchdog(state, *node, *boot, word),
         Entry::Admitted { digest, name, links, witness } => {
             let member = node_list::add_node(state, digest, (name, *witness), links, at)?;
-            news.push(News::Roster);
+            state_changes.push(StateChange::Roster);
             return Ok(Some(member));
         }
         Entry::Removed { node, keys } => {
-            node_list::remove_node(state, *node, keys.as_deref(), at, news)?
+            node_list::remove_node(state, *node, keys.as_deref(), at, state_changes)?
         }
-        Entry::Remote(events) => remote_nodes::apply_events(state, events, at, news)?,
+        Entry::Remote(events) => remote_nodes::apply_events(state, events, at, state_changes)?,
         Entry::TokenMade { digest, expires } => {
             Credentials::new(state).add_token(*digest, *expires)
         }
@@ -78,12 +85,12 @@ pub(crate) fn apply(
         Entry::LinksWanted(request) => Links::new(state).start_trial(request)?,
         Entry::LinksTried { node, number, refused } => {
             let passed = Links::new(state).record_test(*node, *number, refused.as_ref());
-            node_list::commit_link_change(state, passed, news);
+            node_list::commit_link_change(state, passed, state_changes);
         }
         Entry::LostAfter(time) => Settings::new(state).set_detection_time(*time)?,
         Entry::Finalize { level } => {
             Settings::new(state).raise_feature_level(*level);
-            news.push(News::Doubt);
+            state_changes.push(StateChange::Doubt);
         }
     }
     Ok(None)

@@ -7,7 +7,7 @@ use rota_cib::change::{Change, Configure, Edit};
 use rota_ids::{NodeName, Text};
 
 use super::{ApplyError, ClusterState};
-use crate::protocol::common::LinkMode;
+use crate::protocol::cluster_settings::LinkMode;
 use crate::protocol::timing::{LOST_AFTER_MAX, LOST_AFTER_MIN};
 
 /// The property by which rules and agents know the cluster's name.
@@ -33,7 +33,7 @@ impl<'a> Settings<'a> {
 
     /// Call it once the CIB has accepted the [`rename_change`].
     pub fn set_cluster_name(&mut self, name: &Text) {
-        debug_assert!(NodeName(name.clone()).check().is_ok());
+        debug_assert!(NodeName(name.clone()).validate().is_ok());
         self.cluster_name.clone_from(name);
     }
 
@@ -58,7 +58,7 @@ impl<'a> Settings<'a> {
 /// Checks a new cluster name, and returns the change that writes it into the CIB.
 pub(crate) fn rename_change(config: &Config, name: &Text) -> Result<Change, ApplyError> {
     NodeName(name.clone())
-        .check()
+        .validate()
         .map_err(|_| ApplyError::InvalidClusterName { name: name.clone() })?;
     let sets = config.properties.iter().filter(|set| set.get(NAME_PROPERTY).is_some());
     let values = vec![(NAME_PROPERTY.into(), name.clone())];

@@ -9,14 +9,14 @@ use rota_membership::View;
 use serde::{Deserialize, Serialize};
 
 use super::ApplyError;
-use crate::protocol::watchdog::{Armed, Word};
+use crate::protocol::watchdog::{ArmedWatchdogRecord, WatchdogReport};
 
 /// The reported state of all watchdogs.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Watchdogs {
     /// Those that the cluster counts on.
-    pub armed: BTreeMap<NodeId, Armed>,
+    pub armed: BTreeMap<NodeId, ArmedWatchdogRecord>,
     /// Why those of members cannot be used.
     pub unusable: BTreeMap<NodeId, Text>,
 }
@@ -27,28 +27,37 @@ impl Watchdogs {
     }
 
     /// The watchdog of this boot of a node, if it is armed.
-    pub fn of(&self, node: NodeId, boot: BootId) -> Option<Armed> {
+    pub fn armed_in_boot(&self, node: NodeId, boot: BootId) -> Option<ArmedWatchdogRecord> {
         self.armed.get(&node).copied().filter(|armed| armed.boot == boot)
     }
 
     /// Applies a watchdog change that was committed in this membership.
-    pub(super) fn apply(&mut self, node: NodeId, boot: BootId, change: &Word, view: ViewId) {
+    pub(super) fn apply(
+        &mut self,
+        node: NodeId,
+        boot: BootId,
+        change: &WatchdogReport,
+        view: ViewId,
+    ) {
         let Self { armed, unusable } = self;
         let before = armed.remove(&node);
         unusable.remove(&node);
         let new = match change {
-            Word::Armed(timeout_s) => {
-                Some(Armed { boot, timeout_s: *timeout_s, starves_since: None, is_doomed: false })
-            }
-            Word::Doomed => {
+            WatchdogReport::Armed(timeout_s) => Some(ArmedWatchdogRecord {
+                boot,
+                timeout_s: *timeout_s,
+                starves_since: None,
+                is_doomed: false,
+            }),
+            WatchdogReport::Doomed => {
                 let starves_since = Some(view);
-                before.map(|armed| Armed { starves_since, is_doomed: true, ..armed })
+                before.map(|armed| ArmedWatchdogRecord { starves_since, is_doomed: true, ..armed })
             }
-            Word::Unusable(why) => {
-                unusable.insert(node, why.clone());
+            WatchdogReport::Unusable(reason) => {
+                unusable.insert(node, reason.clone());
                 None
             }
-            Word::Off => None,
+            WatchdogReport::Off => None,
         };
         armed.extend(new.map(|new| (node, new)));
         debug_assert!(!(armed.contains_key(&node) && unusable.contains_key(&node)));
@@ -65,7 +74,9 @@ impl Watchdogs {
             } else if !armed.is_doomed {
                 armed.starves_since = None;
             }
-            member.or_else(|| unclean.get(node)).is_some_and(|life| life.boot == armed.boot)
+            member
+                .or_else(|| unclean.get(node))
+                .is_some_and(|incarnation| incarnation.boot == armed.boot)
         });
     }
 
@@ -81,8 +92,9 @@ impl Watchdogs {
         verdict: &Verdict,
     ) -> Result<(), ApplyError> {
         let Proof::Watchdog { since, .. } = verdict.proof else { return Ok(()) };
-        let lost = node_state.lost().filter(|life| Some(*life) == verdict.incarnation);
-        let armed = lost.and_then(|life| self.of(node, life.boot));
+        let lost =
+            node_state.lost().filter(|incarnation| Some(*incarnation) == verdict.incarnation);
+        let armed = lost.and_then(|incarnation| self.armed_in_boot(node, incarnation.boot));
         match armed.and_then(|armed| armed.starves_since) == Some(since) {
             true => Ok(()),
             false => Err(ApplyError::WatchdogWaitInterrupted),

@@ -4,31 +4,31 @@ use rota_cib::status::{OperationRecord, ResourceHistory};
 use rota_executor::{Instance, record};
 use rota_ids::{NodeId, NodeName, Text};
 use rota_instance::{Key, Migration, Role, RoleSet};
-use rota_policy::observed::{Observed, ObservedRole, ProbeNeed, Unfinished};
+use rota_policy::observed::{ObservedInstance, ObservedRole, ProbeNeed, UnfinishedWork};
 
-use super::Table;
+use super::InstanceTable;
 
-impl Table {
-    /// The facts about an instance. `online` gives the names of the reachable nodes.
-    pub(crate) fn observe(
+impl InstanceTable {
+    /// The facts about an instance. `online_name` gives the names of the reachable nodes.
+    pub(crate) fn observed_state(
         &self,
         key: &Key,
         instance: &Instance,
-        online: impl Fn(NodeId) -> Option<Text>,
-    ) -> Observed {
+        online_name: impl Fn(NodeId) -> Option<Text>,
+    ) -> ObservedInstance {
         let records = self.records(key);
-        let targets = instance.pending.iter().filter_map(|intent| intent.op.target());
+        let targets = instance.pending.iter().filter_map(|intent| intent.op.target_role());
         let role = match targets.fold(instance.presumed, Role::max) {
             Role::Stopped => ObservedRole::Stopped,
             Role::Started if instance.settled.contains(Role::Promoted) => ObservedRole::Uncertain,
             Role::Started => ObservedRole::Started,
             Role::Promoted => ObservedRole::Promoted,
         };
-        let peer = |node| self.get(&key.on(node)).filter(|peer| peer.probe_due.is_none());
+        let peer = |node| self.get(&key.with_node(node)).filter(|peer| peer.probe_due.is_none());
         let peer_is = |node, part| peer(node).is_some_and(|peer| peer.migration == Some(part));
         let has_lost_source = matches!(instance.migration, Some(Migration::Received(source))
-            if online(source).is_none() || !peer_is(source, Migration::Sent(key.node)));
-        let probe = match records.unsettling_failure(instance) {
+            if online_name(source).is_none() || !peer_is(source, Migration::Sent(key.node)));
+        let probe = match records.failure_needing_probe(instance) {
             _ if instance.probe_due.is_some() || has_lost_source => ProbeNeed::Now,
             Some(_) => ProbeNeed::IfFailureExpires,
             None => ProbeNeed::Never,
@@ -36,21 +36,21 @@ impl Table {
         let has_arrived = |target: &Instance| target.settled == RoleSet::only(Role::Started);
         let unfinished = match instance.migration {
             Some(Migration::Sent(to)) if peer(to).is_some_and(has_arrived) => {
-                Some(Unfinished::SourceCleanup)
+                Some(UnfinishedWork::SourceCleanup)
             }
             Some(Migration::Sent(to)) => {
                 let may_continue =
-                    online(key.node).is_some() && peer_is(to, Migration::Received(key.node));
-                let target = online(to).filter(|_| may_continue);
-                Some(target.map_or(Unfinished::Restart, Unfinished::MigrationTo))
+                    online_name(key.node).is_some() && peer_is(to, Migration::Received(key.node));
+                let target = online_name(to).filter(|_| may_continue);
+                Some(target.map_or(UnfinishedWork::Restart, UnfinishedWork::MigrationTo))
             }
-            _ => (instance.definitions.len() > 1).then_some(Unfinished::Restart),
+            _ => (instance.definitions.len() > 1).then_some(UnfinishedWork::Restart),
         };
         let open_failures = records.open_failures(instance).map(|it| it.call_id).collect();
-        Observed { role, probe, open_failures, unfinished }
+        ObservedInstance { role, probe, open_failures, unfinished }
     }
 
-    /// The records that go with [`Self::observe`]: the definition, the failures, and one for each
+    /// The records that go with [`Self::observed_state`]: the definition, the failures, and one for each
     /// monitor that runs.
     pub(crate) fn scheduler_history(
         &self,
@@ -61,17 +61,21 @@ impl Table {
         let records = self.records(key);
         let definition =
             records.definition_record(&key.name, instance).filter(|_| instance.probe_due.is_none());
-        let attempt = records.attempt.as_deref().map(|attempt| OperationRecord {
+        let attempt = records.later_attempt.as_deref().map(|attempt| OperationRecord {
             id: attempt.key.clone().unwrap_or_default(),
             ..attempt.clone()
         });
         let calls = instance.monitors.iter().filter_map(|it| it.intent.payload.operation());
         let monitors = calls.map(|call| OperationRecord {
             rc: call.expected_rc,
-            call_id: records.sequence + 1,
-            ..record::blank(node, call, record::transition_key(call, None))
+            call_id: records.last_report_number + 1,
+            ..record::blank_record(node, call, record::transition_key(call, None))
         });
-        let once = definition.into_iter().chain(attempt).chain(records.failure_record(&key.name));
-        ResourceHistory { operations: once.chain(monitors).collect(), ..self.identity(key) }
+        let one_shot =
+            definition.into_iter().chain(attempt).chain(records.failure_record(&key.name));
+        ResourceHistory {
+            operations: one_shot.chain(monitors).collect(),
+            ..self.empty_history(key)
+        }
     }
 }

@@ -5,13 +5,13 @@ use rota_executor::Instance;
 use rota_ids::OpKind;
 use rota_instance::{Key, OcfCode, Role};
 
-use super::Table;
-use super::records::{FailureState, Records};
+use super::InstanceTable;
+use super::records::{FailureState, InstanceRecords};
 use crate::cib;
 
-impl Table {
+impl InstanceTable {
     /// The instance's name and agent, without records.
-    pub(crate) fn identity(&self, key: &Key) -> ResourceHistory {
+    pub(crate) fn empty_history(&self, key: &Key) -> ResourceHistory {
         let (class, provider, agent) =
             match self.get(key).and_then(|it| it.possible_definitions().next()) {
                 Some(it) => (Some(it.class.clone()), it.provider.clone(), Some(it.agent.clone())),
@@ -29,8 +29,9 @@ impl Table {
     }
 
     /// A history that shows the instance in its highest possible role.
-    pub(crate) fn at_worst(&self, key: &Key, instance: &Instance) -> ResourceHistory {
-        let mut history = cib::found_as(instance.possible().highest(), self.identity(key));
+    pub(crate) fn worst_case_history(&self, key: &Key, instance: &Instance) -> ResourceHistory {
+        let mut history =
+            cib::history_with_probe(instance.possible_roles().highest(), self.empty_history(key));
         let digest = instance.possible_definitions().last().map(|it| it.digest.clone());
         history.operations.iter_mut().for_each(|record| record.digest.clone_from(&digest));
         history
@@ -43,12 +44,12 @@ impl Table {
         let (records, name) = (self.records(key), key.name.as_str());
         let mut history: Vec<OperationRecord> = Vec::new();
         let mut put = |record: &OperationRecord| {
-            let id = record.slots(name).pop().unwrap_or_default();
+            let id = record.record_ids(name).pop().unwrap_or_default();
             history.retain(|old| old.id != id);
             history.push(OperationRecord { id, ..record.clone() });
         };
         records.definition_record(name, instance).iter().for_each(&mut put);
-        if let Some(attempt) = &records.attempt {
+        if let Some(attempt) = &records.later_attempt {
             put(role_record(name, instance, records, attempt).as_ref().unwrap_or(attempt));
         }
         let monitors = records.monitors.iter().filter(|(id, _)| instance.intent(*id).is_some());
@@ -60,16 +61,16 @@ impl Table {
     }
 }
 
-impl Records {
+impl InstanceRecords {
     /// The established record. A reload stands for the operation that led to the role.
     pub(super) fn definition_record(
         &self,
         name: &str,
         instance: &Instance,
     ) -> Option<OperationRecord> {
-        let mut record = self.established.as_deref()?.clone();
+        let mut record = self.last_success.as_deref()?.clone();
         if record.kind() == OpKind::ReloadAgent {
-            record.operation = leading_to(instance.presumed.max(Role::Started)).into();
+            record.operation = operation_for_role(instance.presumed.max(Role::Started)).into();
             record.key = Some(operation_key(name, &record.operation, 0));
         }
         Some(record)
@@ -85,15 +86,15 @@ impl Records {
 fn role_record(
     name: &str,
     instance: &Instance,
-    records: &Records,
+    records: &InstanceRecords,
     attempt: &OperationRecord,
 ) -> Option<OperationRecord> {
     let is_shown_anyway = records.failure.as_ref().is_some_and(|it| *it.record == *attempt);
     let hides_role = matches!(attempt.kind(), OpKind::Stop | OpKind::ReloadAgent);
     let code = if instance.presumed == Role::Promoted { OcfCode::Promoted } else { OcfCode::Error };
     (is_shown_anyway && hides_role && instance.settled.contains(Role::Promoted)).then(|| {
-        let like = records.established.as_deref().unwrap_or(attempt);
-        synthetic(name, (OpKind::Monitor, code), attempt.call_id - 1, like)
+        let template = records.last_success.as_deref().unwrap_or(attempt);
+        synthetic_record(name, (OpKind::Monitor, code), attempt.call_id - 1, template)
     })
 }
 
@@ -101,31 +102,31 @@ fn role_record(
 fn recovery_record(
     name: &str,
     instance: &Instance,
-    records: &Records,
+    records: &InstanceRecords,
     shown: &[OperationRecord],
 ) -> Option<OperationRecord> {
     let failure = records.failure.as_ref()?;
     let FailureState::Recovered(call) = failure.state else { return None };
-    let like = records.established.as_deref().filter(|_| call > failure.record.call_id)?;
-    let shows_it = |record: &OperationRecord| {
+    let template = records.last_success.as_deref().filter(|_| call > failure.record.call_id)?;
+    let shows_recovery = |record: &OperationRecord| {
         let restarts = matches!(
             record.kind(),
             OpKind::Start | OpKind::Stop | OpKind::Promote | OpKind::MigrateFrom
         );
         // A successful monitor cannot replace the record of a restart, which on-fail=fence requires.
         let repeats =
-            like.call_id < call && record.interval_ms > 0 && record.key == failure.record.key;
+            template.call_id < call && record.interval_ms > 0 && record.key == failure.record.key;
         record.call_id == call || record.call_id > call && (restarts || repeats)
     };
-    let operation = (leading_to(instance.presumed), OcfCode::Success);
-    (!shown.iter().any(shows_it)).then(|| synthetic(name, operation, call, like))
+    let operation = (operation_for_role(instance.presumed), OcfCode::Success);
+    (!shown.iter().any(shows_recovery)).then(|| synthetic_record(name, operation, call, template))
 }
 
-fn synthetic(
+fn synthetic_record(
     name: &str,
     (operation, code): (OpKind, OcfCode),
     call_id: i64,
-    like: &OperationRecord,
+    template: &OperationRecord,
 ) -> OperationRecord {
     let key = operation_key(name, operation.name(), 0);
     OperationRecord {
@@ -138,11 +139,11 @@ fn synthetic(
         transition_key: None,
         transition_magic: None,
         exit_reason: None,
-        ..like.clone()
+        ..template.clone()
     }
 }
 
-const fn leading_to(role: Role) -> OpKind {
+const fn operation_for_role(role: Role) -> OpKind {
     match role {
         Role::Stopped => OpKind::Stop,
         Role::Started => OpKind::Start,

@@ -8,23 +8,25 @@ use rota_ids::Text;
 use rota_instance::{IntentId, OcfCode, Op, ProbeCause, Role};
 use serde::{Deserialize, Serialize};
 
-pub(super) static NONE: Records = Records {
+pub(super) static EMPTY_RECORDS: InstanceRecords = InstanceRecords {
     agent: None,
-    established: None,
-    attempt: None,
+    last_success: None,
+    later_attempt: None,
     failure: None,
     monitors: Vec::new(),
     awaits_promoted_monitor: false,
-    sequence: 0,
+    last_report_number: 0,
 };
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub(crate) struct Records {
+pub(crate) struct InstanceRecords {
     pub(super) agent: Option<Arc<Agent>>,
     /// The latest successful operation that is not recurring. It has the digests of the definition.
-    pub(super) established: Option<Arc<OperationRecord>>,
+    #[serde(rename = "established")]
+    pub(super) last_success: Option<Arc<OperationRecord>>,
     /// A later one that failed or was a `migrate_to`.
-    pub(super) attempt: Option<Arc<OperationRecord>>,
+    #[serde(rename = "attempt")]
+    pub(super) later_attempt: Option<Arc<OperationRecord>>,
     /// The latest failure of any kind.
     pub(super) failure: Option<Failure>,
     /// The latest success of each monitor.
@@ -32,7 +34,8 @@ pub(crate) struct Records {
     /// It was promoted, and no monitor has reported since.
     pub awaits_promoted_monitor: bool,
     /// The number of the latest report.
-    pub sequence: i64,
+    #[serde(rename = "sequence")]
+    pub last_report_number: i64,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -67,7 +70,7 @@ pub(super) enum Remedy {
 }
 
 impl Failure {
-    fn open(record: Arc<OperationRecord>, intent: Option<&Intent>) -> Self {
+    fn unresolved(record: Arc<OperationRecord>, intent: Option<&Intent>) -> Self {
         let remedy = match intent.and_then(|intent| intent.payload.on_fail()) {
             Some("demote") => Remedy::Demotion,
             Some("fence") => Remedy::Restart,
@@ -87,14 +90,14 @@ impl Failure {
         }
     }
 
-    const fn is_open(&self) -> bool {
+    const fn is_unresolved(&self) -> bool {
         matches!(self.state, FailureState::Open(_))
     }
 }
 
-impl Records {
+impl InstanceRecords {
     /// The records of an existing history. `failure` comes with the call that recovered from it.
-    pub fn imported(
+    pub fn from_history(
         history: &ResourceHistory,
         last: Option<OperationRecord>,
         failure: Option<(OperationRecord, Option<i64>)>,
@@ -106,16 +109,16 @@ impl Records {
         });
         Self {
             agent: Some(agent_of(history)),
-            established: last.clone().filter(|last| !last.has_failed()),
-            attempt: last.filter(|last| last.has_failed()),
+            last_success: last.clone().filter(|last| !last.has_failed()),
+            later_attempt: last.filter(|last| last.has_failed()),
             failure,
-            sequence: history.operations.iter().map(|op| op.call_id).max().unwrap_or(0),
+            last_report_number: history.operations.iter().map(|op| op.call_id).max().unwrap_or(0),
             ..Self::default()
         }
     }
 
     /// Adds a result that `instance` has already taken.
-    pub(super) fn add(
+    pub(super) fn add_result(
         &mut self,
         instance: &Instance,
         op: Op,
@@ -124,12 +127,13 @@ impl Records {
     ) {
         let (class, name) = (Some(result.class.clone()), Some(result.agent.clone()));
         self.agent = Some(Arc::new(Agent { class, provider: result.provider.clone(), name }));
-        self.sequence = self.sequence.max(result.record.call_id);
+        self.last_report_number = self.last_report_number.max(result.record.call_id);
         self.monitors.retain(|(id, _)| instance.intent(*id).is_some());
         let mut record = result.record.clone();
-        record.exit_reason = record.exit_reason.as_deref().map(rota_cib::change::readable_reason);
+        record.exit_reason =
+            record.exit_reason.as_deref().map(rota_cib::change::sanitize_exit_reason);
         // A call under an earlier definition may not know its other digests.
-        if let Some(before) = self.established.as_ref().filter(|it| it.digest == record.digest)
+        if let Some(before) = self.last_success.as_ref().filter(|it| it.digest == record.digest)
             && record.restart_digest.is_none()
         {
             copy_digests(&mut record, before);
@@ -137,12 +141,12 @@ impl Records {
         let (has_failed, record) = (record.has_failed(), Arc::new(record));
         self.awaits_promoted_monitor = op == Op::Promote && !has_failed;
         if has_failed {
-            self.failure = Some(Failure::open(Arc::clone(&record), intent));
+            self.failure = Some(Failure::unresolved(Arc::clone(&record), intent));
         } else if op == Op::Stop {
             self.failure.take_if(|failure| failure.record.key == record.key);
         }
         let is_stopped = instance.presumed == Role::Stopped;
-        if let Some(failure) = self.failure.as_mut().filter(|failure| failure.is_open())
+        if let Some(failure) = self.failure.as_mut().filter(|failure| failure.is_unresolved())
             && (is_stopped || !has_failed && failure.is_remedied_by(op, &record))
         {
             failure.state = FailureState::Recovered(record.call_id);
@@ -154,38 +158,46 @@ impl Records {
                 self.monitors.extend(intent.map(|intent| (intent.id, record)));
             }
             (Op::Reload, true) if intent.is_some_and(|intent| intent.ignores_failure) => {
-                self.established.iter_mut().for_each(|it| copy_digests(Arc::make_mut(it), &record));
+                self.last_success
+                    .iter_mut()
+                    .for_each(|it| copy_digests(Arc::make_mut(it), &record));
             }
             // After a refresh, clients take any record for the result of the probe.
-            (_, false) if instance.probe_due == Some(ProbeCause::Refresh) => self.attempt = None,
-            (_, true) | (Op::MigrateTo(_), _) => {
-                self.established.take_if(|_| is_stopped);
-                self.attempt = Some(record);
+            (_, false) if instance.probe_due == Some(ProbeCause::Refresh) => {
+                self.later_attempt = None
             }
-            (_, false) => (self.established, self.attempt) = (Some(record), None),
+            (_, true) | (Op::MigrateTo(_), _) => {
+                self.last_success.take_if(|_| is_stopped);
+                self.later_attempt = Some(record);
+            }
+            (_, false) => (self.last_success, self.later_attempt) = (Some(record), None),
         }
     }
 
     /// A monitor has found the instance running under another definition.
-    pub(super) fn redefine(&mut self, definition: &Definition) {
+    pub(super) fn adopt_definition(&mut self, definition: &Definition) {
         let digest = Some(definition.digest.clone());
-        if let Some(record) = self.established.as_mut().filter(|it| it.digest != digest) {
+        if let Some(record) = self.last_success.as_mut().filter(|it| it.digest != digest) {
             copy_digests(Arc::make_mut(record), &OperationRecord { digest, ..Default::default() });
         }
     }
 
-    pub(super) fn inject(
+    pub(super) fn inject_failure(
         &mut self,
         history: &ResourceHistory,
         record: &OperationRecord,
         monitor: Option<&Intent>,
     ) {
         self.agent.get_or_insert_with(|| agent_of(history));
-        self.failure = Some(Failure::open(Arc::new(record.clone()), monitor));
+        self.failure = Some(Failure::unresolved(Arc::new(record.clone()), monitor));
     }
 
     pub(super) fn clear(&mut self) {
-        *self = Self { agent: self.agent.take(), sequence: self.sequence, ..Self::default() };
+        *self = Self {
+            agent: self.agent.take(),
+            last_report_number: self.last_report_number,
+            ..Self::default()
+        };
     }
 
     pub(super) fn clear_failure(&mut self) {
@@ -193,8 +205,8 @@ impl Records {
     }
 
     pub fn is_empty(&self) -> bool {
-        self.established.is_none()
-            && self.attempt.is_none()
+        self.last_success.is_none()
+            && self.later_attempt.is_none()
             && self.failure.is_none()
             && self.monitors.is_empty()
     }
@@ -212,7 +224,7 @@ impl Records {
 
     /// The failure without which the instance has to be probed: a failed action, or a monitor that
     /// could not rule out a higher role than it expected.
-    pub(super) fn unsettling_failure(&self, instance: &Instance) -> Option<&OperationRecord> {
+    pub(super) fn failure_needing_probe(&self, instance: &Instance) -> Option<&OperationRecord> {
         let found_more = |record: &&OperationRecord| {
             record.interval_ms > 0
                 && instance.settled.contains(Role::Stopped)
@@ -222,11 +234,14 @@ impl Records {
     }
 
     fn open_failure(&self) -> Option<&OperationRecord> {
-        self.failure.as_ref().filter(|failure| failure.is_open()).map(|failure| &*failure.record)
+        self.failure
+            .as_ref()
+            .filter(|failure| failure.is_unresolved())
+            .map(|failure| &*failure.record)
     }
 
     fn failed_attempt(&self) -> Option<&OperationRecord> {
-        self.attempt.as_deref().filter(|record| record.has_failed())
+        self.later_attempt.as_deref().filter(|record| record.has_failed())
     }
 }
 

@@ -6,14 +6,14 @@ use std::time::Duration;
 use rota_fencing::{JobView, Phase, Proof, Verdict};
 use rota_ids::{Moment, NodeId, NodeName, ViewId};
 use rota_replica::LogStore;
-use rota_status::FencingNow;
+use rota_status::PendingFencing;
 
-use crate::consensus::proposals::Purpose;
+use crate::consensus::proposals::ProposalPurpose;
 use crate::context::Context;
 use crate::controller::Controller;
 use crate::fencing::Fencing;
 use crate::protocol::entry::Entry;
-use crate::protocol::watchdog::{self, Armed, Word};
+use crate::protocol::watchdog::{self, ArmedWatchdogRecord, WatchdogReport};
 
 /// The watchdog timers of other nodes. Every node tracks them, so that a new DC need not restart them.
 #[derive(Default)]
@@ -39,19 +39,24 @@ impl WatchdogExpiry {
             let running = before.get(node).copied().filter(|(since, _)| *since == view);
             self.leases_ended.insert(*node, running.unwrap_or((view, cx.now.moment)));
         }
-        let Some(controller) = controller.filter(|_| !cx.proposals.waits_for(Purpose::Starving))
+        let Some(controller) =
+            controller.filter(|_| !cx.proposals.has_pending(ProposalPurpose::Starving))
         else {
             return;
         };
         for job in fencing.jobs() {
             if let Some(entry) = self.next_entry(&job, cx, controller) {
-                cx.propose_for(Purpose::Starving, entry);
+                cx.propose_for(ProposalPurpose::Starving, entry);
             }
         }
     }
 
     /// The progress of a job that waits for its target's watchdog.
-    pub fn progress(&self, job: &JobView<'_>, cx: &Context<impl LogStore>) -> Option<FencingNow> {
+    pub fn progress(
+        &self,
+        job: &JobView<'_>,
+        cx: &Context<impl LogStore>,
+    ) -> Option<PendingFencing> {
         let armed = cx
             .state
             .watchdog_of(job.target)
@@ -65,7 +70,7 @@ impl WatchdogExpiry {
             ),
             false => format!("waiting {wait} s for its watchdog to reset the node"),
         };
-        Some(FencingNow { target: job.target.clone(), phase: phase.into(), stuck })
+        Some(PendingFencing { target: job.target.clone(), phase: phase.into(), stuck })
     }
 
     /// The entry that revokes the leases of a job's target, or confirms its fencing.
@@ -85,8 +90,12 @@ impl WatchdogExpiry {
         }
         // A node that has just returned remains a fencing target until the next transition.
         let is_last_resort = matches!(job.phase, Phase::Exhausted { .. })
-            && (cx.state.fence_request(job.target).is_some() || controller.has_fresh_plan());
-        is_last_resort.then_some(Entry::Watchdog { node, boot: armed.boot, word: Word::Doomed })
+            && (cx.state.fence_request(job.target).is_some() || controller.is_transition_current());
+        is_last_resort.then_some(Entry::Watchdog {
+            node,
+            boot: armed.boot,
+            word: WatchdogReport::Doomed,
+        })
     }
 
     /// The verdict on a lost node whose watchdog timeout has passed. If its heartbeats arrive, it may have stopped
@@ -95,26 +104,28 @@ impl WatchdogExpiry {
         &self,
         name: &NodeName,
         node: NodeId,
-        armed: Armed,
+        armed: ArmedWatchdogRecord,
         cx: &Context<impl LogStore>,
     ) -> Option<Verdict> {
         let incarnation = cx.state.node_state(node).lost()?;
         let (since, applied_at) = *self.leases_ended.get(&node)?;
         let waited = cx.now.moment.since(applied_at);
-        let is_other_machine =
-            cx.peers.audible_life_of(node).is_some_and(|it| cx.state.is_copy(node, it));
+        let is_other_machine = cx
+            .peers
+            .heartbeat_incarnation(node)
+            .is_some_and(|it| cx.state.is_on_other_hardware(node, it));
         let proof =
             Proof::Watchdog { since, timeout_s: armed.timeout_s, waited_s: waited.as_secs() };
         (waited >= self.required_wait(armed) && !is_hanging(node, cx) && !is_other_machine)
             .then(|| Verdict::new(name.clone(), Some(incarnation), proof))
     }
 
-    fn required_wait(&self, armed: Armed) -> Duration {
-        watchdog::needs(armed.timeout_s).max(self.fencing_timeout)
+    fn required_wait(&self, armed: ArmedWatchdogRecord) -> Duration {
+        watchdog::reset_delay(armed.timeout_s).max(self.fencing_timeout)
     }
 }
 
 /// Whether a node sends heartbeats although its event loop is stalled.
 fn is_hanging(node: NodeId, cx: &Context<impl LogStore>) -> bool {
-    cx.peers.audible_life_of(node).is_some() && !cx.peers.hears(node)
+    cx.peers.heartbeat_incarnation(node).is_some() && !cx.peers.is_reachable(node)
 }

@@ -1,16 +1,16 @@
 //! How entries are applied to the cluster state, with one test per rule.
 
-mod cost;
+mod deleted_history;
+mod double_promotion;
+mod feature_levels;
+mod fencing_exemptions;
 mod finalized;
-mod keys;
-mod levels;
-mod listed;
-mod lives;
-mod log;
+mod fixture;
+mod host_lists;
+mod incarnations;
+mod keys_and_links;
 mod members;
-mod private;
+mod power_state;
+mod private_attributes;
 mod proposals;
-mod roles;
-mod spared;
-mod unseen;
 mod witnesses;

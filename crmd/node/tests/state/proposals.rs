@@ -3,22 +3,22 @@
 use rota_cib::change::{AttributeChange, AttributeKind, Change, Lifetime, NewValue};
 use rota_ids::{NodeId, WallTime};
 use rota_node::entry::{Entry, Proposal, ProposalId};
-use rota_node::state::{Answer, ClusterState, News};
+use rota_node::state::{ClusterState, ProposalOutcome, StateChange};
 
-use super::log::{Log, NOW, life};
+use super::fixture::{NOW, TestCluster, new_incarnation};
 
 #[test]
 fn an_older_view_is_refused() {
-    let mut log = Log::new();
+    let mut log = TestCluster::new();
     let old = log.state.view.clone();
-    log.view(&[(1, life(1, 1)), (3, life(3, 1))], &[]);
-    assert!(matches!(log.propose(Entry::View(old)).0, Answer::Refused(_)));
+    log.install_membership(&[(1, new_incarnation(1, 1)), (3, new_incarnation(3, 1))], &[]);
+    assert!(matches!(log.propose(Entry::View(old)).0, ProposalOutcome::Refused(_)));
 }
 
 #[test]
 fn a_proposal_that_comes_twice_is_applied_once() {
-    let mut log = Log::new();
-    let id = ProposalId { node: NodeId(2), life: life(2, 1), number: 7 };
+    let mut log = TestCluster::new();
+    let id = ProposalId { node: NodeId(2), life: new_incarnation(2, 1), number: 7 };
     let entry = Entry::TokenMade { digest: [9; 32], expires: WallTime(NOW.0 + 60) };
     let proposal = Proposal { id, settled_below: 1, at: NOW, entry };
     assert!(log.state.apply(&proposal).answer.is_some());
@@ -30,9 +30,9 @@ fn a_proposal_that_comes_twice_is_applied_once() {
 /// A duplicate from the previous incarnation arrives after a proposal of the new one.
 #[test]
 fn a_late_duplicate_from_an_older_incarnation_is_ignored() {
-    let mut log = Log::new();
-    let propose = |log: &mut Log, start, number, standby: &str| {
-        let id = ProposalId { node: NodeId(2), life: life(2, start), number };
+    let mut log = TestCluster::new();
+    let propose = |log: &mut TestCluster, start, number, standby: &str| {
+        let id = ProposalId { node: NodeId(2), life: new_incarnation(2, start), number };
         let change = AttributeChange {
             node: "2".into(),
             name: "standby".into(),
@@ -55,8 +55,8 @@ fn a_late_duplicate_from_an_older_incarnation_is_ignored() {
 
 #[test]
 fn the_state_survives_a_snapshot() {
-    let mut log = Log::new();
-    log.view(&[(1, life(1, 1)), (3, life(3, 1))], &[]);
+    let mut log = TestCluster::new();
+    log.install_membership(&[(1, new_incarnation(1, 1)), (3, new_incarnation(3, 1))], &[]);
     let bytes = log.state.encode().unwrap();
     assert_eq!(ClusterState::decode(&bytes).unwrap(), log.state);
 }
@@ -64,7 +64,7 @@ fn the_state_survives_a_snapshot() {
 /// Agents write their score in every monitor, and each write would abort the transition.
 #[test]
 fn a_no_op_entry_triggers_no_transition() {
-    let mut log = Log::new();
+    let mut log = TestCluster::new();
     let set = |name: &str, value: &str| {
         Entry::Change(Change::SetAttribute(AttributeChange {
             node: "1".into(),
@@ -75,9 +75,9 @@ fn a_no_op_entry_triggers_no_transition() {
             set: None,
         }))
     };
-    assert_eq!(log.propose(set("master-db", "5")).1, [News::Status]);
+    assert_eq!(log.propose(set("master-db", "5")).1, [StateChange::Status]);
     let (answer, news) = log.propose(set("master-db", "5"));
-    assert_eq!((answer, news), (Answer::Done(log.state.cib.header.version), vec![]));
+    assert_eq!((answer, news), (ProposalOutcome::Done(log.state.cib.header.version), vec![]));
     // Neither does an attribute that the scheduler does not read.
     assert_eq!(log.propose(set("lsn_location", "0/3000060")).1, []);
 }

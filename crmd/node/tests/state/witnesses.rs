@@ -1,34 +1,34 @@
 //! Witnesses.
 
 use rota_cib::change::{
-    AttributeChange, AttributeKind, Change, Configure, Edit, Item, Lifetime, NewValue, Place,
-    Recorded, ReplaceConfig,
+    AttributeChange, AttributeKind, Change, Configure, Edit, InsertPosition, Item, Lifetime,
+    NewValue, RecordedOperation, ReplaceConfig,
 };
 use rota_cib::status::{OperationRecord, ResourceHistory};
 use rota_ids::{Incarnation, NodeId, NodeName};
 use rota_node::entry::Entry;
-use rota_node::state::Answer;
+use rota_node::state::ProposalOutcome;
 
-use super::log::{Log, life};
+use super::fixture::{TestCluster, new_incarnation};
 
 /// A cluster of n1, n2, n3 and the witness n4, all online.
-fn with_witness() -> Log {
-    let mut log = Log::new();
+fn with_witness() -> TestCluster {
+    let mut log = TestCluster::new();
     let answer = log.admit_as("n4", 4, true);
-    assert!(matches!(answer, Answer::Admitted(_)), "{answer:?}");
-    log.view(&all(), &[]);
+    assert!(matches!(answer, ProposalOutcome::Admitted(_)), "{answer:?}");
+    log.install_membership(&all_members(), &[]);
     log
 }
 
-fn all() -> [(u32, Incarnation); 4] {
-    [1, 2, 3, 4].map(|n| (n, life(u64::from(n), 1)))
+fn all_members() -> [(u32, Incarnation); 4] {
+    [1, 2, 3, 4].map(|n| (n, new_incarnation(u64::from(n), 1)))
 }
 
-fn lose_the_witness(log: &mut Log) {
-    log.view(&all()[..3], &[]);
+fn lose_the_witness(log: &mut TestCluster) {
+    log.install_membership(&all_members()[..3], &[]);
 }
 
-fn is_in_standby(log: &Log, name: &str) -> bool {
+fn is_in_standby(log: &TestCluster, name: &str) -> bool {
     let entry = log.state.cib.config.nodes.iter().find(|entry| entry.uname == name);
     let standby =
         entry.into_iter().flat_map(|entry| &entry.attributes).find_map(|s| s.get("standby"));
@@ -49,7 +49,7 @@ fn standby(lifetime: Lifetime, value: NewValue) -> Entry {
 /// A clone instance would start there before an administrator could set standby.
 #[test]
 fn a_witness_joins_in_standby() {
-    let mut log = Log::new();
+    let mut log = TestCluster::new();
     log.admit_as("n4", 4, true);
     log.admit("n5", 5);
     assert!(is_in_standby(&log, "n4") && !is_in_standby(&log, "n5"));
@@ -59,14 +59,14 @@ fn a_witness_joins_in_standby() {
 #[test]
 fn a_lost_witness_needs_no_fencing() {
     let mut log = with_witness();
-    log.looked_for("n4", "vip");
+    log.record_stopped_probe("n4", "vip");
     lose_the_witness(&mut log);
-    assert_eq!(log.words("n4"), ["false", "down", "down"]);
-    assert!(log.state.runs_nothing(NodeId(4)));
+    assert_eq!(log.membership_fields("n4"), ["false", "down", "down"]);
+    assert!(log.state.is_idle_witness(NodeId(4)));
 
     // It was only partitioned.
-    log.view(&all(), &[]);
-    assert_eq!(log.words("n4"), ["true", "member", "member"]);
+    log.install_membership(&all_members(), &[]);
+    assert_eq!(log.membership_fields("n4"), ["true", "member", "member"]);
 }
 
 /// The service may be enabled at boot.
@@ -80,12 +80,12 @@ fn a_lost_witness_with_an_active_resource_needs_fencing() {
         ..OperationRecord::default()
     };
     let resource = ResourceHistory { id: "vip".into(), ..ResourceHistory::default() };
-    let found = Box::new(Recorded { node: "4".into(), resource, record });
+    let found = Box::new(RecordedOperation { node: "4".into(), resource, record });
     log.propose(Entry::Change(Change::RecordOperation(found)));
     lose_the_witness(&mut log);
-    assert_eq!(log.words("n4"), ["false", "down", "member"]);
+    assert_eq!(log.membership_fields("n4"), ["false", "down", "member"]);
     let (answer, _) = log.propose(Entry::Removed { node: NodeId(4), keys: None });
-    assert!(matches!(answer, Answer::Refused(_)), "{answer:?}");
+    assert!(matches!(answer, ProposalOutcome::Refused(_)), "{answer:?}");
 }
 
 #[test]
@@ -93,7 +93,7 @@ fn a_lost_witness_can_be_replaced_at_once() {
     let mut log = with_witness();
     lose_the_witness(&mut log);
     let (answer, _) = log.propose(Entry::Removed { node: NodeId(4), keys: None });
-    assert!(matches!(answer, Answer::Done(_)), "{answer:?}");
+    assert!(matches!(answer, ProposalOutcome::Done(_)), "{answer:?}");
     assert!(log.state.unclean.is_empty() && log.state.witnesses.is_empty());
     // The next host of that name may run services.
     log.admit("n4", 9);
@@ -105,23 +105,24 @@ fn a_witness_cannot_leave_standby() {
     let mut log = with_witness();
     for lifetime in [Lifetime::Forever, Lifetime::UntilReboot] {
         let (answer, _) = log.propose(standby(lifetime, NewValue::Set("off".into())));
-        let is_told = matches!(&answer, Answer::Refused(why) if why.contains("without --witness"));
+        let is_told =
+            matches!(&answer, ProposalOutcome::Refused(why) if why.contains("without --witness"));
         assert!(is_told && is_in_standby(&log, "n4"), "{answer:?}");
     }
     let (answer, _) = log.propose(standby(Lifetime::Forever, NewValue::Unset));
-    assert!(matches!(answer, Answer::Refused(_)), "{answer:?}");
+    assert!(matches!(answer, ProposalOutcome::Refused(_)), "{answer:?}");
 
     // As 'rota node unstandby' writes it, for this node and for all.
     let mut entry = log.state.cib.config.nodes.last().cloned().expect("the witness");
     entry.attributes.clear();
-    let put = |entry| Edit::Put { item: Box::new(Item::Node(entry)), place: Place::Same };
+    let put = |entry| Edit::Put { item: Box::new(Item::Node(entry)), place: InsertPosition::Same };
     let configure = |edits| Change::Configure(Configure { edits, ..Configure::default() });
     let (answer, _) = log.propose(Entry::Change(configure(vec![put(entry.clone())])));
-    assert!(matches!(answer, Answer::Refused(_)), "{answer:?}");
+    assert!(matches!(answer, ProposalOutcome::Refused(_)), "{answer:?}");
     let mut other = log.state.cib.config.nodes[0].clone();
     other.description = Some("rack 7".into());
     let (answer, _) = log.propose(Entry::Change(configure(vec![put(entry), put(other)])));
-    assert!(matches!(answer, Answer::Done(_)) && is_in_standby(&log, "n4"), "{answer:?}");
+    assert!(matches!(answer, ProposalOutcome::Done(_)) && is_in_standby(&log, "n4"), "{answer:?}");
 
     // A configuration from before it joined, with something else in it.
     let mut config = log.state.cib.config.clone();
@@ -129,7 +130,7 @@ fn a_witness_cannot_leave_standby() {
     config.rsc_defaults.clear();
     let change = ReplaceConfig { config: Box::new(config), ..ReplaceConfig::default() };
     let (answer, _) = log.propose(Entry::Change(Change::ReplaceConfig(change)));
-    assert!(matches!(answer, Answer::Done(_)), "{answer:?}");
+    assert!(matches!(answer, ProposalOutcome::Done(_)), "{answer:?}");
     assert!(is_in_standby(&log, "n4"));
     assert_eq!(log.state.node_named(&NodeName::from("n4")).map(|n| n.id), Some(NodeId(4)));
 }

@@ -14,46 +14,52 @@ pub const NOW: WallTime = WallTime(1_700_000_000);
 
 /// The initial state of the cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Known {
+pub enum Scenario {
     /// All nodes are online and nothing has been probed.
-    Start,
+    ColdStart,
     /// Everything runs, and the last node was just lost.
-    Failed,
+    NodeLost,
 }
 
 /// Generates the CIB as XML.
-pub fn document(nodes: usize, instances: usize) -> String {
+pub fn cib_xml(nodes: usize, instances: usize) -> String {
     let singles = instances / 3;
     let groups = instances / 3 / 5;
     let clones = ((instances - singles - groups * 5) / nodes).max(1);
     let (mut list, mut resources, mut constraints) = Default::default();
     for node in 1..=nodes {
-        line(&mut list, format_args!("<node id='{node}' uname='node{node}'/>"));
+        push_line(&mut list, format_args!("<node id='{node}' uname='node{node}'/>"));
     }
-    line(&mut resources, format_args!("{}", fencing(nodes)));
+    push_line(&mut resources, format_args!("{}", fence_device_xml(nodes)));
     for clone in 0..clones {
         let meta = format!(
             "<meta_attributes id='c{clone}-m'><nvpair id='c{clone}-i' name='interleave' \
              value='true'/></meta_attributes>"
         );
-        let inner = primitive(&format!("ci{clone}"));
-        line(&mut resources, format_args!("<clone id='c{clone}'>{meta}{inner}</clone>"));
+        let inner = primitive_xml(&format!("ci{clone}"));
+        push_line(&mut resources, format_args!("<clone id='c{clone}'>{meta}{inner}</clone>"));
         if clone > 0 {
-            line(&mut constraints, follow(&format!("c{clone}"), "c0", "INFINITY").as_str());
+            push_line(
+                &mut constraints,
+                colocate_and_order_xml(&format!("c{clone}"), "c0", "INFINITY").as_str(),
+            );
         }
     }
     for group in 0..groups {
-        let members: String = (0..5).map(|m| primitive(&format!("g{group}r{m}"))).collect();
-        line(&mut resources, format_args!("<group id='g{group}'>{members}</group>"));
+        let members: String = (0..5).map(|m| primitive_xml(&format!("g{group}r{m}"))).collect();
+        push_line(&mut resources, format_args!("<group id='g{group}'>{members}</group>"));
         if group % 2 == 1 {
             let first = format!("g{}", group - 1);
-            line(&mut constraints, follow(&format!("g{group}"), &first, "200").as_str());
+            push_line(
+                &mut constraints,
+                colocate_and_order_xml(&format!("g{group}"), &first, "200").as_str(),
+            );
         }
     }
     for single in 0..singles {
-        line(&mut resources, primitive(&format!("s{single}")).as_str());
+        push_line(&mut resources, primitive_xml(&format!("s{single}")).as_str());
         let node = single % nodes + 1;
-        line(
+        push_line(
             &mut constraints,
             format_args!(
                 "<rsc_location id='l{single}' rsc='s{single}' node='node{node}' score='100'/>"
@@ -69,19 +75,19 @@ pub fn document(nodes: usize, instances: usize) -> String {
     )
 }
 
-fn line(out: &mut String, what: impl std::fmt::Display) {
+fn push_line(out: &mut String, text: impl std::fmt::Display) {
     // Writing into a String cannot fail.
-    let _ = writeln!(out, "{what}");
+    let _ = writeln!(out, "{text}");
 }
 
-fn primitive(id: &str) -> String {
+fn primitive_xml(id: &str) -> String {
     format!(
         "<primitive id='{id}' class='ocf' provider='pacemaker' type='Dummy'><operations>\
          <op id='{id}-m' name='monitor' interval='10s' timeout='20s'/></operations></primitive>"
     )
 }
 
-fn fencing(nodes: usize) -> String {
+fn fence_device_xml(nodes: usize) -> String {
     let names: Vec<String> = (1..=nodes).map(|node| format!("node{node}")).collect();
     format!(
         "<primitive id='fencing' class='stonith' type='fence_xvm'><instance_attributes id='f-i'>\
@@ -90,10 +96,10 @@ fn fencing(nodes: usize) -> String {
     )
 }
 
-fn follow(what: &str, whom: &str, score: &str) -> String {
+fn colocate_and_order_xml(dependent: &str, primary: &str, score: &str) -> String {
     format!(
-        "<rsc_colocation id='{what}-with' rsc='{what}' with-rsc='{whom}' score='{score}'/>\
-         <rsc_order id='{what}-after' first='{whom}' then='{what}'/>"
+        "<rsc_colocation id='{dependent}-with' rsc='{dependent}' with-rsc='{primary}' score='{score}'/>\
+         <rsc_order id='{dependent}-after' first='{primary}' then='{dependent}'/>"
     )
 }
 
@@ -102,16 +108,16 @@ fn follow(what: &str, whom: &str, score: &str) -> String {
 /// # Panics
 /// If the generated XML is invalid.
 #[expect(clippy::expect_used, reason = "the document is part of this program")]
-pub fn cluster(nodes: usize, instances: usize, known: Known) -> Cib {
-    let text = document(nodes, instances);
+pub fn cluster(nodes: usize, instances: usize, scenario: Scenario) -> Cib {
+    let text = cib_xml(nodes, instances);
     let mut cib = rota_cib::xml::read(text.as_bytes()).expect("the generated document is good");
     let member = ["true", "online", "member", "member"];
     for node in 1..=nodes {
         simulate::set_node(&mut cib, &format!("node{node}"), member);
     }
-    if known == Known::Failed {
-        let made = plan(&cib, NOW, &Options::default());
-        simulate::execute(&mut cib, &made.graph, &Vec::new(), NOW);
+    if scenario == Scenario::NodeLost {
+        let transition = plan(&cib, NOW, &Options::default());
+        simulate::execute(&mut cib, &transition.graph, &Vec::new(), NOW);
         let lost = ["false", "offline", "down", "member"];
         simulate::set_node(&mut cib, &format!("node{nodes}"), lost);
     }

@@ -8,14 +8,16 @@ use std::collections::BTreeSet;
 use libfuzzer_sys::fuzz_target;
 use rota_cib::Cib;
 use rota_ids::WallTime;
-use rota_policy::{Options, fences, plan, simulate};
+use rota_policy::{Options, is_fencing_enabled, plan, simulate};
 
 /// Whether the configuration is valid and the status lists each node, and each resource on it, once under one name.
-fn can_be(cib: &Cib) -> bool {
+fn is_consistent(cib: &Cib) -> bool {
     let nodes = &cib.config.nodes;
     let mut seen = BTreeSet::new();
     rota_cib::validate::errors(&cib.config).is_empty()
-        && nodes.iter().all(|node| seen.insert(("id", &node.id)) && seen.insert(("name", &node.uname)))
+        && nodes
+            .iter()
+            .all(|node| seen.insert(("id", &node.id)) && seen.insert(("name", &node.uname)))
         && cib.status.nodes.iter().all(|state| {
             let mut known = BTreeSet::new();
             seen.insert(("state", &state.id))
@@ -29,11 +31,12 @@ fuzz_target!(|bytes: &[u8]| {
     let Ok(mut cib) = rota_cib::xml::read(bytes) else { return };
     let now = WallTime(cib.header.execution_date.unwrap_or(1_700_000_000));
     let options = Options { scores: true, ..Options::default() };
-    let possible = can_be(&cib);
+    let possible = is_consistent(&cib);
     for _ in 0..2 {
         let made = plan(&cib, now, &options);
-        let findings = rota_check::check(&cib, &made.graph, fences(&cib, now, &options.zone));
-        let grave = possible && findings.iter().any(rota_check::Finding::is_grave);
+        let findings =
+            rota_verifier::check(&cib, &made.graph, is_fencing_enabled(&cib, now, &options.zone));
+        let grave = possible && findings.iter().any(rota_verifier::Finding::is_fatal);
         assert!(!grave, "{findings:?}");
         let _ = simulate::execute(&mut cib, &made.graph, &Vec::new(), now);
         let _ = simulate::status_after(&cib, now, &Options::default());

@@ -2,47 +2,50 @@
 
 use rota_cib::constraint::Role;
 
-use super::assignment::Progress;
-use super::colocate::{self, Wish};
-use super::ranking::Ranking;
-use super::scratch::Toward;
+use super::assignment::AssignPhase;
+use super::colocate::{self, MergeParams};
+use super::ranking::NodeRanking;
 use super::sort::merge_sort;
-use super::{Assign, add_dependents, available, colocs_as_dependent, colocs_as_primary, primitive};
-use crate::assign::{Assignment, Source};
-use crate::model::{Cand, Nid, Rid, Scores};
+use super::state::ColocationDirection;
+use super::{
+    AssignState, add_dependent_scores, colocs_as_dependent, colocs_as_primary, is_allowed_on,
+    primitive,
+};
+use crate::assign::{Assignment, ScoreSource};
+use crate::model::{NodeIdx, NodeScore, ResourceIdx, Scores};
 use crate::score::INF;
 
 /// Working state for placing the instances of one clone or bundle.
-struct Distribution {
-    owner: Rid,
+struct InstanceDistribution {
+    owner: ResourceIdx,
     /// The instances that are blocked where they failed, with those nodes.
-    stuck: Vec<(Rid, Nid)>,
-    ranking: Option<Ranking>,
+    blocked_instances: Vec<(ResourceIdx, NodeIdx)>,
+    ranking: Option<NodeRanking>,
 }
 
 /// Assigns a clone's instances, and roles if it is promotable.
-pub(super) fn assign(world: &mut Assignment<'_>, state: &mut Assign, rid: Rid) {
-    if world.choice[rid].progress != Progress::Open {
+pub(super) fn assign(world: &mut Assignment<'_>, state: &mut AssignState, rid: ResourceIdx) {
+    if world.placement[rid].phase != AssignPhase::NotStarted {
         return;
     }
-    world.choice[rid].progress = Progress::Choosing;
+    world.placement[rid].phase = AssignPhase::InProgress;
     if world.rscs[rid].promotable {
         super::add_promotion_scores(world, rid);
-        world.mark_tree(rid, Source::Promotion);
+        world.record_tree_scores(rid, ScoreSource::Promotion);
     }
     for i in colocs_as_dependent(world, rid) {
         let primary = world.constraints.colocations[i].primary;
-        super::resource(world, state, primary, None);
+        super::assign_resource(world, state, primary, None);
     }
     for i in colocs_as_primary(world, rid) {
-        add_dependents(world, state, i, rid);
-        world.mark(rid, Source::WantedBy(i));
+        add_dependent_scores(world, state, i, rid);
+        world.record_scores(rid, ScoreSource::DependentPreference(i));
     }
-    state.show(world, "pcmk__clone_assign", rid);
+    state.report_scores(world, "pcmk__clone_assign", rid);
     for child in world.rscs[rid].children.clone() {
-        state.show(world, "pcmk__clone_assign", child);
+        state.report_scores(world, "pcmk__clone_assign", child);
         for member in world.rscs[child].children.clone() {
-            state.show(world, "pcmk__clone_assign", member);
+            state.report_scores(world, "pcmk__clone_assign", member);
         }
     }
     let (max, node_max) = match world.rscs[rid].clone_conf() {
@@ -50,68 +53,75 @@ pub(super) fn assign(world: &mut Assignment<'_>, state: &mut Assign, rid: Rid) {
         None => (0, 0),
     };
     let children = world.rscs[rid].children.clone();
-    distribute(world, state, rid, &children, max, node_max);
-    world.choice[rid].progress = Progress::Done;
+    assign_instances(world, state, rid, &children, max, node_max);
+    world.placement[rid].phase = AssignPhase::Done;
     if world.rscs[rid].promotable {
         super::set_roles(world, state, rid);
     }
-    let active = children.iter().any(|&c| world.choice[c].is_to_run());
-    world.choice[rid].next_role = Some(if active { Role::Started } else { Role::Stopped });
+    let active = children.iter().any(|&c| world.placement[c].will_run());
+    world.placement[rid].next_role = Some(if active { Role::Started } else { Role::Stopped });
 }
 
 /// Assigns at most `max` instances in total and `node_max` per node. Active instances keep their nodes as far as an
 /// even distribution allows.
-pub(crate) fn distribute(
+pub(crate) fn assign_instances(
     world: &mut Assignment<'_>,
-    state: &mut Assign,
-    owner: Rid,
-    instances: &[Rid],
+    state: &mut AssignState,
+    owner: ResourceIdx,
+    instances: &[ResourceIdx],
     max: usize,
     node_max: usize,
 ) {
-    let mut order: Vec<Rid> = instances.to_vec();
-    sort(world, state, owner, &mut order);
-    world.ranked.insert(owner, order.clone());
-    let open: Vec<Nid> = world.nodes.ids().filter(|&n| available(world, owner, n)).collect();
-    let fair = if open.is_empty() {
+    let mut order: Vec<ResourceIdx> = instances.to_vec();
+    sort_instances(world, state, owner, &mut order);
+    world.promotion_order.insert(owner, order.clone());
+    let open: Vec<NodeIdx> =
+        world.nodes.ids().filter(|&n| is_allowed_on(world, owner, n)).collect();
+    let fair_share = if open.is_empty() {
         1
     } else {
         let share = (max / open.len()).max(1);
         share.min(node_max.max(1))
     };
-    let ranking = Ranking::of(world, state, owner, instances);
-    let all = &mut Distribution { owner, stuck: stuck_places(world, owner), ranking };
+    let ranking = NodeRanking::for_clone(world, state, owner, instances);
+    let distribution = &mut InstanceDistribution {
+        owner,
+        blocked_instances: blocked_instances(world, owner),
+        ranking,
+    };
     let mut assigned = 0;
     for &instance in &order {
         if assigned >= max {
             break;
         }
-        if !world.choice[instance].is_provisional() || world.rscs[instance].orphan {
+        if !world.placement[instance].is_provisional() || world.rscs[instance].orphan {
             continue;
         }
-        let Some(here) = stay_place(world, state, owner, instance, fair) else { continue };
-        if early(world, state, all, instance, here, max - assigned) {
+        let Some(current) = allowed_current_node(world, state, owner, instance, fair_share) else {
+            continue;
+        };
+        if try_keep_current_node(world, state, distribution, instance, current, max - assigned) {
             assigned += 1;
         }
     }
     for &instance in &order {
-        if !world.choice[instance].is_provisional() {
+        if !world.placement[instance].is_provisional() {
             continue;
         }
         if assigned >= max && !world.rscs[instance].orphan {
             // The clone already has `max` instances.
             ban_tree(world, instance);
-            world.mark_tree(instance, Source::CloneEnough);
-            one(world, state, all, instance, None);
+            world.record_tree_scores(instance, ScoreSource::CloneMax);
+            assign_instance(world, state, distribution, instance, None);
             continue;
         }
-        if one(world, state, all, instance, None).is_some() {
+        if assign_instance(world, state, distribution, instance, None).is_some() {
             assigned += 1;
         }
     }
 }
 
-fn ban_tree(world: &mut Assignment<'_>, rid: Rid) {
+fn ban_tree(world: &mut Assignment<'_>, rid: ResourceIdx) {
     world.ban_all(rid);
     for child in world.rscs[rid].children.clone() {
         ban_tree(world, child);
@@ -119,44 +129,44 @@ fn ban_tree(world: &mut Assignment<'_>, rid: Rid) {
 }
 
 /// Where an instance runs, if it may stay there.
-fn stay_place(
+fn allowed_current_node(
     world: &Assignment<'_>,
-    state: &Assign,
-    owner: Rid,
-    instance: Rid,
-    fair: usize,
-) -> Option<Nid> {
+    state: &AssignState,
+    owner: ResourceIdx,
+    instance: ResourceIdx,
+    fair_share: usize,
+) -> Option<NodeIdx> {
     if world.rscs[instance].has_failed() {
         return None;
     }
-    let here = *world.rscs[instance].running_on.first()?;
-    if !available(world, owner, here) || !available(world, instance, here) {
+    let current = *world.rscs[instance].running_on.first()?;
+    if !is_allowed_on(world, owner, current) || !is_allowed_on(world, instance, current) {
         return None;
     }
-    let count = state.counts.get(&(owner, here)).copied().unwrap_or(0);
-    (count < fair).then_some(here)
+    let count = state.instance_counts.get(&(owner, current)).copied().unwrap_or(0);
+    (count < fair_share).then_some(current)
 }
 
 /// Tries to keep an instance on its current node.
 ///
 /// If another node scores higher, it is reserved for a later instance and this one is tried again, as long as instances
 /// remain.
-fn early(
+fn try_keep_current_node(
     world: &mut Assignment<'_>,
-    state: &mut Assign,
-    all: &mut Distribution,
-    instance: Rid,
-    here: Nid,
-    left: usize,
+    state: &mut AssignState,
+    distribution: &mut InstanceDistribution,
+    instance: ResourceIdx,
+    current: NodeIdx,
+    remaining: usize,
 ) -> bool {
-    let parts = world.tree(instance);
-    let saved: Vec<(Rid, Scores)> =
-        parts.iter().map(|&r| (r, world.choice[r].allowed.clone())).collect();
-    let mut aside: Vec<Nid> = Vec::new();
+    let parts = world.subtree(instance);
+    let saved: Vec<(ResourceIdx, Scores)> =
+        parts.iter().map(|&r| (r, world.placement[r].scores.clone())).collect();
+    let mut reserved: Vec<NodeIdx> = Vec::new();
     let mut kept = false;
-    while aside.len() < left {
-        let chosen = one(world, state, all, instance, Some(here));
-        if chosen == Some(here) {
+    while reserved.len() < remaining {
+        let chosen = assign_instance(world, state, distribution, instance, Some(current));
+        if chosen == Some(current) {
             kept = true;
             break;
         }
@@ -164,90 +174,96 @@ fn early(
         if chosen.is_none() && world.rscs[instance].is_group() {
             break;
         }
-        primitive::undo(world, state, instance);
+        primitive::unassign(world, state, instance);
         for (r, allowed) in &saved {
-            world.choice[*r].allowed.clone_from(allowed);
-            world.mark(*r, Source::Undone);
+            world.placement[*r].scores.clone_from(allowed);
+            world.record_scores(*r, ScoreSource::Reverted);
         }
         // The count of the chosen node stays raised for the next try.
         match chosen {
-            Some(nid) => aside.push(nid),
+            Some(nid) => reserved.push(nid),
             None => break,
         }
     }
-    for nid in aside {
-        if let Some(count) = state.counts.get_mut(&(all.owner, nid)) {
+    for nid in reserved {
+        if let Some(count) = state.instance_counts.get_mut(&(distribution.owner, nid)) {
             *count -= 1;
         }
-        all.ranking.iter_mut().for_each(Ranking::rewind);
+        distribution.ranking.iter_mut().for_each(NodeRanking::rewind);
     }
     kept
 }
 
 /// Assigns one instance, excluding nodes that are full.
-fn one(
+fn assign_instance(
     world: &mut Assignment<'_>,
-    state: &mut Assign,
-    all: &mut Distribution,
-    instance: Rid,
-    prefer: Option<Nid>,
-) -> Option<Nid> {
-    let owner = all.owner;
-    let node_max = world.per_node(owner).unwrap_or(0);
-    if !world.choice[instance].is_provisional() {
+    state: &mut AssignState,
+    distribution: &mut InstanceDistribution,
+    instance: ResourceIdx,
+    prefer: Option<NodeIdx>,
+) -> Option<NodeIdx> {
+    let owner = distribution.owner;
+    let node_max = world.max_per_node(owner).unwrap_or(0);
+    if !world.placement[instance].is_provisional() {
         return None;
     }
     let in_bundle = world.in_bundle(owner);
-    let is_free = |nid: Nid| {
+    let is_free = |nid: NodeIdx| {
         // A bundled instance belongs to its replica's node, even if that will not run.
         let is_available = match in_bundle && world.nodes[nid].container.is_some() {
-            true => world.choice[owner].allowed[nid].effective() >= 0,
-            false => available(world, owner, nid),
+            true => world.placement[owner].scores[nid].effective() >= 0,
+            false => is_allowed_on(world, owner, nid),
         };
-        is_available && state.counts.get(&(owner, nid)).copied().unwrap_or(0) < node_max
+        is_available && state.instance_counts.get(&(owner, nid)).copied().unwrap_or(0) < node_max
     };
-    let is_open = |nid: Nid| {
-        let others = all.stuck.iter().filter(|&&(other, at)| at == nid && other != instance);
+    let is_open = |nid: NodeIdx| {
+        let others = distribution
+            .blocked_instances
+            .iter()
+            .filter(|&&(other, at)| at == nid && other != instance);
         is_free(nid) && others.count() < node_max.max(1)
     };
-    state.shortlist = all.ranking.as_mut().and_then(|it| it.shortlist(world, instance, is_open));
-    let is_closed = |&nid: &Nid| world.choice[instance].allowed[nid].present && !is_open(nid);
-    let closed: Vec<Nid> = primitive::nodes(world, state).filter(is_closed).collect();
-    close(world, instance, &closed);
-    world.mark_tree(instance, Source::CloneNode);
-    let chosen = super::resource(world, state, instance, prefer);
+    state.shortlist =
+        distribution.ranking.as_mut().and_then(|it| it.shortlist(world, instance, is_open));
+    let is_closed =
+        |&nid: &NodeIdx| world.placement[instance].scores[nid].is_candidate && !is_open(nid);
+    let closed: Vec<NodeIdx> = primitive::candidate_nodes(world, state).filter(is_closed).collect();
+    ban_from_nodes(world, instance, &closed);
+    world.record_tree_scores(instance, ScoreSource::CloneNodeMax);
+    let chosen = super::assign_resource(world, state, instance, prefer);
     state.shortlist = None;
     if let Some(nid) = chosen {
-        *state.counts.entry((owner, nid)).or_default() += 1;
+        *state.instance_counts.entry((owner, nid)).or_default() += 1;
     }
     chosen
 }
 
 /// The failed and blocked instances, with their nodes. Starting another instance on such a node would
 /// disturb the one that waits for an administrator. (`crm_simulate` starts it.)
-fn stuck_places(world: &Assignment<'_>, owner: Rid) -> Vec<(Rid, Nid)> {
+fn blocked_instances(world: &Assignment<'_>, owner: ResourceIdx) -> Vec<(ResourceIdx, NodeIdx)> {
     let mut all = Vec::new();
     for &other in &world.rscs[owner].children {
         if !world.rscs[other].anonymous {
             continue;
         }
         let parts = std::iter::once(&other).chain(&world.rscs[other].children);
-        let stuck = parts
+        let blocked = parts
             .map(|&part| &world.rscs[part])
             .filter(|r| r.is_primitive() && r.is_blocked() && r.has_failed());
-        let mut places: Vec<Nid> = stuck.flat_map(|r| r.running_on.iter().copied()).collect();
-        places.sort_unstable();
-        places.dedup();
-        all.extend(places.into_iter().map(|nid| (other, nid)));
+        let mut active_nodes: Vec<NodeIdx> =
+            blocked.flat_map(|r| r.running_on.iter().copied()).collect();
+        active_nodes.sort_unstable();
+        active_nodes.dedup();
+        all.extend(active_nodes.into_iter().map(|nid| (other, nid)));
     }
     all
 }
 
-fn close(world: &mut Assignment<'_>, instance: Rid, nodes: &[Nid]) {
-    for rid in world.tree(instance) {
-        let allowed = &mut world.choice[rid].allowed;
+fn ban_from_nodes(world: &mut Assignment<'_>, instance: ResourceIdx, nodes: &[NodeIdx]) {
+    for rid in world.subtree(instance) {
+        let allowed = &mut world.placement[rid].scores;
         for &nid in nodes {
-            if allowed[nid].present {
+            if allowed[nid].is_candidate {
                 allowed[nid].score = -INF;
             }
         }
@@ -255,91 +271,116 @@ fn close(world: &mut Assignment<'_>, instance: Rid, nodes: &[Nid]) {
 }
 
 /// The sort keys that determine the assignment order of instances.
-struct Turn {
+struct InstanceSortKey {
     /// The current node of the instance or of its first active member.
-    place: Option<Nid>,
+    current_node: Option<NodeIdx>,
     /// The number of nodes on which the instance is active.
-    places: usize,
+    active_node_count: usize,
     /// Whether its scores allow it to stay on its current node.
-    stays: bool,
+    may_stay: bool,
     /// Whether that node is usable, and whether it is online and not shutting down.
-    node: (bool, bool),
+    node_usable_and_online: (bool, bool),
     failed: bool,
     /// The colocation score of that node.
-    wished: i32,
+    colocation_score: i32,
 }
 
-fn turn(world: &Assignment<'_>, owner: Rid, rid: Rid, wishes: &Scores) -> Turn {
+fn sort_key(
+    world: &Assignment<'_>,
+    owner: ResourceIdx,
+    rid: ResourceIdx,
+    coloc_scores: &Scores,
+) -> InstanceSortKey {
     let leaves = world.leaves(rid);
-    let running = |&l: &Rid| world.rscs[l].running_on.iter().copied();
-    let mut all: Vec<Nid> = leaves.iter().flat_map(running).collect();
-    let place = world.rscs[rid].running_on.first().or(all.first()).copied();
+    let running = |&l: &ResourceIdx| world.rscs[l].running_on.iter().copied();
+    let mut all: Vec<NodeIdx> = leaves.iter().flat_map(running).collect();
+    let current = world.rscs[rid].running_on.first().or(all.first()).copied();
     all.sort_unstable();
     all.dedup();
-    let state =
-        |n: Nid| (super::usable(world, n), world.presence[n].online && !world.presence[n].shutdown);
-    // If colocations outweigh a negative score, an inactive instance would replace this one in every transition.
-    let may_stay = |n: Nid| {
-        let own = world.choice[rid].allowed[n].effective();
-        own >= 0 || (own > -INF && world.choice[owner].allowed[n].effective() >= INF)
+    let state = |n: NodeIdx| {
+        (super::is_node_usable(world, n), world.presence[n].online && !world.presence[n].shutdown)
     };
-    Turn {
-        place,
-        places: all.len(),
-        stays: place.is_none_or(may_stay),
-        node: place.map_or((false, false), state),
+    // If colocations outweigh a negative score, an inactive instance would replace this one in every transition.
+    let may_stay = |n: NodeIdx| {
+        let own = world.placement[rid].scores[n].effective();
+        own >= 0 || (own > -INF && world.placement[owner].scores[n].effective() >= INF)
+    };
+    InstanceSortKey {
+        current_node: current,
+        active_node_count: all.len(),
+        may_stay: current.is_none_or(may_stay),
+        node_usable_and_online: current.map_or((false, false), state),
         failed: leaves.iter().any(|&l| world.rscs[l].has_failed()),
-        wished: place.map_or(-INF, |n| wishes[n].effective()),
+        colocation_score: current.map_or(-INF, |n| coloc_scores[n].effective()),
     }
 }
 
 /// Sorts instances for assignment. In order of precedence: active on fewer nodes, allowed to stay, higher priority,
 /// active, on a better node, not failed, higher colocation score, lower instance number. The size of an instance's own
 /// score, including stickiness, does not count.
-fn sort(world: &Assignment<'_>, state: &mut Assign, owner: Rid, list: &mut Vec<Rid>) {
+fn sort_instances(
+    world: &Assignment<'_>,
+    state: &mut AssignState,
+    owner: ResourceIdx,
+    list: &mut Vec<ResourceIdx>,
+) {
     use std::cmp::Ordering;
-    let wishes = wishes(world, state, owner);
-    let turns: rustc_hash::FxHashMap<Rid, Turn> =
-        list.iter().map(|&r| (r, turn(world, owner, r, &wishes))).collect();
-    let compare = |a: &Rid, b: &Rid| -> Ordering {
-        let (x, y) = (&turns[a], &turns[b]);
-        let number = || crate::read::nodes::by_name(&world.rscs[*a].id, &world.rscs[*b].id);
-        let both = x.place.is_some() && y.place.is_some();
-        let several = if both { x.places.cmp(&y.places) } else { Ordering::Equal };
+    let coloc_scores = colocation_scores(world, state, owner);
+    let keys: rustc_hash::FxHashMap<ResourceIdx, InstanceSortKey> =
+        list.iter().map(|&r| (r, sort_key(world, owner, r, &coloc_scores))).collect();
+    let compare = |a: &ResourceIdx, b: &ResourceIdx| -> Ordering {
+        let (x, y) = (&keys[a], &keys[b]);
+        let number = || crate::unpack::nodes::compare_names(&world.rscs[*a].id, &world.rscs[*b].id);
+        let both = x.current_node.is_some() && y.current_node.is_some();
+        let several =
+            if both { x.active_node_count.cmp(&y.active_node_count) } else { Ordering::Equal };
         let first = several
-            .then(y.stays.cmp(&x.stays))
-            .then_with(|| world.choice[*b].priority.cmp(&world.choice[*a].priority))
-            .then(y.place.is_some().cmp(&x.place.is_some()));
+            .then(y.may_stay.cmp(&x.may_stay))
+            .then_with(|| world.placement[*b].priority.cmp(&world.placement[*a].priority))
+            .then(y.current_node.is_some().cmp(&x.current_node.is_some()));
         if !both {
             return first;
         }
         // If neither may stay, only the instance number decides.
-        let wished = if x.node.0 { y.wished.cmp(&x.wished) } else { Ordering::Equal };
-        let better = || y.node.cmp(&x.node).then(x.failed.cmp(&y.failed)).then(wished);
-        first.then_with(|| if x.stays { better() } else { Ordering::Equal }).then_with(number)
+        let by_colocation = if x.node_usable_and_online.0 {
+            y.colocation_score.cmp(&x.colocation_score)
+        } else {
+            Ordering::Equal
+        };
+        let better = || {
+            y.node_usable_and_online
+                .cmp(&x.node_usable_and_online)
+                .then(x.failed.cmp(&y.failed))
+                .then(by_colocation)
+        };
+        first.then_with(|| if x.may_stay { better() } else { Ordering::Equal }).then_with(number)
     };
     // This is not a total order: inactive instances skip some of the comparisons.
     merge_sort(list, &compare);
 }
 
 /// The score of each node from the clone's colocations alone.
-fn wishes(world: &Assignment<'_>, state: &mut Assign, owner: Rid) -> Scores {
-    let mut table = world.nodes.map(|_| Cand::OPEN).into();
+fn colocation_scores(
+    world: &Assignment<'_>,
+    state: &mut AssignState,
+    owner: ResourceIdx,
+) -> Scores {
+    let mut table = world.nodes.map(|_| NodeScore::NEUTRAL).into();
     let as_dependent = colocs_as_dependent(world, owner).into_iter().map(|i| (i, true));
     let as_primary = colocs_as_primary(world, owner).into_iter().map(|i| (i, false));
     for (i, depends) in as_dependent.chain(as_primary) {
         let coloc = &world.constraints.colocations[i];
-        if !depends && !colocate::influences(world, coloc) {
+        if !depends && !colocate::has_influence(world, coloc) {
             continue;
         }
-        let wish = Wish {
+        let params = MergeParams {
             coloc: Some(coloc),
-            factor: colocate::share(coloc),
+            score_factor: colocate::score_factor(coloc),
             keep_positive: !depends,
-            toward: Toward::Dependents,
+            direction: ColocationDirection::Dependents,
         };
         let other = if depends { coloc.primary } else { coloc.dependent };
-        colocate::merge(world, state, other, &mut table, wish);
+        colocate::merge_scores(world, state, other, &mut table, params);
     }
     table
 }

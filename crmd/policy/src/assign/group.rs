@@ -2,45 +2,45 @@
 
 use rota_cib::constraint::Role;
 
-use super::Assign;
-use super::assignment::Progress;
+use super::AssignState;
+use super::assignment::AssignPhase;
 use crate::assign::Assignment;
-use crate::model::{Nid, Rid};
+use crate::model::{NodeIdx, ResourceIdx};
 
 /// Assigns all members.
 pub(super) fn assign(
     world: &mut Assignment<'_>,
-    state: &mut Assign,
-    rid: Rid,
-    prefer: Option<Nid>,
-) -> Option<Nid> {
-    if !world.choice[rid].is_provisional() {
-        return world.choice[rid].assigned;
+    state: &mut AssignState,
+    rid: ResourceIdx,
+    prefer: Option<NodeIdx>,
+) -> Option<NodeIdx> {
+    if !world.placement[rid].is_provisional() {
+        return world.placement[rid].assigned;
     }
-    if world.choice[rid].progress == Progress::Choosing {
+    if world.placement[rid].phase == AssignPhase::InProgress {
         return None;
     }
     if let Some(parent) = world.rscs[rid].parent
-        && world.choice[parent].progress == Progress::Open
+        && world.placement[parent].phase == AssignPhase::NotStarted
     {
-        super::resource(world, state, parent, prefer);
-        return world.choice[rid].assigned;
+        super::assign_resource(world, state, parent, prefer);
+        return world.placement[rid].assigned;
     }
-    world.choice[rid].progress = Progress::Choosing;
-    state.show(world, "pcmk__group_assign", rid);
+    world.placement[rid].phase = AssignPhase::InProgress;
+    state.report_scores(world, "pcmk__group_assign", rid);
     let members = world.rscs[rid].children.clone();
     for &member in &members {
-        state.show(world, "pcmk__group_assign", member);
+        state.report_scores(world, "pcmk__group_assign", member);
     }
     let mut first = None;
     for &member in &members {
-        let chosen = super::resource(world, state, member, prefer);
+        let chosen = super::assign_resource(world, state, member, prefer);
         if first.is_none() {
             first = chosen;
         }
     }
-    let choice = &mut world.choice[rid];
-    choice.progress = Progress::Done;
+    let choice = &mut world.placement[rid];
+    choice.phase = AssignPhase::Done;
     choice.assigned = first;
     if choice.next_role.is_none() {
         choice.next_role = Some(if first.is_some() { Role::Started } else { Role::Stopped });

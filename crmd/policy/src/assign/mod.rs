@@ -2,148 +2,150 @@
 
 mod assignment;
 mod bundle;
-mod circle;
 mod clone;
 mod colocate;
+mod colocation_cycles;
 mod group;
-mod ledger;
-mod limits;
+mod initial_scores;
 mod primitive;
 pub(crate) mod promote;
+mod score_log;
 
+pub(crate) mod promotion_slots;
 mod ranking;
-mod scratch;
-pub(crate) mod seats;
 mod sort;
+mod state;
 mod tickets;
 mod utilization;
 
 use rota_cib::constraint::Role;
 
-use self::scratch::Unheard;
-use crate::facts::Facts;
-use crate::model::{Kind, Nid, NoQuorum, Placement, Rid};
+use self::state::UnappliedColocation;
+use crate::input::SchedulerInput;
+use crate::model::{NoQuorumPolicy, NodeIdx, PlacementStrategy, ResourceIdx, ResourceKind};
 use crate::score::INF;
 
-pub(crate) use assignment::{Assignment, available, settle, usable};
-pub(crate) use ledger::{Entry, Source};
-pub(crate) use limits::{fail_count, is_ignored};
-pub(crate) use scratch::Assign;
+pub(crate) use assignment::{Assignment, finalize_assignment, is_allowed_on, is_node_usable};
+pub(crate) use initial_scores::{fail_count, is_failure_ignored};
+pub(crate) use score_log::{ScoreChange, ScoreSource};
+pub(crate) use state::AssignState;
 
 /// Assigns all resources. Also returns the score table, if it was requested.
-pub(crate) fn run<'a>(facts: &'a Facts<'a>) -> (Assignment<'a>, Vec<String>) {
-    let mut barred: Vec<(Unheard, Nid)> = Vec::new();
+pub(crate) fn assign_all<'a>(facts: &'a SchedulerInput<'a>) -> (Assignment<'a>, Vec<String>) {
+    let mut banned: Vec<(UnappliedColocation, NodeIdx)> = Vec::new();
     // Each round bans another node. The checker reports any violation that remains.
     let mut rounds_left = facts.nodes.iter().len();
     loop {
-        let mut assignment = Assignment::open(facts);
-        limits::prepare(&mut assignment);
+        let mut assignment = Assignment::new(facts);
+        initial_scores::init_scores(&mut assignment);
         tickets::apply(&mut assignment);
-        limits::stick(&mut assignment);
-        for &(Unheard { dependent, coloc }, nid) in &barred {
+        initial_scores::apply_stickiness(&mut assignment);
+        for &(UnappliedColocation { dependent, coloc }, nid) in &banned {
             assignment.add_score(dependent, nid, -INF);
-            assignment.mark(dependent, Source::Colocation(coloc));
+            assignment.record_scores(dependent, ScoreSource::Colocation(coloc));
         }
-        let state = choose(&mut assignment);
-        let known = barred.len();
-        let wrong = |&one: &Unheard| Some((one, circle::wrong_node(&assignment, one)?));
-        barred.extend(state.unheard.iter().filter_map(wrong));
-        if barred.len() == known || rounds_left == 0 {
-            freeze(&mut assignment);
-            return (assignment, state.trace.unwrap_or_default());
+        let state = assign_by_priority(&mut assignment);
+        let banned_before = banned.len();
+        let violation = |&unapplied: &UnappliedColocation| {
+            Some((unapplied, colocation_cycles::violating_node(&assignment, unapplied)?))
+        };
+        banned.extend(state.unapplied_colocations.iter().filter_map(violation));
+        if banned.len() == banned_before || rounds_left == 0 {
+            freeze_promotions(&mut assignment);
+            return (assignment, state.score_lines.unwrap_or_default());
         }
         rounds_left -= 1;
     }
 }
 
 /// Under `no-quorum-policy=freeze`, cancels new promotions and the demotions that would have made room for them.
-fn freeze(world: &mut Assignment<'_>) {
-    if world.quorum || world.opts.no_quorum != NoQuorum::Freeze {
+fn freeze_promotions(world: &mut Assignment<'_>) {
+    if world.quorum || world.props.no_quorum != NoQuorumPolicy::Freeze {
         return;
     }
-    for (clone, _) in world.facts.rscs.each().filter(|(_, rsc)| rsc.is_clone()) {
+    for (clone, _) in world.input.rscs.enumerate().filter(|(_, rsc)| rsc.is_clone()) {
         let mut free = 0;
         for rid in world.leaves(clone) {
-            let (rsc, next) = (&world.facts.rscs[rid], &mut world.choice[rid].next_role);
+            let (rsc, next) = (&world.input.rscs[rid], &mut world.placement[rid].next_role);
             if matches!(rsc.role, Role::Unpromoted | Role::Stopped) && *next == Some(Role::Promoted)
             {
                 *next = Some(Role::Unpromoted);
                 free += usize::from(rsc.parent == Some(clone));
             }
         }
-        let instances = world.ranked.get(&clone).cloned().unwrap_or_default();
-        let kept: Vec<Rid> =
-            instances.into_iter().filter(|&rid| makes_way(world, rid)).take(free).collect();
+        let instances = world.promotion_order.get(&clone).cloned().unwrap_or_default();
+        let kept: Vec<ResourceIdx> =
+            instances.into_iter().filter(|&rid| is_outranked(world, rid)).take(free).collect();
         for rid in kept {
-            world.choice[rid].next_role = Some(Role::Promoted);
+            world.placement[rid].next_role = Some(Role::Promoted);
         }
     }
 }
 
 /// Whether an instance is to be demoted for no other reason than that another one is better.
-fn makes_way(world: &Assignment<'_>, rid: Rid) -> bool {
-    let (rsc, choice) = (&world.rscs[rid], &world.choice[rid]);
+fn is_outranked(world: &Assignment<'_>, rid: ResourceIdx) -> bool {
+    let (rsc, choice) = (&world.rscs[rid], &world.placement[rid]);
     rsc.role == Role::Promoted
         && !rsc.has_failed()
         && choice.next_role == Some(Role::Unpromoted)
-        && choice.promotion.is_some_and(|score| score >= 0)
+        && choice.promotion_score.is_some_and(|score| score >= 0)
         && choice.assigned.is_some_and(|nid| rsc.running_on == [nid])
 }
 
 /// Assigns the resources in priority order.
-fn choose(world: &mut Assignment<'_>) -> Assign {
-    let mut state = Assign {
-        trace: world.asked.scores.then(Vec::new),
-        merging: world.rscs.map(|_| false),
-        crowded: world.rscs.map(|_| false),
-        capacity: world.nodes.iter().map(|n| n.capacity.clone()).collect(),
-        ..Assign::default()
+fn assign_by_priority(world: &mut Assignment<'_>) -> AssignState {
+    let mut state = AssignState {
+        score_lines: world.options.scores.then(Vec::new),
+        on_merge_path: world.rscs.map(|_| false),
+        exceeds_merge_budget: world.rscs.map(|_| false),
+        free_capacity: world.nodes.iter().map(|n| n.capacity.clone()).collect(),
+        ..AssignState::default()
     };
-    if world.opts.placement != Placement::Default {
-        state.line_up = sort::line_up(world);
+    if world.props.placement != PlacementStrategy::Default {
+        state.node_order = sort::nodes_in_hash_order(world);
     }
-    let order = utilization::order(world, &mut state);
+    let order = utilization::assignment_order(world, &mut state);
     // All output follows the assignment order.
-    world.turns.clone_from(&order);
+    world.assign_order.clone_from(&order);
     // Remote connections go first, because the resources on their nodes depend on them.
     for &rid in &order {
-        if world.rscs[rid].serves.is_some() && world.rscs[rid].is_primitive() {
-            resource(world, &mut state, rid, None);
+        if world.rscs[rid].remote_node.is_some() && world.rscs[rid].is_primitive() {
+            assign_resource(world, &mut state, rid, None);
         }
     }
     for &rid in &order {
-        if !(world.rscs[rid].serves.is_some() && world.rscs[rid].is_primitive()) {
+        if !(world.rscs[rid].remote_node.is_some() && world.rscs[rid].is_primitive()) {
             // The bundle was already assigned as the primary of a colocation.
-            if world.rscs[rid].is_bundle() && !world.choice[rid].is_provisional() {
-                bundle::show(world, &mut state, rid);
+            if world.rscs[rid].is_bundle() && !world.placement[rid].is_provisional() {
+                bundle::report_scores(world, &mut state, rid);
             }
-            resource(world, &mut state, rid, None);
+            assign_resource(world, &mut state, rid, None);
         }
     }
     state
 }
 
 /// Assigns one resource of any kind.
-pub(crate) fn resource(
+pub(crate) fn assign_resource(
     world: &mut Assignment<'_>,
-    state: &mut Assign,
-    rid: Rid,
-    prefer: Option<Nid>,
-) -> Option<Nid> {
+    state: &mut AssignState,
+    rid: ResourceIdx,
+    prefer: Option<NodeIdx>,
+) -> Option<NodeIdx> {
     match world.rscs[rid].kind {
-        Kind::Primitive => primitive::assign(world, state, rid, prefer),
-        Kind::Group { .. } => group::assign(world, state, rid, prefer),
-        Kind::Clone(_) => {
+        ResourceKind::Primitive => primitive::assign(world, state, rid, prefer),
+        ResourceKind::Group { .. } => group::assign(world, state, rid, prefer),
+        ResourceKind::Clone(_) => {
             clone::assign(world, state, rid);
             None
         }
-        Kind::Bundle(_) => {
+        ResourceKind::Bundle(_) => {
             bundle::assign(world, state, rid);
             None
         }
     }
 }
 
-pub(crate) use clone::distribute;
-pub(crate) use colocate::{add_dependents, colocs_as_dependent, colocs_as_primary};
+pub(crate) use clone::assign_instances;
+pub(crate) use colocate::{add_dependent_scores, colocs_as_dependent, colocs_as_primary};
 pub(crate) use promote::{add_scores as add_promotion_scores, set_roles};

@@ -4,115 +4,122 @@ use std::cmp::Ordering;
 
 use rota_cib::constraint::Role;
 
-use super::assignment::Progress;
+use super::assignment::AssignPhase;
 use super::sort::merge_sort;
-use super::{Assign, colocate, settle, usable, utilization};
-use crate::assign::{Assignment, Source};
-use crate::model::{Nid, NoQuorum, NodeSort, Placement, Rid};
+use super::{AssignState, colocate, finalize_assignment, is_node_usable, utilization};
+use crate::assign::{Assignment, ScoreSource};
+use crate::model::{NoQuorumPolicy, NodeIdx, NodeType, PlacementStrategy, ResourceIdx};
 use crate::score::INF;
 
 /// Assigns a primitive.
 pub(super) fn assign(
     world: &mut Assignment<'_>,
-    state: &mut Assign,
-    rid: Rid,
-    prefer: Option<Nid>,
-) -> Option<Nid> {
-    world.asked.cancellation.checkpoint();
+    state: &mut AssignState,
+    rid: ResourceIdx,
+    prefer: Option<NodeIdx>,
+) -> Option<NodeIdx> {
+    world.options.cancellation.unwind_if_cancelled();
     if let Some(parent) = world.rscs[rid].parent
-        && world.choice[parent].progress == Progress::Open
+        && world.placement[parent].phase == AssignPhase::NotStarted
     {
-        super::resource(world, state, parent, prefer);
+        super::assign_resource(world, state, parent, prefer);
     }
-    if !world.choice[rid].is_provisional() {
-        return world.choice[rid].assigned;
+    if !world.placement[rid].is_provisional() {
+        return world.placement[rid].assigned;
     }
-    if world.choice[rid].progress == Progress::Choosing {
+    if world.placement[rid].phase == AssignPhase::InProgress {
         return None;
     }
-    world.choice[rid].progress = Progress::Choosing;
-    colocations(world, state, rid);
-    if world.choice[rid].next_role == Some(Role::Stopped) {
+    world.placement[rid].phase = AssignPhase::InProgress;
+    apply_colocations(world, state, rid);
+    if world.placement[rid].next_role == Some(Role::Stopped) {
         world.ban_all(rid);
-    } else if !world.rscs[rid].orphan && target_stopped(world, rid) {
-        world.choice[rid].next_role = Some(Role::Stopped);
+    } else if !world.rscs[rid].orphan && is_disabled(world, rid) {
+        world.placement[rid].next_role = Some(Role::Stopped);
         world.ban_all(rid);
     }
-    world.mark(rid, Source::Stopped);
-    state.show(world, "pcmk__primitive_assign", rid);
-    if !world.choice[rid].is_provisional() {
+    world.record_scores(rid, ScoreSource::Stopped);
+    state.report_scores(world, "pcmk__primitive_assign", rid);
+    if !world.placement[rid].is_provisional() {
         // A mandatory colocation has already left the resource without a node.
-        return world.choice[rid].assigned;
+        return world.placement[rid].assigned;
     }
-    let prefer = utilization::limit(world, state, rid).or(prefer);
-    world.mark(rid, Source::Utilization);
+    let prefer = utilization::ban_insufficient_capacity(world, state, rid).or(prefer);
+    world.record_scores(rid, ScoreSource::Utilization);
     let chosen = if world.rscs[rid].orphan && world.rscs[rid].is_managed() {
-        world.choice[rid].next_role = Some(Role::Stopped);
+        world.placement[rid].next_role = Some(Role::Stopped);
         None
     } else if !world.rscs[rid].is_managed() {
-        stay(world, rid)
-    } else if world.opts.stop_all {
-        world.choice[rid].next_role = Some(Role::Stopped);
+        keep_unmanaged(world, rid)
+    } else if world.props.stop_all {
+        world.placement[rid].next_role = Some(Role::Stopped);
         None
     } else {
-        choose(world, state, rid, prefer)
+        best_node(world, state, rid, prefer)
     };
-    finish(world, state, rid, chosen);
+    commit_assignment(world, state, rid, chosen);
     chosen
 }
 
 /// Applies mandatory colocations before optional ones, so that as many as possible are satisfied.
-fn colocations(world: &mut Assignment<'_>, state: &mut Assign, rid: Rid) {
+fn apply_colocations(world: &mut Assignment<'_>, state: &mut AssignState, rid: ResourceIdx) {
     let dependent = colocate::colocs_as_dependent(world, rid);
     let primary = colocate::colocs_as_primary(world, rid);
     for mandatory in [true, false] {
-        let now = |world: &Assignment<'_>, i: usize| {
+        let is_in_pass = |world: &Assignment<'_>, i: usize| {
             (world.constraints.colocations[i].score.abs() >= INF) == mandatory
         };
         for &i in &dependent {
-            if now(world, i) {
-                colocate::follow(world, state, rid, i);
-                world.mark(rid, Source::Colocation(i));
+            if is_in_pass(world, i) {
+                colocate::colocate_with_primary(world, state, rid, i);
+                world.record_scores(rid, ScoreSource::Colocation(i));
             }
         }
         for &i in &primary {
-            if now(world, i) {
-                colocate::add_dependents(world, state, i, rid);
-                world.mark(rid, Source::WantedBy(i));
+            if is_in_pass(world, i) {
+                colocate::add_dependent_scores(world, state, i, rid);
+                world.record_scores(rid, ScoreSource::DependentPreference(i));
             }
         }
     }
 }
 
 /// Whether the resource's own or inherited `target-role` is Stopped.
-fn target_stopped(world: &Assignment<'_>, rid: Rid) -> bool {
+fn is_disabled(world: &Assignment<'_>, rid: ResourceIdx) -> bool {
     world.rscs[rid].meta.target_role == Some(Role::Stopped)
 }
 
 /// Keeps an unmanaged resource on its current node and in its current role.
-fn stay(world: &mut Assignment<'_>, rid: Rid) -> Option<Nid> {
-    let rsc = &world.facts.rscs[rid];
-    let place = rsc.running_on.first().copied();
-    world.choice[rid].next_role = Some(if place.is_some() { rsc.role } else { Role::Stopped });
-    place
+fn keep_unmanaged(world: &mut Assignment<'_>, rid: ResourceIdx) -> Option<NodeIdx> {
+    let rsc = &world.input.rscs[rid];
+    let node = rsc.running_on.first().copied();
+    world.placement[rid].next_role = Some(if node.is_some() { rsc.role } else { Role::Stopped });
+    node
 }
 
 /// Picks the best node: by score, free capacity, fewest resources, current node, then name. Names sort lexically, with
 /// `node10` before `node2`, as in `crm_simulate`.
-fn choose(world: &Assignment<'_>, state: &Assign, rid: Rid, prefer: Option<Nid>) -> Option<Nid> {
+fn best_node(
+    world: &Assignment<'_>,
+    state: &AssignState,
+    rid: ResourceIdx,
+    prefer: Option<NodeIdx>,
+) -> Option<NodeIdx> {
     let rsc = &world.rscs[rid];
-    let fits = |nid: Nid| world.choice[rid].allowed[nid].effective() >= 0 && usable(world, nid);
+    let fits = |nid: NodeIdx| {
+        world.placement[rid].scores[nid].effective() >= 0 && is_node_usable(world, nid)
+    };
     if let Some(nid) = prefer
         && fits(nid)
     {
-        let fitting = nodes(world, state).filter(|&n| fits(n));
-        let best = fitting.map(|n| world.choice[rid].allowed[n].score).max().unwrap_or(-INF);
-        if world.choice[rid].allowed[nid].score >= best {
+        let fitting = candidate_nodes(world, state).filter(|&n| fits(n));
+        let best = fitting.map(|n| world.placement[rid].scores[n].score).max().unwrap_or(-INF);
+        if world.placement[rid].scores[nid].score >= best {
             return Some(nid);
         }
     }
     // A migrating connection continues to its target.
-    if rsc.serves.is_some()
+    if rsc.remote_node.is_some()
         && let Some(target) = rsc.migration_target
         && fits(target)
     {
@@ -120,16 +127,19 @@ fn choose(world: &Assignment<'_>, state: &Assign, rid: Rid, prefer: Option<Nid>)
     }
     // A migrating resource counts as being on its source.
     let current = rsc.migration_source.or(rsc.running_on.first().copied());
-    let compare = |a: &Nid, b: &Nid| better(world, state, rid, current, *a, *b);
-    let present = |nid: &Nid| world.choice[rid].allowed[*nid].present;
-    let best: Option<Nid> = match world.opts.placement {
-        Placement::Balanced => {
-            let mut nodes: Vec<Nid> = state.line_up.iter().rev().copied().filter(present).collect();
+    let compare = |a: &NodeIdx, b: &NodeIdx| compare_nodes(world, state, rid, current, *a, *b);
+    let present = |nid: &NodeIdx| world.placement[rid].scores[*nid].is_candidate;
+    let best: Option<NodeIdx> = match world.props.placement {
+        PlacementStrategy::Balanced => {
+            let mut nodes: Vec<NodeIdx> =
+                state.node_order.iter().rev().copied().filter(present).collect();
             merge_sort(&mut nodes, &compare);
             nodes.first().copied().filter(|&nid| fits(nid))
         }
-        Placement::Default | Placement::Utilization | Placement::Minimal => {
-            nodes(world, state).filter(|&nid| fits(nid)).min_by(compare)
+        PlacementStrategy::Default
+        | PlacementStrategy::Utilization
+        | PlacementStrategy::Minimal => {
+            candidate_nodes(world, state).filter(|&nid| fits(nid)).min_by(compare)
         }
     };
     match (best, current) {
@@ -137,119 +147,135 @@ fn choose(world: &Assignment<'_>, state: &Assign, rid: Rid, prefer: Option<Nid>)
         // there.
         (Some(nid), Some(here))
             if !rsc.unique
-                && world.choice[rid].allowed[nid].score > 0
+                && world.placement[rid].scores[nid].score > 0
                 && fits(here)
-                && world.choice[rid].allowed[here].score
-                    == world.choice[rid].allowed[nid].score =>
+                && world.placement[rid].scores[here].score
+                    == world.placement[rid].scores[nid].score =>
         {
             Some(here)
         }
         // An absent guest is closed to the instances of a clone.
         _ if state.shortlist.is_some() => best,
-        _ => best.or_else(|| absent_guest(world, rid, current)),
+        _ => best.or_else(|| unavailable_guest(world, rid, current)),
     }
 }
 
 /// The nodes to compare.
-pub(super) fn nodes<'s>(
+pub(super) fn candidate_nodes<'s>(
     world: &Assignment<'_>,
-    state: &'s Assign,
-) -> impl Iterator<Item = Nid> + use<'s> {
+    state: &'s AssignState,
+) -> impl Iterator<Item = NodeIdx> + use<'s> {
     let all = state.shortlist.is_none().then(|| world.nodes.ids());
     all.into_iter().flatten().chain(state.shortlist.iter().flatten().copied())
 }
 
 /// Compares two nodes for a resource. The better one sorts first.
-fn better(
+fn compare_nodes(
     world: &Assignment<'_>,
-    state: &Assign,
-    rid: Rid,
-    current: Option<Nid>,
-    a: Nid,
-    b: Nid,
+    state: &AssignState,
+    rid: ResourceIdx,
+    current: Option<NodeIdx>,
+    a: NodeIdx,
+    b: NodeIdx,
 ) -> Ordering {
-    let placement = world.opts.placement;
-    let score = |n: Nid| if usable(world, n) { world.choice[rid].allowed[n].score } else { -INF };
-    let room = || match placement {
-        Placement::Balanced => utilization::compare(&state.capacity[b], &state.capacity[a]),
-        Placement::Default | Placement::Utilization | Placement::Minimal => Ordering::Equal,
+    let placement = world.props.placement;
+    let score = |n: NodeIdx| {
+        if is_node_usable(world, n) { world.placement[rid].scores[n].score } else { -INF }
     };
-    let emptier = || match placement {
-        Placement::Minimal => Ordering::Equal,
+    let by_capacity = || match placement {
+        PlacementStrategy::Balanced => {
+            utilization::compare_capacity(&state.free_capacity[b], &state.free_capacity[a])
+        }
+        PlacementStrategy::Default
+        | PlacementStrategy::Utilization
+        | PlacementStrategy::Minimal => Ordering::Equal,
+    };
+    let by_load = || match placement {
+        PlacementStrategy::Minimal => Ordering::Equal,
         _ => {
-            let rank = |n: Nid| (world.load[n], current != Some(n));
+            let rank = |n: NodeIdx| (world.resource_counts[n], current != Some(n));
             rank(a).cmp(&rank(b))
         }
     };
     let name = || world.nodes[a].name.cmp(&world.nodes[b].name);
-    score(b).cmp(&score(a)).then_with(room).then_with(emptier).then_with(name)
+    score(b).cmp(&score(a)).then_with(by_capacity).then_with(by_load).then_with(name)
 }
 
 /// If no node is usable, returns an unavailable guest that ranks first, so that the resource is shown as blocked by it,
 /// as in `crm_simulate`. Nodes rank by assigned resources, current node, then name.
-fn absent_guest(world: &Assignment<'_>, rid: Rid, current: Option<Nid>) -> Option<Nid> {
-    let allowed = &world.choice[rid].allowed;
-    let rank = |n: Nid| (world.load[n], current != Some(n));
-    let first = world.nodes.ids().filter(|&n| allowed[n].present).min_by(|&a, &b| {
+fn unavailable_guest(
+    world: &Assignment<'_>,
+    rid: ResourceIdx,
+    current: Option<NodeIdx>,
+) -> Option<NodeIdx> {
+    let allowed = &world.placement[rid].scores;
+    let rank = |n: NodeIdx| (world.resource_counts[n], current != Some(n));
+    let first = world.nodes.ids().filter(|&n| allowed[n].is_candidate).min_by(|&a, &b| {
         let names = || world.nodes[a].name.cmp(&world.nodes[b].name);
         rank(a).cmp(&rank(b)).then_with(names)
     })?;
     let node = &world.nodes[first];
     // The guest's free capacity is unknown.
-    let fits = world.opts.placement == Placement::Default || !utilization::is_limited(world, rid);
+    let fits = world.props.placement == PlacementStrategy::Default
+        || !utilization::needs_capacity(world, rid);
     let absent = fits
-        && node.sort == NodeSort::Guest
+        && node.kind == NodeType::Guest
         && !world.presence[first].unclean
         && !node.standby
         && !node.maintenance
-        && node.connection.is_some_and(|c| world.choice[c].assigned.is_none());
+        && node.connection.is_some_and(|c| world.placement[c].assigned.is_none());
     (absent && allowed[first].score >= 0).then_some(first)
 }
 
 /// Records an assignment, and updates load, capacity and the availability of a connection's node.
-fn finish(world: &mut Assignment<'_>, state: &mut Assign, rid: Rid, chosen: Option<Nid>) {
-    settle(world, rid, chosen);
-    if let Some(served) = world.rscs[rid].serves {
+fn commit_assignment(
+    world: &mut Assignment<'_>,
+    state: &mut AssignState,
+    rid: ResourceIdx,
+    chosen: Option<NodeIdx>,
+) {
+    finalize_assignment(world, rid, chosen);
+    if let Some(remote_node) = world.rscs[rid].remote_node {
         // A remote or guest node is usable only if its connection will run.
-        let up = chosen.is_some() && world.choice[rid].is_to_run();
+        let up = chosen.is_some() && world.placement[rid].will_run();
         // A bundled resource has no other node. The blocked start of the connection keeps it stopped.
         let inside = world.in_bundle(rid);
-        let unseen = world.nodes[served].unseen;
-        let presence = &mut world.presence[served];
+        let unseen = world.nodes[remote_node].unseen;
+        let presence = &mut world.presence[remote_node];
         if up {
             if !presence.online {
-                world.coming.insert(served);
+                world.connecting_nodes.insert(remote_node);
             }
             presence.online = true;
             // An unseen node stays unclean if its connection has failed.
-            presence.unclean &= !unseen || world.facts.rscs[rid].has_failed();
+            presence.unclean &= !unseen || world.input.rscs[rid].has_failed();
         } else if !inside {
             presence.shutdown = true;
         }
     }
     if let Some(nid) = chosen {
-        world.load[nid] += 1;
-        utilization::consume(world, state, rid, nid);
-        if world.opts.no_quorum == NoQuorum::Demote
+        world.resource_counts[nid] += 1;
+        utilization::consume_capacity(world, state, rid, nid);
+        if world.props.no_quorum == NoQuorumPolicy::Demote
             && !world.quorum
-            && world.choice[rid].next_role == Some(Role::Promoted)
+            && world.placement[rid].next_role == Some(Role::Promoted)
         {
-            world.choice[rid].next_role = Some(Role::Unpromoted);
+            world.placement[rid].next_role = Some(Role::Unpromoted);
         }
     }
 }
 
 /// Reverts a trial assignment.
-pub(super) fn undo(world: &mut Assignment<'_>, state: &mut Assign, rid: Rid) {
+pub(super) fn unassign(world: &mut Assignment<'_>, state: &mut AssignState, rid: ResourceIdx) {
     for leaf in world.leaves(rid) {
-        if let Some(nid) = world.choice[leaf].assigned {
-            world.load[nid] = world.load[nid].saturating_sub(1);
-            utilization::release(world, state, leaf, nid);
+        if let Some(nid) = world.placement[leaf].assigned {
+            world.resource_counts[nid] = world.resource_counts[nid].saturating_sub(1);
+            utilization::release_capacity(world, state, leaf, nid);
         }
     }
-    for r in world.tree(rid) {
-        world.choice[r].assigned = None;
-        world.choice[r].progress = Progress::Open;
-        world.choice[r].next_role = None;
+    for r in world.subtree(rid) {
+        world.placement[r].assigned = None;
+        world.placement[r].phase = AssignPhase::NotStarted;
+        world.placement[r].next_role = None;
     }
 }

@@ -2,44 +2,51 @@
 
 use std::cmp::Reverse;
 
-use super::{Assign, Assignment, available, colocs_as_dependent, colocs_as_primary};
-use crate::model::{Nid, Placement, Rid, Scores};
+use super::{AssignState, Assignment, colocs_as_dependent, colocs_as_primary, is_allowed_on};
+use crate::model::{NodeIdx, PlacementStrategy, ResourceIdx, Scores};
 
 /// Up to this many instances, every node is compared.
-const FEW: usize = 16;
+const FULL_SCAN_INSTANCES_MAX: usize = 16;
 
 /// The nodes that are open to a clone, best first by the scores that its instances share.
-pub(super) struct Ranking {
+pub(super) struct NodeRanking {
     scores: Scores,
-    nodes: Vec<Nid>,
+    nodes: Vec<NodeIdx>,
     /// All nodes before this position are closed.
-    first_open: usize,
+    first_available: usize,
 }
 
-impl Ranking {
+impl NodeRanking {
     /// None if placing one instance can change the order of the other nodes, or if every score is
     /// to be printed.
-    pub fn of(world: &Assignment<'_>, state: &Assign, owner: Rid, all: &[Rid]) -> Option<Self> {
-        let is_independent = |&rid: &Rid| {
+    pub fn for_clone(
+        world: &Assignment<'_>,
+        state: &AssignState,
+        owner: ResourceIdx,
+        instances: &[ResourceIdx],
+    ) -> Option<Self> {
+        let is_independent = |&rid: &ResourceIdx| {
             world.rscs[rid].is_primitive()
                 && world.rscs[rid].anonymous
-                && world.rscs[rid].serves.is_none()
+                && world.rscs[rid].remote_node.is_none()
                 && colocs_as_dependent(world, rid).is_empty()
                 && colocs_as_primary(world, rid).is_empty()
         };
-        let applies = all.len() > FEW
-            && state.trace.is_none()
-            && world.opts.placement == Placement::Default
+        let applies = instances.len() > FULL_SCAN_INSTANCES_MAX
+            && state.score_lines.is_none()
+            && world.props.placement == PlacementStrategy::Default
             && world.rscs[owner].parent.is_none()
-            && world.per_node(owner) == Some(1)
-            && all.iter().all(is_independent);
-        let scores = world.choice[*all.last().filter(|_| applies)?].allowed.common();
-        let fits = |&nid: &Nid| scores[nid].effective() >= 0 && available(world, owner, nid);
-        let mut nodes: Vec<Nid> = world.nodes.ids().filter(fits).collect();
+            && world.max_per_node(owner) == Some(1)
+            && instances.iter().all(is_independent);
+        let scores =
+            world.placement[*instances.last().filter(|_| applies)?].scores.without_override();
+        let fits =
+            |&nid: &NodeIdx| scores[nid].effective() >= 0 && is_allowed_on(world, owner, nid);
+        let mut nodes: Vec<NodeIdx> = world.nodes.ids().filter(fits).collect();
         nodes.sort_by_key(|&nid| {
-            (Reverse(scores[nid].score), world.load[nid], &world.nodes[nid].name)
+            (Reverse(scores[nid].score), world.resource_counts[nid], &world.nodes[nid].name)
         });
-        Some(Self { scores, nodes, first_open: 0 })
+        Some(Self { scores, nodes, first_available: 0 })
     }
 
     /// The only nodes that an instance can choose: those that are special to it, and the best of
@@ -47,22 +54,22 @@ impl Ranking {
     pub fn shortlist(
         &mut self,
         world: &Assignment<'_>,
-        instance: Rid,
-        is_open: impl Fn(Nid) -> bool,
-    ) -> Option<Vec<Nid>> {
+        instance: ResourceIdx,
+        is_available: impl Fn(NodeIdx) -> bool,
+    ) -> Option<Vec<NodeIdx>> {
         let rsc = &world.rscs[instance];
-        let mut list: Vec<Nid> =
-            world.choice[instance].allowed.differences(&self.scores)?.collect();
+        let mut list: Vec<NodeIdx> =
+            world.placement[instance].scores.differing_nodes(&self.scores)?.collect();
         list.extend(rsc.running_on.iter().chain(&rsc.migration_source));
-        self.first_open +=
-            self.nodes[self.first_open..].iter().take_while(|n| !is_open(**n)).count();
-        let mut rest = self.nodes[self.first_open..].iter().copied();
-        list.extend(rest.find(|nid| !list.contains(nid) && is_open(*nid)));
+        self.first_available +=
+            self.nodes[self.first_available..].iter().take_while(|n| !is_available(**n)).count();
+        let mut rest = self.nodes[self.first_available..].iter().copied();
+        list.extend(rest.find(|nid| !list.contains(nid) && is_available(*nid)));
         Some(list)
     }
 
     /// Restarts the search after a closed node has reopened.
     pub const fn rewind(&mut self) {
-        self.first_open = 0;
+        self.first_available = 0;
     }
 }

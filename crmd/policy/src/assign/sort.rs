@@ -3,7 +3,7 @@
 
 use std::cmp::Ordering;
 
-use crate::model::{Nid, World};
+use crate::model::{NodeIdx, WorkingSet};
 
 /// A stable, deterministic sort that tolerates any comparison.
 pub(super) fn merge_sort<T>(list: &mut Vec<T>, compare: &impl Fn(&T, &T) -> Ordering) {
@@ -25,13 +25,13 @@ pub(super) fn merge_sort<T>(list: &mut Vec<T>, compare: &impl Fn(&T, &T) -> Orde
 
 /// The order in which nodes are compared, which picks the winner if comparisons form a cycle. Any order is valid. This
 /// one reproduces Pacemaker's recorded results: it is the order of the ids in a GLib hash table (`1 3 5 7 2 4 6`).
-pub(super) fn line_up(world: &World<'_>) -> Vec<Nid> {
+pub(super) fn nodes_in_hash_order(world: &WorkingSet<'_>) -> Vec<NodeIdx> {
     let count = world.nodes.iter().len();
     let size = (count + count / 16 + 1).next_power_of_two().max(8);
     let is_prime = |&n: &usize| (2..n).take_while(|d| d * d <= n).all(|d| n % d != 0);
     let prime = (2..size).rfind(is_prime).unwrap_or(size);
-    let mut slots: Vec<Option<Nid>> = vec![None; size];
-    for (nid, node) in world.nodes.each() {
+    let mut slots: Vec<Option<NodeIdx>> = vec![None; size];
+    for (nid, node) in world.nodes.enumerate() {
         let hash =
             node.id.bytes().fold(0u32, |sum, byte| sum.wrapping_mul(31).wrapping_add(byte.into()));
         let (mut at, mut step) = (hash.wrapping_mul(11) as usize % prime, 0);

@@ -3,40 +3,45 @@
 use rota_cib::constraint::{LossPolicy, Role};
 
 use crate::assign::Assignment;
-use crate::model::Rid;
+use crate::model::ResourceIdx;
 
 /// Applies the loss of tickets before anything is assigned.
 pub(crate) fn apply(world: &mut Assignment<'_>) {
-    for need in &world.facts.constraints.tickets {
-        let info = world.ticket(&need.ticket);
+    for constraint in &world.input.constraints.tickets {
+        let info = world.ticket(&constraint.ticket);
         if info.granted && !info.standby {
             continue;
         }
-        for leaf in world.leaves(need.rid) {
-            if need.role == Some(Role::Promoted) {
-                no_promotion(world, leaf);
+        for leaf in world.leaves(constraint.rid) {
+            if constraint.role == Some(Role::Promoted) {
+                ban_promotion(world, leaf);
             }
-            missing(world, leaf, need, info.granted);
-            world.mark(leaf, crate::assign::Source::Ticket);
+            apply_loss_policy(world, leaf, constraint, info.granted);
+            world.record_scores(leaf, crate::assign::ScoreSource::Ticket);
         }
     }
 }
 
 /// Restricts a resource whose ticket is revoked or in standby.
-fn missing(world: &mut Assignment<'_>, rid: Rid, need: &crate::model::TicketC, granted: bool) {
-    let promoted_only = need.role == Some(Role::Promoted);
+fn apply_loss_policy(
+    world: &mut Assignment<'_>,
+    rid: ResourceIdx,
+    constraint: &crate::model::TicketConstraint,
+    granted: bool,
+) {
+    let promoted_only = constraint.role == Some(Role::Promoted);
     if granted || world.rscs[rid].running_on.is_empty() {
         // A bundled resource stays assigned to its replica, and is shown as blocked by it.
-        let is_shown = need.loss != LossPolicy::Stop || world.rscs[rid].promotable;
-        if world.is_inside_of_replica(rid) && is_shown {
+        let is_shown = constraint.loss_policy != LossPolicy::Stop || world.rscs[rid].promotable;
+        if world.runs_inside_replica(rid) && is_shown {
             return;
         }
-        if !promoted_only || need.loss == LossPolicy::Stop {
+        if !promoted_only || constraint.loss_policy == LossPolicy::Stop {
             world.ban_all(rid);
         }
         return;
     }
-    match need.loss {
+    match constraint.loss_policy {
         LossPolicy::Stop => world.ban_all(rid),
         LossPolicy::Demote => {
             if !promoted_only {
@@ -51,11 +56,11 @@ fn missing(world: &mut Assignment<'_>, rid: Rid, need: &crate::model::TicketC, g
 }
 
 /// Keeps an instance from being promoted anywhere.
-fn no_promotion(world: &mut Assignment<'_>, rid: Rid) {
-    world.no_promotion.insert(rid);
+fn ban_promotion(world: &mut Assignment<'_>, rid: ResourceIdx) {
+    world.promotion_banned.insert(rid);
     if let Some(parent) = world.rscs[rid].parent
         && world.rscs[parent].is_group()
     {
-        world.no_promotion.insert(parent);
+        world.promotion_banned.insert(parent);
     }
 }

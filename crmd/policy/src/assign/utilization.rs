@@ -5,33 +5,36 @@ use std::cmp::Ordering;
 use rota_cib::Text;
 use rota_cib::value::lenient_integer;
 
-use super::Assign;
-use super::colocate::{self, Affects};
+use super::AssignState;
+use super::colocate::{self, ColocationEffect};
 use super::sort::merge_sort;
 use crate::assign::Assignment;
-use crate::model::{Coloc, Kind, Nid, Placement, Rid};
+use crate::model::{Coloc, NodeIdx, PlacementStrategy, ResourceIdx, ResourceKind};
 use crate::score::INF;
 
 /// Top-level resources in assignment order. They sort by priority and, with a placement strategy, by the score on the
 /// current node and then on each node, best first ("Pacemaker Explained", "Utilization and placement strategy").
-pub(super) fn order(world: &Assignment<'_>, state: &mut Assign) -> Vec<Rid> {
-    let mut order = world.top.clone();
-    if world.opts.placement == Placement::Default {
-        order.sort_by_key(|&rid| -world.choice[rid].priority);
+pub(super) fn assignment_order(
+    world: &Assignment<'_>,
+    state: &mut AssignState,
+) -> Vec<ResourceIdx> {
+    let mut order = world.top_level.clone();
+    if world.props.placement == PlacementStrategy::Default {
+        order.sort_by_key(|&rid| -world.placement[rid].priority);
         return order;
     }
-    let nodes = best_first(world, state);
+    let nodes = nodes_by_capacity(world, state);
     order.sort_by_cached_key(|&rid| {
-        let wanted = colocate::wanted(world, state, rid);
-        let here = current(world, rid).map_or(INF, |n| -wanted[n]);
-        let each: Vec<i32> = nodes.iter().map(|&n| -wanted[n]).collect();
-        (-world.choice[rid].priority, here, each)
+        let scores = colocate::scores_with_primaries(world, state, rid);
+        let here = current_node(world, rid).map_or(INF, |n| -scores[n]);
+        let each: Vec<i32> = nodes.iter().map(|&n| -scores[n]).collect();
+        (-world.placement[rid].priority, here, each)
     });
     order
 }
 
 /// Where a resource, or the first of its members that runs, is now.
-fn current(world: &Assignment<'_>, rid: Rid) -> Option<Nid> {
+fn current_node(world: &Assignment<'_>, rid: ResourceIdx) -> Option<NodeIdx> {
     let own = world.rscs[rid].running_on.first().copied();
     own.or_else(|| {
         world.leaves(rid).iter().find_map(|&l| world.rscs[l].running_on.first().copied())
@@ -39,36 +42,43 @@ fn current(world: &Assignment<'_>, rid: Rid) -> Option<Nid> {
 }
 
 /// Sorts nodes: usable ones first, then by free capacity, then by name.
-fn best_first(world: &Assignment<'_>, state: &Assign) -> Vec<Nid> {
-    let mut nodes: Vec<Nid> = world.nodes.ids().collect();
+fn nodes_by_capacity(world: &Assignment<'_>, state: &AssignState) -> Vec<NodeIdx> {
+    let mut nodes: Vec<NodeIdx> = world.nodes.ids().collect();
     nodes.sort_by(|&a, &b| world.nodes[a].name.cmp(&world.nodes[b].name));
     merge_sort(&mut nodes, &|&a, &b| {
-        let room = || match world.opts.placement {
-            Placement::Balanced => compare(&state.capacity[b], &state.capacity[a]),
-            Placement::Default | Placement::Utilization | Placement::Minimal => Ordering::Equal,
+        let by_capacity = || match world.props.placement {
+            PlacementStrategy::Balanced => {
+                compare_capacity(&state.free_capacity[b], &state.free_capacity[a])
+            }
+            PlacementStrategy::Default
+            | PlacementStrategy::Utilization
+            | PlacementStrategy::Minimal => Ordering::Equal,
         };
         let name = || world.nodes[a].name.cmp(&world.nodes[b].name);
-        super::usable(world, b).cmp(&super::usable(world, a)).then_with(room).then_with(name)
+        super::is_node_usable(world, b)
+            .cmp(&super::is_node_usable(world, a))
+            .then_with(by_capacity)
+            .then_with(name)
     });
     nodes
 }
 
 /// The utilization of a primitive. That of a bundled resource is charged to its container.
-fn needs(world: &Assignment<'_>, rid: Rid) -> Vec<(Text, i64)> {
+fn required_capacity(world: &Assignment<'_>, rid: ResourceIdx) -> Vec<(Text, i64)> {
     let rsc = &world.rscs[rid];
     if rsc.container.is_some_and(|c| world.in_bundle(c)) {
         return Vec::new();
     }
-    let inside = if world.in_bundle(rid) { rsc.fillers.as_slice() } else { &[] };
-    total(std::iter::once(&rid).chain(inside).map(|&r| configured_needs(world, r)))
+    let inside = if world.in_bundle(rid) { rsc.contained.as_slice() } else { &[] };
+    sum_utilization(std::iter::once(&rid).chain(inside).map(|&r| configured_utilization(world, r)))
 }
 
 /// Whether a resource needs capacity.
-pub(super) fn is_limited(world: &Assignment<'_>, rid: Rid) -> bool {
-    needs(world, rid).iter().any(|(_, n)| *n > 0)
+pub(super) fn needs_capacity(world: &Assignment<'_>, rid: ResourceIdx) -> bool {
+    required_capacity(world, rid).iter().any(|(_, n)| *n > 0)
 }
 
-fn configured_needs(world: &Assignment<'_>, rid: Rid) -> Vec<(Text, i64)> {
+fn configured_utilization(world: &Assignment<'_>, rid: ResourceIdx) -> Vec<(Text, i64)> {
     world.conf(rid).map_or_else(Vec::new, |conf| {
         conf.utilization
             .iter()
@@ -78,7 +88,7 @@ fn configured_needs(world: &Assignment<'_>, rid: Rid) -> Vec<(Text, i64)> {
 }
 
 /// Compares two capacities by the number of attributes in which each is larger.
-pub(super) fn compare(a: &[(Text, i64)], b: &[(Text, i64)]) -> Ordering {
+pub(super) fn compare_capacity(a: &[(Text, i64)], b: &[(Text, i64)]) -> Ordering {
     let mut balance = 0i32;
     let value = |list: &[(Text, i64)], name: &str| {
         list.iter().find(|(n, _)| n == name).map_or(0, |(_, v)| *v)
@@ -104,35 +114,41 @@ pub(super) fn compare(a: &[(Text, i64)], b: &[(Text, i64)]) -> Ordering {
 
 /// Bans the nodes that lack capacity for the resource and its mandatory colocations. If no node fits them all, checks
 /// the resource alone and returns the node with the most free capacity, so that as many as possible fit.
-pub(super) fn limit(world: &mut Assignment<'_>, state: &Assign, rid: Rid) -> Option<Nid> {
-    if world.opts.placement == Placement::Default {
+pub(super) fn ban_insufficient_capacity(
+    world: &mut Assignment<'_>,
+    state: &AssignState,
+    rid: ResourceIdx,
+) -> Option<NodeIdx> {
+    if world.props.placement == PlacementStrategy::Default {
         return None;
     }
-    let together = needs_with_others(world, rid);
+    let together = colocated_utilization(world, rid);
     if together.iter().all(|(_, n)| n.is_empty()) {
         return None;
     }
-    let own = needs(world, rid);
-    let all = total(together.into_iter().map(|(_, n)| n));
-    let fits = |nid: Nid, need: &[(Text, i64)]| {
+    let own = required_capacity(world, rid);
+    let all = sum_utilization(together.into_iter().map(|(_, n)| n));
+    let fits = |nid: NodeIdx, need: &[(Text, i64)]| {
         need.iter().all(|(name, n)| {
-            state.capacity[nid].iter().find(|(c, _)| c == name).map_or(0, |(_, v)| *v) >= *n
+            state.free_capacity[nid].iter().find(|(c, _)| c == name).map_or(0, |(_, v)| *v) >= *n
         })
     };
-    let open: Vec<Nid> =
-        state.line_up.iter().copied().filter(|&n| super::available(world, rid, n)).collect();
-    let roomy: Vec<Nid> = open.iter().copied().filter(|&n| fits(n, &all)).collect();
+    let open: Vec<NodeIdx> =
+        state.node_order.iter().copied().filter(|&n| super::is_allowed_on(world, rid, n)).collect();
+    let fitting: Vec<NodeIdx> = open.iter().copied().filter(|&n| fits(n, &all)).collect();
     for &nid in &open {
-        let enough = if !roomy.is_empty() { roomy.contains(&nid) } else { fits(nid, &own) };
+        let enough = if !fitting.is_empty() { fitting.contains(&nid) } else { fits(nid, &own) };
         if !enough {
-            world.choice[rid].allowed[nid].score = -INF;
+            world.placement[rid].scores[nid].score = -INF;
         }
     }
-    let more = |a: Nid, b: Nid| compare(&state.capacity[a], &state.capacity[b]).is_gt();
-    open.into_iter().filter(|_| roomy.is_empty()).reduce(|a, b| if more(b, a) { b } else { a })
+    let more = |a: NodeIdx, b: NodeIdx| {
+        compare_capacity(&state.free_capacity[a], &state.free_capacity[b]).is_gt()
+    };
+    open.into_iter().filter(|_| fitting.is_empty()).reduce(|a, b| if more(b, a) { b } else { a })
 }
 
-fn total(parts: impl Iterator<Item = Vec<(Text, i64)>>) -> Vec<(Text, i64)> {
+fn sum_utilization(parts: impl Iterator<Item = Vec<(Text, i64)>>) -> Vec<(Text, i64)> {
     let mut sum: Vec<(Text, i64)> = Vec::new();
     for part in parts {
         for (name, value) in part {
@@ -148,7 +164,10 @@ fn total(parts: impl Iterator<Item = Vec<(Text, i64)>>) -> Vec<(Text, i64)> {
 /// The utilization of a resource and of the unassigned resources that must share its node.
 ///
 /// A clone counts as one instance. A clone's dependents do not count, because they need no particular instance.
-fn needs_with_others(world: &Assignment<'_>, rid: Rid) -> Vec<(Rid, Vec<(Text, i64)>)> {
+fn colocated_utilization(
+    world: &Assignment<'_>,
+    rid: ResourceIdx,
+) -> Vec<(ResourceIdx, Vec<(Text, i64)>)> {
     let mut found = Vec::new();
     let mut seen = rustc_hash::FxHashSet::default();
     let mut todo = vec![rid];
@@ -157,59 +176,81 @@ fn needs_with_others(world: &Assignment<'_>, rid: Rid) -> Vec<(Rid, Vec<(Text, i
             continue;
         }
         match world.rscs[here].kind {
-            Kind::Primitive => found.push(here),
-            Kind::Group { .. } => todo.extend(&world.rscs[here].children),
-            Kind::Clone(_) => {
+            ResourceKind::Primitive => found.push(here),
+            ResourceKind::Group { .. } => todo.extend(&world.rscs[here].children),
+            ResourceKind::Clone(_) => {
                 let children = &world.rscs[here].children;
-                let present = |c: &Rid| world.leaves(*c).iter().any(|l| seen.contains(l));
+                let present = |c: &ResourceIdx| world.leaves(*c).iter().any(|l| seen.contains(l));
                 if !children.iter().any(present) {
                     let first = children.first().map(|&c| world.leaves(c)).unwrap_or_default();
                     seen.extend(&first);
                     found.extend(first);
                 }
             }
-            Kind::Bundle(_) => {}
+            ResourceKind::Bundle(_) => {}
         }
         let c = &world.constraints.colocations;
         for i in colocate::colocs_as_dependent(world, here) {
-            if must(world, here, c[i].primary, &c[i]) {
+            if forces_same_node(world, here, c[i].primary, &c[i]) {
                 todo.push(c[i].primary);
             }
         }
         for i in colocate::colocs_as_primary(world, here) {
             let dependent = c[i].dependent;
             let loose = world.rscs[here].is_clone() && !world.rscs[dependent].is_clone();
-            if !loose && must(world, dependent, here, &c[i]) {
+            if !loose && forces_same_node(world, dependent, here, &c[i]) {
                 todo.push(dependent);
             }
         }
     }
-    found.retain(|&r| world.choice[r].is_provisional());
-    found.into_iter().map(|r| (r, needs(world, r))).collect()
+    found.retain(|&r| world.placement[r].is_provisional());
+    found.into_iter().map(|r| (r, required_capacity(world, r))).collect()
 }
 
 /// Whether a colocation forces two resources onto the same node.
-fn must(world: &Assignment<'_>, dependent: Rid, primary: Rid, coloc: &Coloc) -> bool {
+fn forces_same_node(
+    world: &Assignment<'_>,
+    dependent: ResourceIdx,
+    primary: ResourceIdx,
+    coloc: &Coloc,
+) -> bool {
     coloc.score >= INF
-        && colocate::affects(world, dependent, primary, coloc, true) == Affects::Location
+        && colocate::colocation_effect(world, dependent, primary, coloc, true)
+            == ColocationEffect::Location
 }
 
 /// Subtracts a resource's utilization from a node's free capacity.
-pub(super) fn consume(world: &Assignment<'_>, state: &mut Assign, rid: Rid, nid: Nid) {
-    change(world, state, rid, nid, -1);
+pub(super) fn consume_capacity(
+    world: &Assignment<'_>,
+    state: &mut AssignState,
+    rid: ResourceIdx,
+    nid: NodeIdx,
+) {
+    adjust_capacity(world, state, rid, nid, -1);
 }
 
 /// Returns a resource's utilization to a node's free capacity.
-pub(super) fn release(world: &Assignment<'_>, state: &mut Assign, rid: Rid, nid: Nid) {
-    change(world, state, rid, nid, 1);
+pub(super) fn release_capacity(
+    world: &Assignment<'_>,
+    state: &mut AssignState,
+    rid: ResourceIdx,
+    nid: NodeIdx,
+) {
+    adjust_capacity(world, state, rid, nid, 1);
 }
 
-fn change(world: &Assignment<'_>, state: &mut Assign, rid: Rid, nid: Nid, sign: i64) {
-    if world.opts.placement == Placement::Default {
+fn adjust_capacity(
+    world: &Assignment<'_>,
+    state: &mut AssignState,
+    rid: ResourceIdx,
+    nid: NodeIdx,
+    sign: i64,
+) {
+    if world.props.placement == PlacementStrategy::Default {
         return;
     }
-    for (name, n) in needs(world, rid) {
-        if let Some(slot) = state.capacity[nid].iter_mut().find(|(c, _)| *c == name) {
+    for (name, n) in required_capacity(world, rid) {
+        if let Some(slot) = state.free_capacity[nid].iter_mut().find(|(c, _)| *c == name) {
             slot.1 += sign * n;
         }
     }

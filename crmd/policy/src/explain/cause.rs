@@ -5,105 +5,113 @@ use rota_cib::constraint::Role;
 use rota_ids::OpKind;
 use smol_str::format_smolstr;
 
-use super::nowhere::no_node;
-use super::reason::{Fact, Reason};
-use super::{definition, facts, failure, promotion, whole};
-use crate::act::actions::{ActionReason, Actions, Aid, Verb};
+use super::reason::{PlacementFactor, Reason};
+use super::unassigned::why_unassigned;
+use super::{definition_changes, failure, promotion, resource_wide, score_factors};
 use crate::assign::Assignment;
-use crate::model::{Nid, Rid};
+use crate::model::{NodeIdx, ResourceIdx};
+use crate::schedule::actions::{ActionIdx, ActionKind, ActionReason, Actions};
 
 /// How many steps back are followed.
-const STEPS: usize = 24;
+const TRACE_STEPS_MAX: usize = 24;
 
 /// How many colocations are followed. They may form a cycle.
-pub(super) const COMPANY: usize = 8;
+pub(super) const COLOCATION_DEPTH_MAX: usize = 8;
 
 /// The root cause of an action and the path to it.
 #[derive(Clone, Debug)]
-pub(crate) struct Origin {
+pub(crate) struct RootCause {
     /// The steps from the action back to the cause, as text.
-    pub path: Vec<Text>,
+    pub causal_chain: Vec<Text>,
     /// The root cause.
     pub reason: Reason,
 }
 
-impl Origin {
-    pub(super) fn at_once(reason: Reason) -> Self {
-        Self { path: Vec::new(), reason }
+impl RootCause {
+    pub(super) fn direct(reason: Reason) -> Self {
+        Self { causal_chain: Vec::new(), reason }
     }
 }
 
 /// Finds causes in a finished plan.
-pub(crate) struct Causes<'w, 'a> {
+pub(crate) struct CauseTracer<'w, 'a> {
     /// The final assignment.
     pub world: &'w Assignment<'a>,
     /// All candidate actions.
     pub acts: &'w Actions,
     /// The previous configuration, for describing changes.
-    pub before: Option<&'w rota_cib::Config>,
+    pub previous_config: Option<&'w rota_cib::Config>,
 }
 
-impl Causes<'_, '_> {
+impl CauseTracer<'_, '_> {
     /// The cause of a scheduled action.
-    pub fn of(&self, aid: Aid) -> Origin {
-        let mut path = Vec::new();
-        let reason = self.trace(aid, &mut path, &mut Vec::new());
-        path.dedup();
-        Origin { path, reason }
+    pub fn root_cause(&self, aid: ActionIdx) -> RootCause {
+        let mut causal_chain = Vec::new();
+        let reason = self.trace(aid, &mut causal_chain, &mut Vec::new());
+        causal_chain.dedup();
+        RootCause { causal_chain, reason }
     }
 
-    fn trace(&self, aid: Aid, path: &mut Vec<Text>, seen: &mut Vec<Aid>) -> Reason {
+    fn trace(&self, aid: ActionIdx, path: &mut Vec<Text>, seen: &mut Vec<ActionIdx>) -> Reason {
         let act = &self.acts.acts[aid];
-        if seen.contains(&aid) || seen.len() >= STEPS {
-            return self.fallback(aid);
+        if seen.contains(&aid) || seen.len() >= TRACE_STEPS_MAX {
+            return self.fallback_cause(aid);
         }
         seen.push(aid);
-        if let Some(reason) = self.simple(aid) {
+        if let Some(reason) = self.cause_by_action_kind(aid) {
             return reason;
         }
-        let Some(rid) = act.rid else { return self.fallback(aid) };
+        let Some(rid) = act.rid else { return self.fallback_cause(aid) };
         if self.world.rscs[rid].is_primitive()
-            && let Some(origin) = self.own(rid, act.verb, act.node, act.reason.as_ref(), COMPANY)
+            && let Some(origin) = self.resource_cause(
+                rid,
+                act.kind,
+                act.node,
+                act.reason.as_ref(),
+                COLOCATION_DEPTH_MAX,
+            )
         {
-            path.extend(origin.path);
+            path.extend(origin.causal_chain);
             return origin.reason;
         }
-        if let Some(other) = self.next_suspect(aid, seen) {
+        if let Some(other) = self.causing_action(aid, seen) {
             if self.acts.acts[other].rid != act.rid
-                && let Some(step) = self.step(other)
+                && let Some(step) = self.describe_step(other)
             {
                 path.push(step);
             }
             return self.trace(other, path, seen);
         }
-        self.fallback(aid)
+        self.fallback_cause(aid)
     }
 
     /// The action that made this one required or, for a collective action, a required member.
-    fn next_suspect(&self, aid: Aid, seen: &[Aid]) -> Option<Aid> {
+    fn causing_action(&self, aid: ActionIdx, seen: &[ActionIdx]) -> Option<ActionIdx> {
         let act = &self.acts.acts[aid];
-        let blamed = self.acts.blame.get(&(aid, false)).copied();
-        let mirrored = act.mirrors;
+        let blamed = self.acts.caused_by.get(&(aid, false)).copied();
+        let mirrored = act.flag_source;
         let members = act.members.iter().copied().filter(|&m| !self.acts.acts[m].optional);
         blamed.into_iter().chain(mirrored).chain(members).find(|a| !seen.contains(a))
     }
 
     /// Causes that follow from the kind of action alone.
-    fn simple(&self, aid: Aid) -> Option<Reason> {
+    fn cause_by_action_kind(&self, aid: ActionIdx) -> Option<Reason> {
         let act = &self.acts.acts[aid];
         let reason = || act.reason.as_ref().map(ActionReason::to_text);
         let node = || act.node.map(|n| self.world.nodes[n].name.clone()).unwrap_or_default();
-        Some(match act.verb {
-            Verb::Fence => Reason::Fence {
+        Some(match act.kind {
+            ActionKind::Fence => Reason::Fence {
                 node: node(),
-                why: super::node::why_fenced(self.world, &reason().unwrap_or_default()),
+                why: super::node::describe_fence_reason(self.world, &reason().unwrap_or_default()),
             },
-            Verb::Shutdown => {
+            ActionKind::Shutdown => {
                 Reason::Node { node: node(), state: super::NodeState::Leaving, why: None }
             }
-            Verb::Monitor if act.extra.as_ref().is_some_and(|e| e.probe) => Reason::Unknown,
-            Verb::Monitor => return self.monitor(aid),
-            Verb::Cancel => {
+            ActionKind::Monitor if act.details.as_ref().is_some_and(|e| e.is_probe) => {
+                Reason::Unknown
+            }
+            ActionKind::Monitor => return self.monitor_cause(aid),
+            ActionKind::Cancel => {
                 let why = match act.reason.as_ref() {
                     Some(ActionReason::OperationRemoved) => {
                         "this recurring operation is not configured any more".into()
@@ -116,40 +124,46 @@ impl Causes<'_, '_> {
                 };
                 Reason::Recurring { why }
             }
-            Verb::ClearFailures => {
+            ActionKind::ClearFailures => {
                 Reason::Other { words: format_smolstr!("its failures are cleared: {}", reason()?) }
             }
-            Verb::LiftLock => {
+            ActionKind::ClearShutdownLock => {
                 Reason::Other { words: "the resource's shutdown lock has expired".into() }
             }
-            Verb::Delete => Reason::Other {
+            ActionKind::Delete => Reason::Other {
                 words: "the resource's operation history is no longer needed".into(),
             },
-            Verb::Start
-            | Verb::Stop
-            | Verb::Promote
-            | Verb::Demote
-            | Verb::MigrateTo
-            | Verb::MigrateFrom
-            | Verb::Reload
-            | Verb::Running
-            | Verb::Stopped
-            | Verb::Promoted
-            | Verb::Demoted
-            | Verb::Notify
-            | Verb::Notice
-            | Verb::Point => return None,
+            ActionKind::Start
+            | ActionKind::Stop
+            | ActionKind::Promote
+            | ActionKind::Demote
+            | ActionKind::MigrateTo
+            | ActionKind::MigrateFrom
+            | ActionKind::Reload
+            | ActionKind::Running
+            | ActionKind::Stopped
+            | ActionKind::Promoted
+            | ActionKind::Demoted
+            | ActionKind::Notify
+            | ActionKind::NotifyPseudo
+            | ActionKind::Pseudo => return None,
         })
     }
 
     /// A recurring monitor is scheduled because its resource changes state, or because it is not running as configured.
-    fn monitor(&self, aid: Aid) -> Option<Reason> {
+    fn monitor_cause(&self, aid: ActionIdx) -> Option<Reason> {
         let act = &self.acts.acts[aid];
         let rid = act.rid?;
-        let begins = [Verb::Start, Verb::Promote, Verb::Demote, Verb::MigrateFrom, Verb::Reload]
-            .iter()
-            .flat_map(|&verb| self.acts.all(rid, verb))
-            .any(|a| self.acts.happens(a));
+        let begins = [
+            ActionKind::Start,
+            ActionKind::Promote,
+            ActionKind::Demote,
+            ActionKind::MigrateFrom,
+            ActionKind::Reload,
+        ]
+        .iter()
+        .flat_map(|&verb| self.acts.find_all(rid, verb))
+        .any(|a| self.acts.is_scheduled(a));
         let why = if begins {
             "recurring operation, as configured"
         } else {
@@ -159,117 +173,127 @@ impl Causes<'_, '_> {
     }
 
     /// Causes that lie in the resource itself.
-    pub(super) fn own(
+    pub(super) fn resource_cause(
         &self,
-        rid: Rid,
-        verb: Verb,
-        node: Option<Nid>,
-        said: Option<&ActionReason>,
-        company: usize,
-    ) -> Option<Origin> {
+        rid: ResourceIdx,
+        verb: ActionKind,
+        node: Option<NodeIdx>,
+        stated_reason: Option<&ActionReason>,
+        depth: usize,
+    ) -> Option<RootCause> {
         let (world, rsc) = (self.world, &self.world.rscs[rid]);
-        let next = world.choice[rid].next_role.unwrap_or(Role::Stopped);
-        let there = world.choice[rid].assigned.filter(|_| next > Role::Stopped);
-        let ending = matches!(verb, Verb::Stop | Verb::Demote);
-        let here = match node.filter(|n| ending && rsc.running_on.contains(n)) {
+        let next = world.placement[rid].next_role.unwrap_or(Role::Stopped);
+        let assigned = world.placement[rid].assigned.filter(|_| next > Role::Stopped);
+        let ending = matches!(verb, ActionKind::Stop | ActionKind::Demote);
+        let current = match node.filter(|n| ending && rsc.running_on.contains(n)) {
             Some(nid) => Some(nid),
             None => rsc.running_on.first().copied(),
         };
-        if let Some(here) = here.filter(|&n| world.presence[n].unclean) {
-            return Some(Origin::at_once(super::node::states(world, here).into_iter().next()?));
+        if let Some(current) = current.filter(|&n| world.presence[n].unclean) {
+            return Some(RootCause::direct(
+                super::node::unavailable_reasons(world, current).into_iter().next()?,
+            ));
         }
-        let Some(here) = here else {
-            return self.begins(rid, verb);
+        let Some(current) = current else {
+            return self.start_cause(rid, verb);
         };
         if rsc.running_on.len() > 1 && rsc.migration_target.is_none() {
             let nodes = rsc.running_on.iter().map(|&n| world.nodes[n].name.clone()).collect();
-            return Some(Origin::at_once(Reason::MultiplyActive { nodes }));
+            return Some(RootCause::direct(Reason::MultiplyActive { nodes }));
         }
-        let Some(there) = there else { return Some(self.ends(rid, here, company)) };
-        if !rsc.running_on.contains(&there) {
-            return Some(self.leaves(rid, here, there, company));
+        let Some(assigned) = assigned else { return Some(self.stop_cause(rid, current, depth)) };
+        if !rsc.running_on.contains(&assigned) {
+            return Some(self.move_cause(rid, current, assigned, depth));
         }
-        match said {
+        match stated_reason {
             Some(ActionReason::DanglingMigration) => {
-                return Some(Origin::at_once(Reason::Dangling));
+                return Some(RootCause::direct(Reason::Dangling));
             }
             Some(ActionReason::DefinitionChanged) => {
-                return Some(Origin::at_once(self.definition(rid, node)));
+                return Some(RootCause::direct(self.definition_change_cause(rid, node)));
             }
             Some(_) | None => {}
         }
-        let redefined = |start: Aid| {
+        let redefined = |start: ActionIdx| {
             let start = &self.acts.acts[start];
             start.reason == Some(ActionReason::DefinitionChanged) && !start.optional
         };
-        if verb == Verb::Reload || self.acts.all(rid, Verb::Start).into_iter().any(redefined) {
-            return Some(Origin::at_once(self.definition(rid, node)));
+        if verb == ActionKind::Reload
+            || self.acts.find_all(rid, ActionKind::Start).into_iter().any(redefined)
+        {
+            return Some(RootCause::direct(self.definition_change_cause(rid, node)));
         }
         if rsc.has_failed() || self.acts.must_stop(world, rid) {
-            return Some(Origin::at_once(self.failed(rid, here)));
+            return Some(RootCause::direct(self.failure_cause(rid, current)));
         }
-        self.role_change(rid, verb, next, company)
+        self.role_change_cause(rid, verb, next, depth)
     }
 
     /// Why a resource stops and is assigned to no node.
-    fn ends(&self, rid: Rid, here: Nid, company: usize) -> Origin {
-        let whole = whole::of(self.world, rid);
-        if let Some(fact) = whole.into_iter().find(|f| stops(&f.reason)) {
-            return Origin::at_once(fact.reason);
+    fn stop_cause(&self, rid: ResourceIdx, current: NodeIdx, depth: usize) -> RootCause {
+        let global = resource_wide::factors(self.world, rid);
+        if let Some(fact) = global.into_iter().find(|f| forces_stop(&f.reason)) {
+            return RootCause::direct(fact.reason);
         }
-        self.barred(rid, here, company).unwrap_or_else(|| {
+        self.ban_cause(rid, current, depth).unwrap_or_else(|| {
             if let Some(clone) = self.world.instance_owner(rid)
                 && let Some(conf) = self.world.rscs[clone].clone_conf()
             {
                 let (clone, limit) = (self.world.rscs[clone].conf_id.clone(), conf.max);
-                return Origin::at_once(Reason::CloneEnough { clone, limit });
+                return RootCause::direct(Reason::CloneEnough { clone, limit });
             }
-            Origin::at_once(no_node(self.world, rid))
+            RootCause::direct(why_unassigned(self.world, rid))
         })
     }
 
-    fn leaves(&self, rid: Rid, here: Nid, there: Nid, company: usize) -> Origin {
-        if let Some(origin) = self.barred(rid, here, company) {
+    fn move_cause(
+        &self,
+        rid: ResourceIdx,
+        current: NodeIdx,
+        assigned: NodeIdx,
+        depth: usize,
+    ) -> RootCause {
+        if let Some(origin) = self.ban_cause(rid, current, depth) {
             return origin;
         }
         let rsc = &self.world.rscs[rid];
         if rsc.has_failed() {
-            return Origin::at_once(self.failed(rid, here));
+            return RootCause::direct(self.failure_cause(rid, current));
         }
         // Another node was chosen, but it is stopped because it may not be started on any.
-        let no_quorum = |f: &Fact| matches!(f.reason, Reason::NoQuorum { .. });
-        if self.start_blocked(rid).is_some()
-            && let Some(fact) = whole::of(self.world, rid).into_iter().find(no_quorum)
+        let no_quorum = |f: &PlacementFactor| matches!(f.reason, Reason::NoQuorum { .. });
+        if self.why_start_blocked(rid).is_some()
+            && let Some(fact) = resource_wide::factors(self.world, rid).into_iter().find(no_quorum)
         {
-            return Origin::at_once(fact.reason);
+            return RootCause::direct(fact.reason);
         }
-        match facts::better(self.world, rid, here, there) {
-            Some(fact) => Origin::at_once(fact.reason),
-            None => Origin::at_once(Reason::NotRunning),
+        match score_factors::explain_better_node(self.world, rid, current, assigned) {
+            Some(fact) => RootCause::direct(fact.reason),
+            None => RootCause::direct(Reason::NotRunning),
         }
     }
 
-    fn failed(&self, rid: Rid, here: Nid) -> Reason {
+    fn failure_cause(&self, rid: ResourceIdx, current: NodeIdx) -> Reason {
         let rsc = &self.world.rscs[rid];
         if let Some(container) = rsc.container.filter(|&c| self.world.rscs[c].has_failed()) {
             return Reason::Container { container: self.world.rscs[container].id.clone() };
         }
-        let failure = failure::find(self.world, rid, here)
-            .or_else(|| rsc.fillers.iter().find_map(|&f| failure::anywhere(self.world, f)));
+        let failure = failure::latest_on_node(self.world, rid, current)
+            .or_else(|| rsc.contained.iter().find_map(|&f| failure::on_any_node(self.world, f)));
         Reason::Failed { failure, consequence: "it must be recovered".into() }
     }
 
     /// Why an inactive resource starts.
-    fn begins(&self, rid: Rid, verb: Verb) -> Option<Origin> {
-        if !matches!(verb, Verb::Start | Verb::Promote) {
+    fn start_cause(&self, rid: ResourceIdx, verb: ActionKind) -> Option<RootCause> {
+        if !matches!(verb, ActionKind::Start | ActionKind::Promote) {
             return None;
         }
-        let there = self.world.choice[rid].assigned?;
+        let assigned = self.world.placement[rid].assigned?;
         // A recurring monitor found it stopped on this node.
-        let failure = failure::find(self.world, rid, there).filter(|f| {
+        let failure = failure::latest_on_node(self.world, rid, assigned).filter(|f| {
             OpKind::from_name(&f.operation) == OpKind::Monitor && f.rc == 7 && f.interval_ms > 0
         });
-        Some(Origin::at_once(match failure {
+        Some(RootCause::direct(match failure {
             Some(failure) => {
                 Reason::Failed { failure: Some(failure), consequence: "it must run".into() }
             }
@@ -277,71 +301,87 @@ impl Causes<'_, '_> {
         }))
     }
 
-    fn role_change(&self, rid: Rid, verb: Verb, next: Role, company: usize) -> Option<Origin> {
+    fn role_change_cause(
+        &self,
+        rid: ResourceIdx,
+        verb: ActionKind,
+        next: Role,
+        depth: usize,
+    ) -> Option<RootCause> {
         let (world, rsc) = (self.world, &self.world.rscs[rid]);
         let clone = world.instance_owner(rid)?;
         match verb {
-            Verb::Promote if rsc.role != Role::Promoted => {
+            ActionKind::Promote if rsc.role != Role::Promoted => {
                 let loser = world.leaves(clone).into_iter().find(|&l| {
                     let other = &world.rscs[l];
                     l != rid
                         && other.conf_id == rsc.conf_id
                         && other.role == Role::Promoted
-                        && world.choice[l].next_role != Some(Role::Promoted)
+                        && world.placement[l].next_role != Some(Role::Promoted)
                 });
-                let Some(loser) = loser.filter(|_| company > 0) else {
-                    return Some(Origin::at_once(Reason::NotPromoted));
+                let Some(loser) = loser.filter(|_| depth > 0) else {
+                    return Some(RootCause::direct(Reason::NotPromoted));
                 };
-                let further =
-                    self.own(loser, Verb::Demote, None, None, company.saturating_sub(1))?;
-                let mut path = vec![self.movement(loser)];
-                path.extend(further.path);
-                Some(Origin { path, reason: further.reason })
+                let further = self.resource_cause(
+                    loser,
+                    ActionKind::Demote,
+                    None,
+                    None,
+                    depth.saturating_sub(1),
+                )?;
+                let mut causal_chain = vec![self.describe_change(loser)];
+                causal_chain.extend(further.causal_chain);
+                Some(RootCause { causal_chain, reason: further.reason })
             }
-            Verb::Demote if next != Role::Promoted => {
-                let whole = whole::of(world, rid);
-                let said = whole.into_iter().find(|f| demotes(&f.reason)).map(|f| f.reason);
-                let score = || promotion::total(world, clone, rid).unwrap_or(-crate::score::INF);
+            ActionKind::Demote if next != Role::Promoted => {
+                let global = resource_wide::factors(world, rid);
+                let stated_reason =
+                    global.into_iter().find(|f| forbids_promotion(&f.reason)).map(|f| f.reason);
+                let score =
+                    || promotion::final_score(world, clone, rid).unwrap_or(-crate::score::INF);
                 let lost = || {
-                    let words = format_smolstr!("promotion score {}", crate::score::text(score()));
-                    promotion::better(world, clone, rid).unwrap_or(Reason::Other { words })
+                    let text =
+                        format_smolstr!("promotion score {}", crate::score::format_score(score()));
+                    promotion::why_outranked(world, clone, rid)
+                        .unwrap_or(Reason::Other { words: text })
                 };
-                Some(Origin::at_once(said.unwrap_or_else(lost)))
+                Some(RootCause::direct(stated_reason.unwrap_or_else(lost)))
             }
             _ => None,
         }
     }
 
-    fn definition(&self, rid: Rid, node: Option<Nid>) -> Reason {
-        let changes = definition::changes(self.world, self.before, rid, node);
+    fn definition_change_cause(&self, rid: ResourceIdx, node: Option<NodeIdx>) -> Reason {
+        let changes =
+            definition_changes::describe_changes(self.world, self.previous_config, rid, node);
         let rsc = &self.world.rscs[rid];
         Reason::Definition { resource: rsc.conf_id.clone(), changes }
     }
 
-    fn fallback(&self, aid: Aid) -> Reason {
+    fn fallback_cause(&self, aid: ActionIdx) -> Reason {
         let act = &self.acts.acts[aid];
         let primitive = act.rid.is_some_and(|r| self.world.rscs[r].is_primitive());
-        match (&act.reason, act.verb) {
+        match (&act.reason, act.kind) {
             (Some(reason), _) => Reason::Other { words: reason.to_text() },
-            (None, Verb::Promote) if primitive => Reason::NotPromoted,
-            (None, Verb::Start) if primitive => Reason::NotRunning,
+            (None, ActionKind::Promote) if primitive => Reason::NotPromoted,
+            (None, ActionKind::Start) if primitive => Reason::NotRunning,
             (None, _) => Reason::Other { words: "other actions depend on this action".into() },
         }
     }
 
     /// Describes one step of the causal chain.
-    fn step(&self, aid: Aid) -> Option<Text> {
+    fn describe_step(&self, aid: ActionIdx) -> Option<Text> {
         let act = &self.acts.acts[aid];
-        match (act.rid, act.verb) {
-            (None, Verb::Fence) => None,
+        match (act.rid, act.kind) {
+            (None, ActionKind::Fence) => None,
             (None, _) => None,
-            (Some(rid), _) => Some(self.movement(rid)),
+            (Some(rid), _) => Some(self.describe_change(rid)),
         }
     }
 }
 
 /// Whether a reason stops a resource on every node.
-pub(super) fn stops(reason: &Reason) -> bool {
+pub(super) fn forces_stop(reason: &Reason) -> bool {
     matches!(
         reason,
         Reason::Removed
@@ -354,6 +394,6 @@ pub(super) fn stops(reason: &Reason) -> bool {
 }
 
 /// Whether a reason rules out the promoted role.
-fn demotes(reason: &Reason) -> bool {
-    stops(reason) || matches!(reason, Reason::NotToPromote { .. })
+fn forbids_promotion(reason: &Reason) -> bool {
+    forces_stop(reason) || matches!(reason, Reason::NotToPromote { .. })
 }

@@ -5,7 +5,7 @@ use rota_cib::status::OperationRecord;
 use serde::Serialize;
 
 use crate::assign::Assignment;
-use crate::model::{Nid, Rid};
+use crate::model::{NodeIdx, ResourceIdx};
 
 /// A failed operation.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -32,28 +32,31 @@ pub struct Failure {
 
 impl Failure {
     /// Formats the failure: `start of web on n1 returned 1 (error) at …: port in use`.
-    pub fn words(&self) -> String {
+    pub fn describe(&self) -> String {
         let every = match self.interval_ms {
             0 => String::new(),
-            ms => format!(" (every {})", crate::date::span(i64::from(ms) / 1000)),
+            ms => format!(" (every {})", crate::date::format_duration(i64::from(ms) / 1000)),
         };
         let end = if self.pending {
             "is still pending".to_owned()
         } else if self.timed_out {
             "timed out".to_owned()
         } else {
-            format!("returned {} ({})", self.rc, exit_word(self.rc))
+            format!("returned {} ({})", self.rc, exit_code_name(self.rc))
         };
         let at =
             self.at.map_or_else(String::new, |at| format!(" at {}", crate::date::date_text(at)));
-        let said = self.exit_reason.as_deref().filter(|r| !r.is_empty());
-        let said = said.map_or_else(String::new, |reason| format!(": {reason}"));
-        format!("{} of {}{every} on {} {end}{at}{said}", self.operation, self.resource, self.node)
+        let exit_reason = self.exit_reason.as_deref().filter(|r| !r.is_empty());
+        let exit_reason = exit_reason.map_or_else(String::new, |reason| format!(": {reason}"));
+        format!(
+            "{} of {}{every} on {} {end}{at}{exit_reason}",
+            self.operation, self.resource, self.node
+        )
     }
 }
 
 /// The meaning of an agent's exit code (OCF 1.1, "Exit codes").
-fn exit_word(rc: i32) -> &'static str {
+fn exit_code_name(rc: i32) -> &'static str {
     match rc {
         0 => "running",
         1 => "error",
@@ -73,8 +76,12 @@ fn exit_word(rc: i32) -> &'static str {
 }
 
 /// The latest failure of a resource on a node that its history holds.
-pub(super) fn find(world: &Assignment<'_>, rid: Rid, nid: Nid) -> Option<Failure> {
-    let histories = world.records.iter().filter(|(r, n, _)| *r == rid && *n == nid);
+pub(super) fn latest_on_node(
+    world: &Assignment<'_>,
+    rid: ResourceIdx,
+    nid: NodeIdx,
+) -> Option<Failure> {
+    let histories = world.histories.iter().filter(|(r, n, _)| *r == rid && *n == nid);
     let failed = histories
         .flat_map(|(_, _, h)| h.operations.iter().map(move |op| (h, op)))
         .filter(|(_, op)| is_failure(op));
@@ -94,9 +101,9 @@ pub(super) fn find(world: &Assignment<'_>, rid: Rid, nid: Nid) -> Option<Failure
 }
 
 /// A resource's failure on any node, preferring nodes where it is active.
-pub(super) fn anywhere(world: &Assignment<'_>, rid: Rid) -> Option<Failure> {
+pub(super) fn on_any_node(world: &Assignment<'_>, rid: ResourceIdx) -> Option<Failure> {
     let here = world.rscs[rid].running_on.iter().copied();
-    here.chain(world.nodes.ids()).find_map(|nid| find(world, rid, nid))
+    here.chain(world.nodes.ids()).find_map(|nid| latest_on_node(world, rid, nid))
 }
 
 fn is_failure(op: &OperationRecord) -> bool {
@@ -107,6 +114,9 @@ fn is_failure(op: &OperationRecord) -> bool {
 mod tests {
     #[test]
     fn the_degraded_exit_codes_are_190_and_191() {
-        assert_eq!([189, 190, 191].map(super::exit_word), ["unexpected", "degraded", "degraded"]);
+        assert_eq!(
+            [189, 190, 191].map(super::exit_code_name),
+            ["unexpected", "degraded", "degraded"]
+        );
     }
 }

@@ -1,35 +1,39 @@
 //! Explanations: the contributions to each score, and the root cause of each action.
 //!
-//! The scheduler records what changed each score (`assign/ledger.rs`) and which action required or blocked each other
+//! The scheduler records what changed each score (`assign/score_log.rs`) and which action required or blocked each other
 //! action (`Actions::blame`). Everything else is read from the final tables, so an explanation contains only what the
 //! scheduler took into account.
 //!
-//! Reasons are data ([`Reason`]). The `words` module renders their text and suggested commands.
+//! Reasons are data ([`Reason`]). The `render` module renders their text and suggested commands.
 
-mod barred;
+mod bans;
 mod blocked;
 mod cause;
-mod compare;
-mod definition;
+mod definition_changes;
 pub(crate) mod encoding;
-mod explained;
-mod facts;
 mod failure;
+mod score_difference;
+mod score_factors;
+mod transition;
 
-mod movement;
+mod display;
 mod node;
-mod nowhere;
+mod placement;
 mod promotion;
 mod reason;
+mod render;
+mod resource_change;
+mod resource_wide;
 mod target;
-mod text;
-mod whole;
-mod why;
-mod words;
+mod unassigned;
 
-pub use explained::{Explained, Stuck};
+pub use crate::compat::explain_aliases::*;
 pub use failure::Failure;
-pub use reason::{Fact, NodeState, Reason};
-pub use why::{Error, OnNode, PromotedRole, Subject, Verdict, Why, why, why_all};
+pub use placement::{
+    Error, NodeExplanation, PlacementExplanation, PlacementVerdict, PromotionExplanation,
+    ResourceExplanation, explain_all, explain_placement,
+};
+pub use reason::{NodeState, PlacementFactor, Reason};
+pub use transition::{ActionExplanation, StuckResource};
 
-pub(crate) use cause::Causes;
+pub(crate) use cause::CauseTracer;

@@ -3,22 +3,22 @@
 use rota_cib::Text;
 
 use super::reason::{NodeState, Reason};
-use crate::assign::{Assignment, usable};
-use crate::model::Nid;
+use crate::assign::{Assignment, is_node_usable};
+use crate::model::NodeIdx;
 
 /// The fencing reason. Mentions a missing fence device, or recovery would seem imminent.
-pub(super) fn why_fenced(world: &Assignment<'_>, why: &str) -> Text {
+pub(super) fn describe_fence_reason(world: &Assignment<'_>, reason: &str) -> Text {
     match world.lacks_fencer() {
         true => format!(
-            "{why} (there is no fence device: recovery waits for a manual confirmation that it is off)"
+            "{reason} (there is no fence device: recovery waits for a manual confirmation that it is off)"
         )
         .into(),
-        false => why.into(),
+        false => reason.into(),
     }
 }
 
 /// Why a node can run nothing, all that applies.
-pub(super) fn states(world: &Assignment<'_>, nid: Nid) -> Vec<Reason> {
+pub(super) fn unavailable_reasons(world: &Assignment<'_>, nid: NodeIdx) -> Vec<Reason> {
     let node = &world.nodes[nid];
     let mut entries = world.cib.config.nodes.iter();
     let is_idle = node.standby && !world.presence[nid].unclean;
@@ -30,7 +30,7 @@ pub(super) fn states(world: &Assignment<'_>, nid: Nid) -> Vec<Reason> {
             why: None,
         }];
     }
-    let (mut states, is_unreachable) = (Vec::new(), node.connects_itself() && node.pending);
+    let (mut states, is_unreachable) = (Vec::new(), node.is_native_remote_host() && node.pending);
     if world.presence[nid].unclean {
         states.push(NodeState::Unclean);
     } else if world.presence[nid].shutdown && world.presence[nid].online && !node.is_remote() {
@@ -48,12 +48,12 @@ pub(super) fn states(world: &Assignment<'_>, nid: Nid) -> Vec<Reason> {
     if node.maintenance && !is_unreachable {
         states.push(NodeState::Maintenance);
     }
-    if states.is_empty() && !usable(world, nid) {
+    if states.is_empty() && !is_node_usable(world, nid) {
         states.push(NodeState::Unconnected);
     }
     let why = |state| match state {
         NodeState::Unclean => {
-            world.presence[nid].fence_reason.as_deref().map(|why| why_fenced(world, why))
+            world.presence[nid].fence_reason.as_deref().map(|why| describe_fence_reason(world, why))
         }
         _ => None,
     };

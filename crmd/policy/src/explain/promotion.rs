@@ -3,14 +3,18 @@
 use rota_cib::constraint::Role;
 use smol_str::format_smolstr;
 
-use super::facts::{location_reason, place_of, role_of_primary};
-use super::reason::{Fact, Reason};
-use super::whole::about;
+use super::reason::{PlacementFactor, Reason};
+use super::resource_wide::render_context;
+use super::score_factors::{location_reason, primary_node, role_of_primary};
 use crate::assign::{Assignment, colocs_as_dependent, colocs_as_primary};
-use crate::model::{Nid, Rid};
+use crate::model::{NodeIdx, ResourceIdx};
 
 /// The instance of a clone that a primitive is, or is in.
-pub(super) fn instance_of(world: &Assignment<'_>, clone: Rid, leaf: Rid) -> Rid {
+pub(super) fn instance_of(
+    world: &Assignment<'_>,
+    clone: ResourceIdx,
+    leaf: ResourceIdx,
+) -> ResourceIdx {
     let mut at = leaf;
     while let Some(parent) = world.rscs[at].parent {
         if parent == clone {
@@ -22,16 +26,27 @@ pub(super) fn instance_of(world: &Assignment<'_>, clone: Rid, leaf: Rid) -> Rid 
 }
 
 /// An instance's final promotion score; `None` if it cannot be promoted.
-pub(super) fn total(world: &Assignment<'_>, clone: Rid, leaf: Rid) -> Option<i32> {
+pub(super) fn final_score(
+    world: &Assignment<'_>,
+    clone: ResourceIdx,
+    leaf: ResourceIdx,
+) -> Option<i32> {
     let instance = instance_of(world, clone, leaf);
-    let ranked = world.ledger.as_ref().and_then(|ledger| ledger.promotion_of(instance));
-    ranked.or(world.choice[instance].promotion)
+    let ranked = world.score_log.as_ref().and_then(|ledger| ledger.promotion_score(instance));
+    ranked.or(world.placement[instance].promotion_score)
 }
 
 /// The contributions to the promotion score that are specific to the promoted role.
-pub(super) fn facts(world: &Assignment<'_>, clone: Rid, leaf: Rid, nid: Nid) -> Vec<Fact> {
+pub(super) fn promotion_factors(
+    world: &Assignment<'_>,
+    clone: ResourceIdx,
+    leaf: ResourceIdx,
+    nid: NodeIdx,
+) -> Vec<PlacementFactor> {
     let mut facts = Vec::new();
-    let mut push = |reason, score| facts.push(Fact::new(reason, score, about(world, leaf, nid)));
+    let mut push = |reason, score| {
+        facts.push(PlacementFactor::new(reason, score, render_context(world, leaf, nid)))
+    };
     let rsc = &world.rscs[leaf];
     let attribute = format_smolstr!("master-{}", rsc.conf_id);
     let value = world.nodes[nid].attributes.get(&attribute);
@@ -44,12 +59,14 @@ pub(super) fn facts(world: &Assignment<'_>, clone: Rid, leaf: Rid, nid: Nid) -> 
     let host = world.host_of(nid);
     let bundle = world.rscs[clone].parent.filter(|&p| world.rscs[p].is_bundle());
     for location in &world.constraints.locations {
-        let about_it = location.rid == clone || Some(location.rid) == bundle;
-        if location.role != Some(Role::Promoted) || !about_it {
+        let applies = location.rid == clone || Some(location.rid) == bundle;
+        if location.role != Some(Role::Promoted) || !applies {
             continue;
         }
-        let here =
-            location.nodes.iter().filter(|(n, score)| (*n == host || *n == nid) && *score != 0);
+        let here = location
+            .node_scores
+            .iter()
+            .filter(|(n, score)| (*n == host || *n == nid) && *score != 0);
         for &(_, score) in here {
             push(location_reason(world, location, score), Some(score));
         }
@@ -60,7 +77,7 @@ pub(super) fn facts(world: &Assignment<'_>, clone: Rid, leaf: Rid, nid: Nid) -> 
         if coloc.dependent_role != Some(Role::Promoted) {
             continue;
         }
-        let place = place_of(world, coloc, host);
+        let place = primary_node(world, coloc, host);
         let here = place == Some(host);
         let score = match here {
             true => Some(coloc.score),
@@ -87,30 +104,36 @@ pub(super) fn facts(world: &Assignment<'_>, clone: Rid, leaf: Rid, nid: Nid) -> 
 }
 
 /// Why another instance is promoted instead. `None` if no other is or may be promoted.
-pub(super) fn better(world: &Assignment<'_>, clone: Rid, leaf: Rid) -> Option<Reason> {
+pub(super) fn why_outranked(
+    world: &Assignment<'_>,
+    clone: ResourceIdx,
+    leaf: ResourceIdx,
+) -> Option<Reason> {
     let rsc = &world.rscs[leaf];
-    let is_in_doubt = |&other: &Rid| crate::assign::seats::is_in_doubt(world, other);
+    let is_in_doubt =
+        |&other: &ResourceIdx| crate::assign::promotion_slots::may_be_promoted(world, other);
     if let Some(other) = world.leaves(clone).into_iter().find(is_in_doubt) {
         let other = &world.rscs[other];
         let (id, node) = (&other.conf_id, &world.nodes[*other.running_on.first()?].name);
-        let words = format_smolstr!(
+        let text = format_smolstr!(
             "{id} on {node} may be promoted: its role is unknown, and the cluster will not stop it (fix it there, \
              then: rota resource cleanup {id} node={node})"
         );
-        return Some(Reason::Other { words });
+        return Some(Reason::Other { words: text });
     }
     let winner = world.leaves(clone).into_iter().find(|&other| {
         let o = &world.rscs[other];
         other != leaf
             && o.conf_id == rsc.conf_id
-            && world.choice[other].next_role == Some(Role::Promoted)
+            && world.placement[other].next_role == Some(Role::Promoted)
     })?;
-    let name = |rid: Rid| world.choice[rid].assigned.map(|n| world.nodes[n].name.clone());
-    if crate::assign::promote::comes_last(world, instance_of(world, clone, leaf)) {
+    let name =
+        |rid: ResourceIdx| world.placement[rid].assigned.map(|n| world.nodes[n].name.clone());
+    if crate::assign::promote::has_failed_promotion(world, instance_of(world, clone, leaf)) {
         let consequence = format!("its promotion on {}: other actions come first", name(leaf)?);
         return Some(Reason::Failed { failure: None, consequence: consequence.into() });
     }
-    let score = |rid: Rid| total(world, clone, rid).unwrap_or(-crate::score::INF);
+    let score = |rid: ResourceIdx| final_score(world, clone, rid).unwrap_or(-crate::score::INF);
     Some(Reason::BetterPromoted {
         clone: world.rscs[clone].conf_id.clone(),
         limit: world.rscs[clone].clone_conf().map_or(1, |c| c.promoted_max),

@@ -279,7 +279,7 @@ pub enum Reason {
 
 /// A reason with its score and a suggested command.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct Fact {
+pub struct PlacementFactor {
     /// The reason.
     #[serde(flatten)]
     pub reason: Reason,
@@ -295,5 +295,5 @@ pub struct Fact {
     pub command: Option<String>,
     /// The underlying facts, which explain another resource's placement.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub because: Vec<Fact>,
+    pub because: Vec<PlacementFactor>,
 }

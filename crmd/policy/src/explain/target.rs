@@ -3,103 +3,121 @@
 use rota_cib::Text;
 use rota_cib::constraint::Role;
 
-use super::Explained;
+use super::ActionExplanation;
 use crate::assign::Assignment;
-use crate::model::{Kind, Nid, Rid};
+use crate::model::{NodeIdx, ResourceIdx, ResourceKind};
 
 /// Something to be explained: a primitive, or all instances of one in an anonymous clone.
 #[derive(Clone, Debug)]
-pub(super) struct Target {
+pub(super) struct ExplainTarget {
     /// The name that was asked about.
     pub name: Text,
     /// The primitives that it stands for.
-    pub leaves: Vec<Rid>,
+    pub primitives: Vec<ResourceIdx>,
     /// The clone or bundle whose instances the leaves are.
-    pub owner: Option<Rid>,
+    pub clone_or_bundle: Option<ResourceIdx>,
 }
 
-impl Target {
-    fn one(world: &Assignment<'_>, rid: Rid) -> Self {
-        Self { name: world.rscs[rid].id.clone(), leaves: vec![rid], owner: owner(world, rid) }
+impl ExplainTarget {
+    fn for_primitive(world: &Assignment<'_>, rid: ResourceIdx) -> Self {
+        Self {
+            name: world.rscs[rid].id.clone(),
+            primitives: vec![rid],
+            clone_or_bundle: instance_owner(world, rid),
+        }
     }
 
     /// The instance to explain for a node: the one assigned to it, else one active on it, else an unassigned one.
-    pub fn on(&self, world: &Assignment<'_>, nid: Nid) -> Rid {
-        let find = |wanted: &dyn Fn(Rid) -> bool| self.leaves.iter().copied().find(|&l| wanted(l));
-        let next = |l: Rid| world.choice[l].next_role.unwrap_or(Role::Stopped);
-        find(&|l| world.choice[l].assigned == Some(nid) && next(l) > Role::Stopped)
+    pub fn instance_on(&self, world: &Assignment<'_>, nid: NodeIdx) -> ResourceIdx {
+        let find = |wanted: &dyn Fn(ResourceIdx) -> bool| {
+            self.primitives.iter().copied().find(|&l| wanted(l))
+        };
+        let next = |l: ResourceIdx| world.placement[l].next_role.unwrap_or(Role::Stopped);
+        find(&|l| world.placement[l].assigned == Some(nid) && next(l) > Role::Stopped)
             .or_else(|| find(&|l| world.rscs[l].running_on.contains(&nid)))
-            .or_else(|| find(&|l| world.choice[l].assigned.is_none()))
-            .or_else(|| self.leaves.last().copied())
+            .or_else(|| find(&|l| world.placement[l].assigned.is_none()))
+            .or_else(|| self.primitives.last().copied())
             .unwrap_or_default()
     }
 
     /// Whether an action is one of this resource.
-    pub fn is_about(&self, world: &Assignment<'_>, explained: &Explained) -> bool {
+    pub fn owns_action(&self, world: &Assignment<'_>, explained: &ActionExplanation) -> bool {
         explained.resource.as_ref().is_some_and(|id| {
-            self.leaves.iter().any(|&l| world.rscs[l].id == *id || world.rscs[l].history_id == *id)
+            self.primitives
+                .iter()
+                .any(|&l| world.rscs[l].id == *id || world.rscs[l].history_id == *id)
         })
     }
 }
 
-fn owner(world: &Assignment<'_>, rid: Rid) -> Option<Rid> {
+fn instance_owner(world: &Assignment<'_>, rid: ResourceIdx) -> Option<ResourceIdx> {
     world.instance_owner(rid)
 }
 
 /// The targets for an id; `None` if no resource has it.
-pub(super) fn find(world: &Assignment<'_>, id: &str) -> Option<Vec<Target>> {
-    if let Some(&rid) = world.by_id.get(id) {
-        return Some(parts(world, rid));
+pub(super) fn find(world: &Assignment<'_>, id: &str) -> Option<Vec<ExplainTarget>> {
+    if let Some(&rid) = world.rsc_by_id.get(id) {
+        return Some(targets_of(world, rid));
     }
     // A primitive or group inside a clone, by its configured name.
-    let inside: Vec<Rid> = world.rscs.ids().filter(|&r| world.rscs[r].conf_id == id).collect();
+    let inside: Vec<ResourceIdx> =
+        world.rscs.ids().filter(|&r| world.rscs[r].conf_id == id).collect();
     let &first = inside.first()?;
     if world.rscs[first].is_primitive() {
-        return Some(instances(world, &inside));
+        return Some(instance_targets(world, &inside));
     }
     let owner = world.instance_owner(first)?;
-    Some(parts(world, owner))
+    Some(targets_of(world, owner))
 }
 
-fn parts(world: &Assignment<'_>, rid: Rid) -> Vec<Target> {
+fn targets_of(world: &Assignment<'_>, rid: ResourceIdx) -> Vec<ExplainTarget> {
     let leaves = world.leaves(rid);
     match world.rscs[rid].kind {
-        Kind::Primitive => vec![Target::one(world, rid)],
-        Kind::Group { .. } => leaves.iter().map(|&l| Target::one(world, l)).collect(),
-        Kind::Bundle(_) => {
-            let of = |wanted: bool| {
-                leaves.iter().copied().filter(move |&l| world.rscs[l].serves.is_none() == wanted)
-            };
-            of(true).map(|l| Target::one(world, l)).collect()
+        ResourceKind::Primitive => vec![ExplainTarget::for_primitive(world, rid)],
+        ResourceKind::Group { .. } => {
+            leaves.iter().map(|&l| ExplainTarget::for_primitive(world, l)).collect()
         }
-        Kind::Clone(_) => {
+        ResourceKind::Bundle(_) => {
+            let of = |wanted: bool| {
+                leaves
+                    .iter()
+                    .copied()
+                    .filter(move |&l| world.rscs[l].remote_node.is_none() == wanted)
+            };
+            of(true).map(|l| ExplainTarget::for_primitive(world, l)).collect()
+        }
+        ResourceKind::Clone(_) => {
             let mut names: Vec<&Text> = Vec::new();
             for &leaf in &leaves {
                 if !names.contains(&&world.rscs[leaf].conf_id) {
                     names.push(&world.rscs[leaf].conf_id);
                 }
             }
-            let of = |name: &Text| -> Vec<Rid> {
+            let of = |name: &Text| -> Vec<ResourceIdx> {
                 leaves.iter().copied().filter(|&l| world.rscs[l].conf_id == *name).collect()
             };
-            names.iter().flat_map(|name| instances(world, &of(name))).collect()
+            names.iter().flat_map(|name| instance_targets(world, &of(name))).collect()
         }
     }
 }
 
 /// One target per unique instance, or one for all anonymous instances.
-fn instances(world: &Assignment<'_>, leaves: &[Rid]) -> Vec<Target> {
+fn instance_targets(world: &Assignment<'_>, leaves: &[ResourceIdx]) -> Vec<ExplainTarget> {
     match leaves.first() {
         Some(&first) if world.rscs[first].anonymous => {
             let name = world.rscs[first].conf_id.clone();
-            vec![Target { name, leaves: leaves.to_vec(), owner: owner(world, first) }]
+            vec![ExplainTarget {
+                name,
+                primitives: leaves.to_vec(),
+                clone_or_bundle: instance_owner(world, first),
+            }]
         }
-        _ => leaves.iter().map(|&l| Target::one(world, l)).collect(),
+        _ => leaves.iter().map(|&l| ExplainTarget::for_primitive(world, l)).collect(),
     }
 }
 
 /// All ids that may be asked about.
-pub(super) fn names(world: &Assignment<'_>) -> Vec<Text> {
+pub(super) fn resource_ids(world: &Assignment<'_>) -> Vec<Text> {
     let mut names: Vec<Text> = Vec::new();
     for rsc in world.rscs.iter() {
         if !names.contains(&rsc.conf_id) {

@@ -6,97 +6,98 @@ use rota_ids::NodeName;
 use rota_transition::{Action, ActionId, Digests, FenceAction, Graph, OpKey, ResourceOp, Task};
 use smol_str::{ToSmolStr, format_smolstr};
 
-use crate::act::actions::{Act, Actions, Aid, Outdated, Verb, edge};
 use crate::assign::Assignment;
-use crate::graph::circles::Weight;
-use crate::graph::sequence::sequence;
-use crate::model::{Nid, Rid};
-use crate::values::whole_millis;
+use crate::graph::action_order::ordered_actions;
+use crate::graph::cycles::EdgeWeight;
+use crate::model::{NodeIdx, ResourceIdx};
+use crate::nvset_resolver::to_millis;
+use crate::schedule::actions::{ActionIdx, ActionKind, Actions, DraftAction, ParamChange, edge};
 
 /// Builds the transition graph.
-pub(crate) fn graph(world: &Assignment<'_>, acts: &Actions) -> Graph {
-    let order = sequence(world, acts);
-    let inputs = inputs(acts, &order);
+pub(crate) fn build_graph(world: &Assignment<'_>, acts: &Actions) -> Graph {
+    let order = ordered_actions(world, acts);
+    let inputs = action_inputs(acts, &order);
     let mut graph = Graph {
         actions: Vec::with_capacity(order.len()),
-        batch_limit: world.opts.batch_limit,
-        migration_limit: world.opts.migration_limit,
-        cluster_delay_ms: world.opts.cluster_delay_ms,
-        fencing_timeout_ms: world.opts.fencing_timeout_ms,
+        batch_limit: world.props.batch_limit,
+        migration_limit: world.props.migration_limit,
+        cluster_delay_ms: world.props.cluster_delay_ms,
+        fencing_timeout_ms: world.props.fencing_timeout_ms,
         failed_stop_is_fatal: true,
-        failed_start_is_fatal: world.opts.start_failure_fatal,
-        recheck_at: world.values.next_change.get(),
+        failed_start_is_fatal: world.props.start_failure_fatal,
+        recheck_at: world.resolver.next_change.get(),
     };
-    let mut units = crate::graph::units::Units::new();
+    let mut units = crate::graph::atomic_units::UnitAllocator::new();
     for (i, (&aid, inputs)) in order.iter().zip(inputs).enumerate() {
-        let unit = units.place(world, acts, aid);
-        let task = task(world, acts, aid);
+        let unit = units.unit_of(world, acts, aid);
+        let task = build_task(world, acts, aid);
         let act = &acts.acts[aid];
         // Pseudo-actions other than guest fencing have no node.
-        let elsewhere = act.pseudo && act.verb != Verb::Fence;
-        let node = act.node.filter(|_| !elsewhere).map(|n| NodeName(world.nodes[n].name.clone()));
+        let has_no_node = act.pseudo && act.kind != ActionKind::Fence;
+        let node = act.node.filter(|_| !has_no_node).map(|n| NodeName(world.nodes[n].name.clone()));
         graph.actions.push(Action {
             id: ActionId(i as u32),
             task,
             node,
-            router: act.node.and_then(|n| router(world, n)),
+            router: act.node.and_then(|n| router_node(world, n)),
             inputs,
             priority: act.priority,
             can_fail: act.rid.is_some_and(|r| !world.rscs[r].is_managed())
-                && act.verb == Verb::Monitor,
+                && act.kind == ActionKind::Monitor,
             note: None,
             unit,
         });
     }
-    crate::graph::notify_lists::add(world, acts, &order, &mut graph);
+    crate::graph::notify_lists::add_notify_variables(world, acts, &order, &mut graph);
     graph
 }
 
 /// The member that holds the connection to a remote or guest node.
-fn router(world: &Assignment<'_>, nid: Nid) -> Option<NodeName> {
+fn router_node(world: &Assignment<'_>, nid: NodeIdx) -> Option<NodeName> {
     let connection = world.nodes[nid].connection?;
     let rsc = &world.rscs[connection];
-    let host = world.choice[connection].assigned.or(rsc.running_on.first().copied())?;
+    let host = world.placement[connection].assigned.or(rsc.running_on.first().copied())?;
     Some(NodeName(world.nodes[host].name.clone()))
 }
 
 /// The inputs of each action in `order`. Cycles are broken at the lightest edge, then at the earliest created action.
-fn inputs(acts: &Actions, order: &[Aid]) -> Vec<Vec<ActionId>> {
-    let came_up: Vec<Aid> = acts.acts.ids().filter(|&a| acts.happens(a)).collect();
-    let number = |order: &[Aid]| {
+fn action_inputs(acts: &Actions, order: &[ActionIdx]) -> Vec<Vec<ActionId>> {
+    let scheduled: Vec<ActionIdx> = acts.acts.ids().filter(|&a| acts.is_scheduled(a)).collect();
+    let number = |order: &[ActionIdx]| {
         let mut ids = acts.acts.map(|_| None);
         for (i, &aid) in order.iter().enumerate() {
             ids[aid] = Some(ActionId(i as u32));
         }
         ids
     };
-    let ids = number(&came_up);
-    let mut inputs: Vec<Vec<ActionId>> = vec![Vec::new(); came_up.len()];
-    let mut weights: Vec<Vec<Weight>> = vec![Vec::new(); came_up.len()];
+    let ids = number(&scheduled);
+    let mut inputs: Vec<Vec<ActionId>> = vec![Vec::new(); scheduled.len()];
+    let mut weights: Vec<Vec<EdgeWeight>> = vec![Vec::new(); scheduled.len()];
     for e in &acts.edges {
         let (Some(first), Some(then)) = (ids[e.first], ids[e.then]) else { continue };
-        if e.kind.has(edge::TOGETHER | edge::VOID) {
+        if e.flags.has(edge::COLOCATION | edge::NOT_IN_GRAPH) {
             continue;
         }
         inputs[then.index()].push(first);
-        let more = e.kind.without(edge::QUIET | edge::USER | edge::SERIAL) != edge::ORDER;
-        weights[then.index()].push(match e.kind.has(edge::USER | edge::SERIAL) {
-            _ if more => Weight::Need,
-            true => Weight::Wish,
-            false => Weight::Order,
+        let has_effects =
+            e.flags.without(edge::NO_REASON | edge::CONSTRAINT | edge::SERIALIZE) != edge::ORDER;
+        weights[then.index()].push(match e.flags.has(edge::CONSTRAINT | edge::SERIALIZE) {
+            _ if has_effects => EdgeWeight::Mandatory,
+            true => EdgeWeight::Optional,
+            false => EdgeWeight::Implicit,
         });
     }
     for (list, weights) in inputs.iter_mut().zip(&mut weights).filter(|(list, _)| list.len() > 1) {
-        let mut pairs: Vec<(ActionId, Weight)> =
+        let mut pairs: Vec<(ActionId, EdgeWeight)> =
             list.iter().copied().zip(weights.iter().copied()).collect();
         pairs.sort_by_key(|(id, weight)| (*id, std::cmp::Reverse(*weight)));
         pairs.dedup_by_key(|(id, _)| *id);
         *list = pairs.iter().map(|p| p.0).collect();
         *weights = pairs.iter().map(|p| p.1).collect();
     }
-    crate::graph::circles::cut(&mut inputs, &mut weights);
+    crate::graph::cycles::break_cycles(&mut inputs, &mut weights);
     let listed = number(order);
-    let renamed = |id: &ActionId| listed[came_up[id.index()]];
+    let renamed = |id: &ActionId| listed[scheduled[id.index()]];
     order
         .iter()
         .map(|&aid| {
@@ -108,20 +109,20 @@ fn inputs(acts: &Actions, order: &[Aid]) -> Vec<Vec<ActionId>> {
         .collect()
 }
 
-fn task(world: &Assignment<'_>, acts: &Actions, aid: Aid) -> Task {
+fn build_task(world: &Assignment<'_>, acts: &Actions, aid: ActionIdx) -> Task {
     let act = &acts.acts[aid];
     if act.pseudo {
         return Task::Pseudo { key: pseudo_key(world, acts, aid) };
     }
-    match act.verb {
-        Verb::Fence => Task::Fence {
+    match act.kind {
+        ActionKind::Fence => Task::Fence {
             target: NodeName(act.node.map(|n| world.nodes[n].name.clone()).unwrap_or_default()),
-            action: act.extra.as_ref().and_then(|e| e.fence).unwrap_or(FenceAction::Reboot),
+            action: act.details.as_ref().and_then(|e| e.fence).unwrap_or(FenceAction::Reboot),
             devices: Vec::new(),
-            delay_s: act.node.map_or(0, |n| crate::act::fence::delay_s(world, n)),
+            delay_s: act.node.map_or(0, |n| crate::schedule::fence::priority_delay_s(world, n)),
         },
-        Verb::Shutdown => Task::Shutdown,
-        Verb::ClearFailures => Task::ClearFailures {
+        ActionKind::Shutdown => Task::Shutdown,
+        ActionKind::ClearFailures => Task::ClearFailures {
             resource: act
                 .rid
                 .map(|r| {
@@ -134,61 +135,76 @@ fn task(world: &Assignment<'_>, acts: &Actions, aid: Aid) -> Task {
                 .unwrap_or_default(),
             operation: None,
         },
-        Verb::LiftLock => Task::LiftShutdownLock { resource: printed(world, act.rid) },
-        Verb::Delete => {
+        ActionKind::ClearShutdownLock => {
+            Task::LiftShutdownLock { resource: history_id(world, act.rid) }
+        }
+        ActionKind::Delete => {
             let conf = act.rid.and_then(|r| world.conf(r));
             Task::DeleteHistory {
-                resource: printed(world, act.rid),
+                resource: history_id(world, act.rid),
                 agent: conf.map_or_else(
                     || (Text::default(), None, Text::default()),
                     |c| (c.class.clone(), c.provider.clone(), c.agent.clone()),
                 ),
             }
         }
-        Verb::Cancel => Task::Cancel {
-            resource: printed(world, act.rid),
+        ActionKind::Cancel => Task::Cancel {
+            resource: history_id(world, act.rid),
             operation: act.name.clone(),
-            interval: act.interval,
+            interval: act.interval_ms,
         },
-        _ => Task::Resource(Box::new(operation(world, acts, aid))),
+        _ => Task::Resource(Box::new(build_resource_op(world, acts, aid))),
     }
 }
 
 /// The key of a pseudo-action.
-pub(crate) fn pseudo_key(world: &Assignment<'_>, acts: &Actions, aid: Aid) -> Text {
+pub(crate) fn pseudo_key(world: &Assignment<'_>, acts: &Actions, aid: ActionIdx) -> Text {
     let act = &acts.acts[aid];
-    match (act.rid, act.verb) {
-        (Some(rid), Verb::Notice) => format_smolstr!("{}_{}_0", world.rscs[rid].id, act.name),
+    match (act.rid, act.kind) {
+        (Some(rid), ActionKind::NotifyPseudo) => {
+            format_smolstr!("{}_{}_0", world.rscs[rid].id, act.name)
+        }
         (Some(rid), verb) => {
             // Stops and demotes implied by fencing use the resource's name in the history.
             let rsc = &world.rscs[rid];
-            let ended = rsc.is_primitive() && matches!(verb, Verb::Stop | Verb::Demote);
+            let ended = rsc.is_primitive() && matches!(verb, ActionKind::Stop | ActionKind::Demote);
             let name = if ended { &rsc.history_id } else { &rsc.id };
-            format_smolstr!("{name}_{}_{}", verb.name(), act.interval)
+            format_smolstr!("{name}_{}_{}", verb.name(), act.interval_ms)
         }
         (None, _) => act.name.clone(),
     }
 }
 
-fn printed(world: &Assignment<'_>, rid: Option<Rid>) -> Text {
+fn history_id(world: &Assignment<'_>, rid: Option<ResourceIdx>) -> Text {
     rid.map(|r| world.rscs[r].history_id.clone()).unwrap_or_default()
 }
 
 /// The digests of an operation, including the start digest for operations that establish the resource's state.
-fn digests_of(world: &Assignment<'_>, acts: &Actions, rid: Rid, act: &Act, name: &str) -> Digests {
-    let mut digests = world.digests(world.planned(rid, act.node, name, act.interval));
-    match act.verb {
+fn digests_of(
+    world: &Assignment<'_>,
+    acts: &Actions,
+    rid: ResourceIdx,
+    act: &DraftAction,
+    name: &str,
+) -> Digests {
+    let mut digests = world.digests(world.planned_call(rid, act.node, name, act.interval_ms));
+    match act.kind {
         // A deleted resource has no configured definition.
         _ if world.rscs[rid].orphan && world.rscs[rid].parent.is_none() => {}
-        Verb::Start => digests.start = digests.all.clone(),
-        Verb::Promote | Verb::Demote | Verb::Reload | Verb::MigrateFrom | Verb::Monitor => {
-            digests.start = world.digest(world.planned(rid, act.node, Verb::Start.name(), 0));
+        ActionKind::Start => digests.start = digests.all.clone(),
+        ActionKind::Promote
+        | ActionKind::Demote
+        | ActionKind::Reload
+        | ActionKind::MigrateFrom
+        | ActionKind::Monitor => {
+            digests.start =
+                world.digest(world.planned_call(rid, act.node, ActionKind::Start.name(), 0));
         }
         _ => {}
     }
     // A migrated resource keeps its old parameters, so keep the old digest and let the next transition reload it.
-    if let (Verb::MigrateFrom, Some(Outdated::Reload(old))) =
-        (act.verb, acts.compared.outdated.get(&rid))
+    if let (ActionKind::MigrateFrom, Some(ParamChange::Reload(old))) =
+        (act.kind, acts.drift.param_changes.get(&rid))
     {
         digests.all.clone_from(old);
     }
@@ -196,7 +212,7 @@ fn digests_of(world: &Assignment<'_>, acts: &Actions, rid: Rid, act: &Act, name:
 }
 
 /// Adds the `CRM_meta_*` variables that describe an instance's clone.
-fn instance_meta(world: &Assignment<'_>, rid: Rid, meta: &mut Vec<(Text, Text)>) {
+fn add_clone_meta(world: &Assignment<'_>, rid: ResourceIdx, meta: &mut Vec<(Text, Text)>) {
     let rsc = &world.rscs[rid];
     let clone = world.instance_owner(rid).and_then(|owner| world.rscs[owner].clone_conf());
     let Some(c) = clone else { return };
@@ -219,23 +235,23 @@ fn instance_meta(world: &Assignment<'_>, rid: Rid, meta: &mut Vec<(Text, Text)>)
 }
 
 /// Everything that is needed to run an agent.
-fn operation(world: &Assignment<'_>, acts: &Actions, aid: Aid) -> ResourceOp {
+fn build_resource_op(world: &Assignment<'_>, acts: &Actions, aid: ActionIdx) -> ResourceOp {
     let act = &acts.acts[aid];
     let Some(rid) = act.rid else { return ResourceOp::default() };
-    let name: Text = match act.verb {
-        Verb::Monitor => act.name.clone(),
+    let name: Text = match act.kind {
+        ActionKind::Monitor => act.name.clone(),
         verb => Text::new_static(verb.name()),
     };
-    let params = world.op_params(world.planned(rid, act.node, &name, act.interval));
-    let timeout_ms = world.timeout_ms(rid, &name, act.interval);
+    let params = world.op_params(world.planned_call(rid, act.node, &name, act.interval_ms));
+    let timeout_ms = world.timeout_ms(rid, &name, act.interval_ms);
     let digests = digests_of(world, acts, rid, act, &name);
     let rsc = &world.rscs[rid];
     let conf = world.conf(rid);
-    let meta = meta(world, rid, act, &name, timeout_ms);
-    let options = world.op_conf(rid, &name, act.interval).map(|op| &op.options);
-    let start_delay_ms = options.map_or(0, |o| whole_millis(START_DELAY.of(o)));
-    let extra = act.extra.as_ref();
-    let node_name = |n: Option<Nid>| n.map(|n| NodeName(world.nodes[n].name.clone()));
+    let meta = meta_variables(world, rid, act, &name, timeout_ms);
+    let options = world.op_conf(rid, &name, act.interval_ms).map(|op| &op.options);
+    let start_delay_ms = options.map_or(0, |o| to_millis(START_DELAY.get_or_default(o)));
+    let extra = act.details.as_ref();
+    let node_name = |n: Option<NodeIdx>| n.map(|n| NodeName(world.nodes[n].name.clone()));
     ResourceOp {
         resource: rsc.history_id.clone(),
         instance: (rsc.history_id != rsc.id).then(|| rsc.id.clone()),
@@ -245,14 +261,14 @@ fn operation(world: &Assignment<'_>, acts: &Actions, aid: Aid) -> ResourceOp {
         operation: name.clone(),
         key: OpKey {
             resource: rsc.history_id.clone(),
-            operation: if act.verb == Verb::Notify { act.name.clone() } else { name },
-            interval: act.interval,
+            operation: if act.kind == ActionKind::Notify { act.name.clone() } else { name },
+            interval: act.interval_ms,
         },
-        interval: act.interval,
+        interval: act.interval_ms,
         timeout_ms,
         start_delay_ms,
         expected_rc: extra.map_or(0, |e| e.expected_rc),
-        is_probe: extra.is_some_and(|e| e.probe),
+        is_probe: extra.is_some_and(|e| e.is_probe),
         params: {
             let mut sorted: Vec<(Text, Text)> = params.to_vec();
             sorted.sort();
@@ -260,16 +276,16 @@ fn operation(world: &Assignment<'_>, acts: &Actions, aid: Aid) -> ResourceOp {
         },
         meta,
         digests,
-        migrate_source: extra.and_then(|e| node_name(e.source)),
-        migrate_target: extra.and_then(|e| node_name(e.target)),
+        migrate_source: extra.and_then(|e| node_name(e.migration_source)),
+        migrate_target: extra.and_then(|e| node_name(e.migration_target)),
     }
 }
 
 /// The `CRM_meta_*` variables passed to an agent.
-fn meta(
+fn meta_variables(
     world: &Assignment<'_>,
-    rid: Rid,
-    act: &Act,
+    rid: ResourceIdx,
+    act: &DraftAction,
     name: &Text,
     timeout_ms: u32,
 ) -> Vec<(Text, Text)> {
@@ -277,20 +293,21 @@ fn meta(
         (Text::new_static("CRM_meta_timeout"), timeout_ms.to_smolstr()),
         (Text::new_static("CRM_meta_name"), name.clone()),
     ];
-    if act.interval > 0 {
-        meta.push(("CRM_meta_interval".into(), act.interval.to_smolstr()));
+    if act.interval_ms > 0 {
+        meta.push(("CRM_meta_interval".into(), act.interval_ms.to_smolstr()));
         // Lets whatever else supervises an unmanaged resource keep doing so.
         if !world.rscs[rid].is_managed() {
             meta.push(("CRM_meta_is_managed".into(), "false".into()));
         }
     }
-    instance_meta(world, rid, &mut meta);
-    let target = crate::values::get(&world.rscs[rid].meta.pairs, "container-attribute-target");
+    add_clone_meta(world, rid, &mut meta);
+    let target =
+        crate::nvset_resolver::get(&world.rscs[rid].meta.pairs, "container-attribute-target");
     meta.extend(target.map(|it| ("CRM_meta_container_attribute_target".into(), it.clone())));
-    let options = world.op_conf(rid, name, act.interval).into_iter().flat_map(|op| &op.options);
+    let options = world.op_conf(rid, name, act.interval_ms).into_iter().flat_map(|op| &op.options);
     for (n, v) in options.filter(|(n, _)| n == "on-fail" || n == "role") {
         meta.push((format_smolstr!("CRM_meta_{}", n.replace('-', "_")), v.clone()));
     }
-    meta.extend(act.extra.iter().flat_map(|extra| extra.meta.iter().cloned()));
+    meta.extend(act.details.iter().flat_map(|extra| extra.meta.iter().cloned()));
     meta
 }

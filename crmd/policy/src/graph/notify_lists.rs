@@ -10,81 +10,99 @@ use rustc_hash::FxHashMap;
 use smol_str::format_smolstr;
 
 use super::recovery;
-use crate::act::actions::{Actions, Aid, Verb};
 use crate::assign::Assignment;
-use crate::model::{Discover, Nid, NodeSort, Rid};
-use crate::values::get;
+use crate::model::{Discovery, NodeIdx, NodeType, ResourceIdx};
+use crate::nvset_resolver::get;
+use crate::schedule::actions::{ActionIdx, ActionKind, Actions};
 
 /// Hands the lists to the operations of clones that asked for notifications.
-pub(crate) fn add(world: &Assignment<'_>, acts: &Actions, order: &[Aid], graph: &mut Graph) {
-    let mut known: FxHashMap<Rid, Vec<(Text, Text)>> = FxHashMap::default();
+pub(crate) fn add_notify_variables(
+    world: &Assignment<'_>,
+    acts: &Actions,
+    order: &[ActionIdx],
+    graph: &mut Graph,
+) {
+    let mut cache: FxHashMap<ResourceIdx, Vec<(Text, Text)>> = FxHashMap::default();
     for (action, &aid) in graph.actions.iter_mut().zip(order) {
         let act = &acts.acts[aid];
-        let told = matches!(
-            act.verb,
-            Verb::Start | Verb::Stop | Verb::Promote | Verb::Demote | Verb::Notify
+        let gets_lists = matches!(
+            act.kind,
+            ActionKind::Start
+                | ActionKind::Stop
+                | ActionKind::Promote
+                | ActionKind::Demote
+                | ActionKind::Notify
         );
-        let (true, Some(rid), Task::Resource(op)) = (told, act.rid, &mut action.task) else {
+        let (true, Some(rid), Task::Resource(op)) = (gets_lists, act.rid, &mut action.task) else {
             continue;
         };
         let Some(clone) = world.instance_owner(rid).filter(|_| world.rscs[rid].notify) else {
             continue;
         };
-        op.meta
-            .extend(known.entry(clone).or_insert_with(|| of(world, acts, clone)).iter().cloned());
+        op.meta.extend(
+            cache
+                .entry(clone)
+                .or_insert_with(|| clone_variables(world, acts, clone))
+                .iter()
+                .cloned(),
+        );
     }
 }
 
 /// The lists for the operations of one clone.
-fn of(world: &Assignment<'_>, acts: &Actions, clone: Rid) -> Vec<(Text, Text)> {
-    let leaves: Vec<Rid> = world.leaves(clone);
-    let mut lists = Lists { world, pairs: Vec::new() };
-    let active = |wanted| active(world, acts, &leaves, wanted);
-    let planned = |verb: Verb| -> Vec<(Rid, Nid)> {
-        let of_leaf = |&leaf: &Rid| {
-            let all = acts.all(leaf, verb).into_iter().map(|aid| &acts.acts[aid]);
+fn clone_variables(
+    world: &Assignment<'_>,
+    acts: &Actions,
+    clone: ResourceIdx,
+) -> Vec<(Text, Text)> {
+    let leaves: Vec<ResourceIdx> = world.leaves(clone);
+    let mut lists = NotifyVariables { world, pairs: Vec::new() };
+    let active = |wanted| active_instances(world, acts, &leaves, wanted);
+    let planned = |verb: ActionKind| -> Vec<(ResourceIdx, NodeIdx)> {
+        let of_leaf = |&leaf: &ResourceIdx| {
+            let all = acts.find_all(leaf, verb).into_iter().map(|aid| &acts.acts[aid]);
             let real = all.filter(|act| !act.optional && act.runnable);
             real.filter_map(|act| act.node).map(|nid| (leaf, nid)).collect::<Vec<_>>()
         };
         leaves.iter().flat_map(of_leaf).collect()
     };
     let (promoted, unpromoted) = (active(Some(Role::Promoted)), active(Some(Role::Unpromoted)));
-    lists.both("active", &active(None));
-    lists.both("promoted", &promoted);
-    lists.both("master", &promoted);
-    lists.both("unpromoted", &unpromoted);
-    lists.both("slave", &unpromoted);
-    for verb in [Verb::Start, Verb::Stop, Verb::Promote, Verb::Demote] {
-        lists.both(verb.name(), &planned(verb));
+    lists.push_resources_and_nodes("active", &active(None));
+    lists.push_resources_and_nodes("promoted", &promoted);
+    lists.push_resources_and_nodes("master", &promoted);
+    lists.push_resources_and_nodes("unpromoted", &unpromoted);
+    lists.push_resources_and_nodes("slave", &unpromoted);
+    for verb in [ActionKind::Start, ActionKind::Stop, ActionKind::Promote, ActionKind::Demote] {
+        lists.push_resources_and_nodes(verb.name(), &planned(verb));
     }
     let idle = leaves.iter().filter(|&&leaf| world.rscs[leaf].role <= Role::Stopped);
-    lists.one("inactive_resource", idle.map(|&leaf| &world.rscs[leaf].id));
-    let real = |nid: &Nid| world.nodes[*nid].sort != NodeSort::Ping;
-    let all: Vec<Nid> = world.nodes.ids().filter(real).collect();
+    lists.push_list("inactive_resource", idle.map(|&leaf| &world.rscs[leaf].id));
+    let real = |nid: &NodeIdx| world.nodes[*nid].kind != NodeType::Ping;
+    let all: Vec<NodeIdx> = world.nodes.ids().filter(real).collect();
     let open = all.iter().filter(|&&nid| is_candidate(world, clone, nid));
-    lists.one("available_uname", open.map(|&nid| &world.nodes[nid].name));
-    lists.one("all_uname", all.iter().map(|&nid| &world.nodes[nid].name));
-    let by_host = |rid: Rid| {
+    lists.push_list("available_uname", open.map(|&nid| &world.nodes[nid].name));
+    lists.push_list("all_uname", all.iter().map(|&nid| &world.nodes[nid].name));
+    let by_host = |rid: ResourceIdx| {
         let target = get(&world.rscs[rid].meta.pairs, "container-attribute-target");
         target.is_some_and(|target| target == "host")
     };
     if by_host(clone) || leaves.first().is_some_and(|&leaf| by_host(leaf)) {
-        lists.one("all_hosts", all.iter().map(|&nid| host(world, nid)));
+        lists.push_list("all_hosts", all.iter().map(|&nid| host_name(world, nid)));
     }
     lists.pairs
 }
 
 /// The instances in the given role, or in any active role, with their nodes.
-fn active(
+fn active_instances(
     world: &Assignment<'_>,
     acts: &Actions,
-    leaves: &[Rid],
+    leaves: &[ResourceIdx],
     wanted: Option<Role>,
-) -> Vec<(Rid, Nid)> {
+) -> Vec<(ResourceIdx, NodeIdx)> {
     let mut found = Vec::new();
     for &leaf in leaves {
         let rsc = &world.rscs[leaf];
-        let recovered = recovery::half_done(world, acts, leaf);
+        let recovered = recovery::resumed_recovery_node(world, acts, leaf);
         let role = if recovered.is_some() { Role::Promoted } else { rsc.role };
         let fits = match wanted {
             Some(Role::Promoted) => role == Role::Promoted,
@@ -93,9 +111,9 @@ fn active(
         };
         // A blocked instance gets no notifications. If it were listed, the instance being promoted would wait for its
         // answer, which prevents a PostgreSQL failover.
-        let is_deaf = rsc.is_blocked() && rsc.role != Role::Promoted;
+        let is_unnotified = rsc.is_blocked() && rsc.role != Role::Promoted;
         if fits
-            && !is_deaf
+            && !is_unnotified
             && let Some(nid) = rsc.running_on.first().copied().or(recovered)
         {
             found.push((leaf, nid));
@@ -105,36 +123,36 @@ fn active(
 }
 
 /// Whether the configuration makes a node a candidate for a clone.
-fn is_candidate(world: &Assignment<'_>, clone: Rid, nid: Nid) -> bool {
-    let cand = world.choice[clone].allowed[nid];
-    cand.present
-        && (!world.choice[clone].exclusive_discover || cand.discover == Discover::Exclusive)
+fn is_candidate(world: &Assignment<'_>, clone: ResourceIdx, nid: NodeIdx) -> bool {
+    let cand = world.placement[clone].scores[nid];
+    cand.is_candidate
+        && (!world.placement[clone].exclusive_discover || cand.discovery == Discovery::Exclusive)
 }
 
 /// Where a guest is at present; any other node is its own host.
-fn host<'w>(world: &'w Assignment<'_>, nid: Nid) -> &'w Text {
+fn host_name<'w>(world: &'w Assignment<'_>, nid: NodeIdx) -> &'w Text {
     let container = world.nodes[nid].container;
     let host = container.and_then(|c| world.rscs[c].running_on.first().copied());
     &world.nodes[host.unwrap_or(nid)].name
 }
 
-struct Lists<'w, 'a> {
+struct NotifyVariables<'w, 'a> {
     world: &'w Assignment<'a>,
     pairs: Vec<(Text, Text)>,
 }
 
-impl Lists<'_, '_> {
-    fn both(&mut self, name: &str, list: &[(Rid, Nid)]) {
+impl NotifyVariables<'_, '_> {
+    fn push_resources_and_nodes(&mut self, name: &str, list: &[(ResourceIdx, NodeIdx)]) {
         let world = self.world;
         let resources = list.iter().map(|&(rid, _)| &world.rscs[rid].id);
-        self.one(&format_smolstr!("{name}_resource"), resources);
+        self.push_list(&format_smolstr!("{name}_resource"), resources);
         let nodes = list.iter().map(|&(_, nid)| &world.nodes[nid].name);
-        self.one(&format_smolstr!("{name}_uname"), nodes);
+        self.push_list(&format_smolstr!("{name}_uname"), nodes);
     }
 
-    fn one<'t>(&mut self, name: &str, words: impl Iterator<Item = &'t Text>) {
-        let words: Vec<&str> = words.map(Text::as_str).collect();
-        let text = if words.is_empty() { " ".into() } else { words.join(" ") };
+    fn push_list<'t>(&mut self, name: &str, items: impl Iterator<Item = &'t Text>) {
+        let items: Vec<&str> = items.map(Text::as_str).collect();
+        let text = if items.is_empty() { " ".into() } else { items.join(" ") };
         self.pairs.push((format_smolstr!("CRM_meta_notify_{name}"), text.into()));
     }
 }

@@ -2,33 +2,34 @@
 
 use rota_cib::constraint::Role;
 
-use crate::act::actions::{ActionReason, Actions, Aid, Verb};
 use crate::assign::Assignment;
-use crate::model::{Kind, Nid, NodeSort, Requires, Rid, Rsc};
+use crate::model::{NodeIdx, NodeType, Requires, ResourceIdx, ResourceKind, Rsc};
+use crate::schedule::actions::{ActionIdx, ActionKind, ActionReason, Actions};
 
 /// The lines of "Transition Summary".
 pub(crate) fn lines(world: &Assignment<'_>, acts: &Actions) -> Vec<String> {
     let mut out = Vec::new();
     // List the latest created action first.
-    let mut fences: Vec<(Aid, Nid)> = acts.fences.iter().map(|(&nid, &aid)| (aid, nid)).collect();
+    let mut fences: Vec<(ActionIdx, NodeIdx)> =
+        acts.fence_by_node.iter().map(|(&nid, &aid)| (aid, nid)).collect();
     fences.sort_unstable_by(|a, b| b.cmp(a));
     for (fence, nid) in fences {
         let (node, act) = (&world.nodes[nid], &acts.acts[fence]);
         if act.optional {
             continue;
         }
-        let word = act.extra.as_ref().and_then(|e| e.fence).map_or("reboot", |f| f.as_str());
-        let container = match (node.sort, node.container) {
-            (NodeSort::Guest, Some(c)) => format!(" (resource: {})", world.rscs[c].id),
+        let action = act.details.as_ref().and_then(|e| e.fence).map_or("reboot", |f| f.as_str());
+        let container = match (node.kind, node.container) {
+            (NodeType::Guest, Some(c)) => format!(" (resource: {})", world.rscs[c].id),
             _ => String::new(),
         };
         let reason = act.reason.as_ref().map_or_else(String::new, |r| format!(" '{r}'"));
-        out.push(format!("Fence ({word}) {}{container}{reason}", node.name));
+        out.push(format!("Fence ({action}) {}{container}{reason}", node.name));
     }
     let mut lines = Vec::new();
-    let mut widths = Widths { name: 5, detail: 5 };
-    for &rid in &world.turns {
-        resource(world, acts, rid, &mut lines);
+    let mut widths = ColumnWidths { name: 5, detail: 5 };
+    for &rid in &world.assign_order {
+        add_resource_lines(world, acts, rid, &mut lines);
     }
     // Columns fit the widest entry; names grow in steps.
     for line in &lines {
@@ -37,52 +38,57 @@ pub(crate) fn lines(world: &Assignment<'_>, acts: &Actions) -> Vec<String> {
         }
         widths.detail = widths.detail.max(line.detail.len());
     }
-    out.extend(lines.iter().map(|line| line.text(&widths)));
+    out.extend(lines.iter().map(|line| line.render(&widths)));
     out
 }
 
 /// Column widths of the summary.
-struct Widths {
+struct ColumnWidths {
     name: usize,
     detail: usize,
 }
 
-fn resource(world: &Assignment<'_>, acts: &Actions, rid: Rid, out: &mut Vec<Line>) {
+fn add_resource_lines(
+    world: &Assignment<'_>,
+    acts: &Actions,
+    rid: ResourceIdx,
+    out: &mut Vec<SummaryLine>,
+) {
     match &world.rscs[rid].kind {
-        Kind::Primitive => {
-            out.extend(leaf(world, acts, rid));
+        ResourceKind::Primitive => {
+            out.extend(primitive_lines(world, acts, rid));
         }
-        Kind::Group { .. } | Kind::Clone(_) => {
+        ResourceKind::Group { .. } | ResourceKind::Clone(_) => {
             for &child in &world.rscs[rid].children {
-                resource(world, acts, child, out);
+                add_resource_lines(world, acts, child, out);
             }
         }
-        Kind::Bundle(conf) => {
+        ResourceKind::Bundle(conf) => {
             for replica in &conf.replicas {
                 for part in [replica.ip, Some(replica.container), replica.remote, replica.child]
                     .into_iter()
                     .flatten()
                 {
-                    resource(world, acts, part, out);
+                    add_resource_lines(world, acts, part, out);
                 }
             }
         }
     }
 }
 
-struct Line {
-    word: &'static str,
+struct SummaryLine {
+    action: &'static str,
     name: String,
     detail: String,
     reason: Option<ActionReason>,
     blocked: bool,
 }
 
-impl Line {
-    fn text(&self, widths: &Widths) -> String {
+impl SummaryLine {
+    fn render(&self, widths: &ColumnWidths) -> String {
         let mut text = format!(
             "{:<8}   {:<nw$}   ( {:>dw$} )",
-            self.word,
+            self.action,
             self.name,
             self.detail,
             nw = widths.name,
@@ -99,54 +105,63 @@ impl Line {
 }
 
 /// Builds the summary lines of one primitive.
-struct Leaf<'w, 'c> {
+struct PrimitiveSummary<'w, 'c> {
     world: &'w Assignment<'c>,
     acts: &'w Actions,
-    rid: Rid,
+    rid: ResourceIdx,
     rsc: &'w Rsc,
-    assigned: Option<Nid>,
+    assigned: Option<NodeIdx>,
     next_role: Role,
 }
 
-fn leaf(world: &Assignment<'_>, acts: &Actions, rid: Rid) -> Vec<Line> {
+fn primitive_lines(world: &Assignment<'_>, acts: &Actions, rid: ResourceIdx) -> Vec<SummaryLine> {
     let rsc = &world.rscs[rid];
-    let next_role = world.choice[rid].next_role.unwrap_or(Role::Stopped);
-    let leaf = Leaf { world, acts, rid, rsc, assigned: world.choice[rid].assigned, next_role };
+    let next_role = world.placement[rid].next_role.unwrap_or(Role::Stopped);
+    let leaf = PrimitiveSummary {
+        world,
+        acts,
+        rid,
+        rsc,
+        assigned: world.placement[rid].assigned,
+        next_role,
+    };
     if !rsc.is_managed() {
         return Vec::new();
     }
-    let there = world.choice[rid].assigned.filter(|_| next_role > Role::Stopped);
-    match (leaf.here(there), there) {
+    let destination = world.placement[rid].assigned.filter(|_| next_role > Role::Stopped);
+    match (leaf.current_node(destination), destination) {
         (None, None) => Vec::new(),
-        (None, Some(t)) => leaf.comes(t).into_iter().collect(),
-        (Some(_), None) => leaf.goes(),
-        (Some(h), Some(t)) if h == t => leaf.stays(t).into_iter().collect(),
-        (Some(h), Some(t)) => vec![leaf.moves(h, t)],
+        (None, Some(target)) => leaf.start_line(target).into_iter().collect(),
+        (Some(_), None) => leaf.stop_lines(),
+        (Some(current), Some(target)) if current == target => {
+            leaf.same_node_line(target).into_iter().collect()
+        }
+        (Some(current), Some(target)) => vec![leaf.move_line(current, target)],
     }
 }
 
-impl Leaf<'_, '_> {
-    fn name(&self, nid: Nid) -> &str {
+impl PrimitiveSummary<'_, '_> {
+    fn node_name(&self, nid: NodeIdx) -> &str {
         self.world.nodes[nid].name.as_str()
     }
 
-    fn find(&self, verb: Verb, node: Nid) -> Option<Aid> {
+    fn find_action(&self, verb: ActionKind, node: NodeIdx) -> Option<ActionIdx> {
         self.acts.find(self.rid, verb, Some(node))
     }
 
-    fn required(&self, aid: Option<Aid>) -> bool {
+    fn is_required(&self, aid: Option<ActionIdx>) -> bool {
         aid.is_some_and(|a| !self.acts.acts[a].optional)
     }
 
-    fn runnable(&self, aid: Option<Aid>) -> bool {
+    fn is_runnable(&self, aid: Option<ActionIdx>) -> bool {
         aid.is_none_or(|a| self.acts.acts[a].runnable)
     }
 
     /// A line with the reason of an action.
-    fn line(&self, word: &'static str, detail: String, source: Option<Aid>) -> Line {
+    fn line(&self, action: &'static str, detail: String, source: Option<ActionIdx>) -> SummaryLine {
         let act = source.map(|a| &self.acts.acts[a]);
-        Line {
-            word,
+        SummaryLine {
+            action,
             name: self.rsc.id.to_string(),
             detail,
             reason: act.and_then(|a| a.reason.clone()),
@@ -155,19 +170,20 @@ impl Leaf<'_, '_> {
     }
 
     /// The current node to report. Of several, the first is used unless the resource stays on one of them.
-    fn here(&self, there: Option<Nid>) -> Option<Nid> {
+    fn current_node(&self, destination: Option<NodeIdx>) -> Option<NodeIdx> {
         let rsc = self.rsc;
-        let source = rsc
-            .migration_source
-            .filter(|s| there.is_some() && rsc.running_on.len() <= 2 && rsc.running_on.contains(s));
-        let stays = there.filter(|&t| {
-            let start = self.find(Verb::Start, t);
-            rsc.running_on.contains(&t) && start.is_none_or(|s| self.acts.acts[s].optional)
+        let source = rsc.migration_source.filter(|s| {
+            destination.is_some() && rsc.running_on.len() <= 2 && rsc.running_on.contains(s)
+        });
+        let stays = destination.filter(|&target| {
+            let start = self.find_action(ActionKind::Start, target);
+            rsc.running_on.contains(&target) && start.is_none_or(|s| self.acts.acts[s].optional)
         });
         // For a resource that does not require fencing, prefer a clean node.
-        let proof = matches!(rsc.meta.requires, Requires::Fencing | Requires::Unfencing);
-        let is_clean = |&n: &Nid| self.world.presence[n].online && !self.world.presence[n].unclean;
-        let clean = rsc.running_on.iter().copied().find(is_clean).filter(|_| !proof);
+        let needs_fencing = matches!(rsc.meta.requires, Requires::Fencing | Requires::Unfencing);
+        let is_clean =
+            |&n: &NodeIdx| self.world.presence[n].online && !self.world.presence[n].unclean;
+        let clean = rsc.running_on.iter().copied().find(is_clean).filter(|_| !needs_fencing);
         source.or(stays).or(clean).or(rsc.running_on.first().copied())
     }
 
@@ -175,60 +191,68 @@ impl Leaf<'_, '_> {
     /// its group has an explicit role.
     fn role(&self) -> Role {
         let (world, rsc) = (self.world, self.rsc);
-        let more = |&m: &Rid| {
+        let more = |&m: &ResourceIdx| {
             let member = &world.rscs[m];
-            member.role > Role::Started && !(member.role == Role::Unpromoted && member.just_started)
+            member.role > Role::Started
+                && !(member.role == Role::Unpromoted && member.role_implied_by_start)
         };
         let grouped = rsc
             .parent
             .is_some_and(|p| world.rscs[p].is_group() && world.rscs[p].children.iter().any(more));
         match rsc.role {
             Role::Stopped => Role::Started,
-            Role::Unpromoted if !rsc.promotable || (rsc.just_started && grouped) => Role::Started,
+            Role::Unpromoted if !rsc.promotable || (rsc.role_implied_by_start && grouped) => {
+                Role::Started
+            }
             role => role,
         }
     }
 
     /// "Promoted node1", "node1".
-    fn at(&self, nid: Nid) -> String {
+    fn role_and_node(&self, nid: NodeIdx) -> String {
         match self.role() {
             role @ (Role::Promoted | Role::Unpromoted) => {
-                format!("{} {}", role.as_str(), self.name(nid))
+                format!("{} {}", role.as_str(), self.node_name(nid))
             }
-            Role::Started | Role::Stopped => self.name(nid).to_owned(),
+            Role::Started | Role::Stopped => self.node_name(nid).to_owned(),
         }
     }
 
     /// Formats a role change as "Promoted -> Unpromoted node1", or only the role if it does not change.
-    fn turns(&self, nid: Nid) -> String {
+    fn format_role_change(&self, nid: NodeIdx) -> String {
         let (now, next) = (self.role(), self.next_role);
         if now == next {
-            return self.at(nid);
+            return self.role_and_node(nid);
         }
-        format!("{} -> {} {}", now.as_str(), next.as_str(), self.name(nid))
+        format!("{} -> {} {}", now.as_str(), next.as_str(), self.node_name(nid))
     }
 
-    fn comes(&self, t: Nid) -> Option<Line> {
-        let start = self.find(Verb::Start, t);
+    fn start_line(&self, target: NodeIdx) -> Option<SummaryLine> {
+        let start = self.find_action(ActionKind::Start, target);
         if self.next_role != Role::Promoted {
-            let mut line = self.line("Start", self.name(t).to_owned(), start);
+            let mut line = self.line("Start", self.node_name(target).to_owned(), start);
             line.reason = line.reason.filter(|_| line.blocked);
-            return self.required(start).then_some(line);
+            return self.is_required(start).then_some(line);
         }
-        let promote = self.find(Verb::Promote, t);
-        let start_blocked = !self.runnable(start);
-        if !self.runnable(promote) && !start_blocked {
-            let mut line = self.line("Start", self.name(t).to_owned(), promote);
+        let promote = self.find_action(ActionKind::Promote, target);
+        let start_blocked = !self.is_runnable(start);
+        if !self.is_runnable(promote) && !start_blocked {
+            let mut line = self.line("Start", self.node_name(target).to_owned(), promote);
             line.blocked = false;
             return Some(line);
         }
         let source = if start_blocked { start } else { promote.or(start) };
-        Some(self.line("Promote", format!("Stopped -> Promoted {}", self.name(t)), source))
+        Some(self.line(
+            "Promote",
+            format!("Stopped -> Promoted {}", self.node_name(target)),
+            source,
+        ))
     }
 
-    fn goes(&self) -> Vec<Line> {
-        let one = |&nid: &Nid| {
-            let mut line = self.line("Stop", self.at(nid), self.find(Verb::Stop, nid));
+    fn stop_lines(&self) -> Vec<SummaryLine> {
+        let one = |&nid: &NodeIdx| {
+            let mut line =
+                self.line("Stop", self.role_and_node(nid), self.find_action(ActionKind::Stop, nid));
             if line.reason.is_none() && self.assigned.is_none() {
                 line.reason = Some(ActionReason::NodeAvailability);
             }
@@ -238,18 +262,21 @@ impl Leaf<'_, '_> {
     }
 
     /// Reports a stop for a resource whose start is blocked.
-    fn only_stops(&self, nid: Nid, why: Option<Aid>) -> Line {
-        let mut line = self.line("Stop", self.at(nid), why);
-        line.blocked = !self.runnable(self.find(Verb::Stop, nid));
+    fn stop_only_line(&self, nid: NodeIdx, cause: Option<ActionIdx>) -> SummaryLine {
+        let mut line = self.line("Stop", self.role_and_node(nid), cause);
+        line.blocked = !self.is_runnable(self.find_action(ActionKind::Stop, nid));
         line
     }
 
-    fn moves(&self, h: Nid, t: Nid) -> Line {
-        let (start, stop) = (self.find(Verb::Start, t), self.find(Verb::Stop, h));
-        if !self.runnable(start) {
-            return self.only_stops(h, start);
+    fn move_line(&self, current: NodeIdx, target: NodeIdx) -> SummaryLine {
+        let (start, stop) = (
+            self.find_action(ActionKind::Start, target),
+            self.find_action(ActionKind::Stop, current),
+        );
+        if !self.is_runnable(start) {
+            return self.stop_only_line(current, start);
         }
-        let (from, to) = (self.name(h), self.name(t));
+        let (from, to) = (self.node_name(current), self.node_name(target));
         let detail = match (self.role(), self.next_role) {
             (Role::Started | Role::Stopped, Role::Started | Role::Stopped) => {
                 format!("{from} -> {to}")
@@ -259,8 +286,9 @@ impl Leaf<'_, '_> {
                 format!("{} {from} -> {} {to}", now.as_str(), next.as_str())
             }
         };
-        let pulls = |&a: &Aid| self.acts.acts[a].runnable && !self.acts.acts[a].optional;
-        if self.acts.all(self.rid, Verb::MigrateFrom).iter().any(pulls) {
+        let is_scheduled =
+            |&a: &ActionIdx| self.acts.acts[a].runnable && !self.acts.acts[a].optional;
+        if self.acts.find_all(self.rid, ActionKind::MigrateFrom).iter().any(is_scheduled) {
             self.line("Migrate", detail, start)
         } else if self.rsc.has_failed() {
             self.line("Recover", detail, stop)
@@ -269,56 +297,68 @@ impl Leaf<'_, '_> {
         }
     }
 
-    fn stays(&self, t: Nid) -> Option<Line> {
-        let (start, stop) = (self.find(Verb::Start, t), self.find(Verb::Stop, t));
-        let strays = |&other: &Nid| other != t && self.required(self.find(Verb::Stop, other));
+    fn same_node_line(&self, target: NodeIdx) -> Option<SummaryLine> {
+        let (start, stop) = (
+            self.find_action(ActionKind::Start, target),
+            self.find_action(ActionKind::Stop, target),
+        );
+        let strays = |&other: &NodeIdx| {
+            other != target && self.is_required(self.find_action(ActionKind::Stop, other))
+        };
         let stray = self.rsc.running_on.iter().copied().find(strays);
         if let Some(other) = stray.filter(|_| stop.is_none() && self.rsc.has_failed()) {
-            return Some(self.line("Recover", self.at(t), self.find(Verb::Stop, other)));
+            return Some(self.line(
+                "Recover",
+                self.role_and_node(target),
+                self.find_action(ActionKind::Stop, other),
+            ));
         }
-        if !self.required(start) && !self.required(stop) {
-            return self.changes_role(t);
+        if !self.is_required(start) && !self.is_required(stop) {
+            return self.role_change_line(target);
         }
-        if !self.runnable(start) && (!self.required(start) || self.required(stop)) {
-            return Some(self.only_stops(t, start));
+        if !self.is_runnable(start) && (!self.is_required(start) || self.is_required(stop)) {
+            return Some(self.stop_only_line(target, start));
         }
-        if self.rsc.start_pending && self.required(start) && !self.required(stop) {
-            return Some(self.line("Start", self.name(t).to_owned(), start));
+        if self.rsc.start_pending && self.is_required(start) && !self.is_required(stop) {
+            return Some(self.line("Start", self.node_name(target).to_owned(), start));
         }
-        if self.rsc.is_blocked() || !self.runnable(stop) {
-            let mut line = self.line("Stop", self.at(t), stop);
+        if self.rsc.is_blocked() || !self.is_runnable(stop) {
+            let mut line = self.line("Stop", self.role_and_node(target), stop);
             line.blocked = true;
             return Some(line);
         }
-        let word = if self.rsc.has_failed() { "Recover" } else { "Restart" };
-        let mut line = self.line(word, self.turns(t), start);
+        let action = if self.rsc.has_failed() { "Recover" } else { "Restart" };
+        let mut line = self.line(action, self.format_role_change(target), start);
         // A recovery shows no reason, except a definition change of a promoted instance.
-        let is_news = |why: &ActionReason| {
-            self.rsc.role == Role::Promoted && *why == ActionReason::DefinitionChanged
+        let is_shown = |cause: &ActionReason| {
+            self.rsc.role == Role::Promoted && *cause == ActionReason::DefinitionChanged
         };
-        line.reason = line.reason.filter(|why| !self.rsc.has_failed() || is_news(why));
+        line.reason = line.reason.filter(|cause| !self.rsc.has_failed() || is_shown(cause));
         Some(line)
     }
 
-    fn changes_role(&self, t: Nid) -> Option<Line> {
-        let (promote, demote) = (self.find(Verb::Promote, t), self.find(Verb::Demote, t));
-        let down = || format!("Promoted -> Unpromoted {}", self.name(t));
-        if self.required(demote) && self.next_role == Role::Promoted {
-            if !self.runnable(promote) {
+    fn role_change_line(&self, target: NodeIdx) -> Option<SummaryLine> {
+        let (promote, demote) = (
+            self.find_action(ActionKind::Promote, target),
+            self.find_action(ActionKind::Demote, target),
+        );
+        let down = || format!("Promoted -> Unpromoted {}", self.node_name(target));
+        if self.is_required(demote) && self.next_role == Role::Promoted {
+            if !self.is_runnable(promote) {
                 return Some(self.line("Demote", down(), promote));
             }
-            let mut line = self.line("Re-promote", self.at(t), demote);
+            let mut line = self.line("Re-promote", self.role_and_node(target), demote);
             line.reason = None;
             return Some(line);
         }
-        if self.required(demote) {
+        if self.is_required(demote) {
             return Some(self.line("Demote", down(), demote));
         }
-        let reload = self.find(Verb::Reload, t);
-        if self.required(reload) {
-            return Some(self.line("Reload", self.turns(t), reload));
+        let reload = self.find_action(ActionKind::Reload, target);
+        if self.is_required(reload) {
+            return Some(self.line("Reload", self.format_role_change(target), reload));
         }
-        let promotes = self.required(promote) && self.rsc.role != Role::Promoted;
-        promotes.then(|| self.line("Promote", self.turns(t), promote))
+        let promotes = self.is_required(promote) && self.rsc.role != Role::Promoted;
+        promotes.then(|| self.line("Promote", self.format_role_change(target), promote))
     }
 }

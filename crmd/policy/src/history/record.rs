@@ -5,15 +5,18 @@ use rota_cib::status::{OperationRecord, ResourceHistory};
 use rota_ids::OpKind;
 
 use super::failure::failure_expired;
-use super::migrated::{migrated_away, state_of};
-use super::on_fail::{failure, on_fail};
-use super::reading::{OnFail, Reading, active_role, status, target_rc};
-use crate::asked::LiveRule;
+use super::migration::{state_of, unpack_migrate_to};
+use super::on_fail::{on_fail, unpack_failure};
+use super::summary::{HistorySummary, OnFail, active_role, status, target_rc};
 use crate::history::marks;
-use crate::model::{Banned, Condition, Nid, Rid, World};
+use crate::model::{BanReason, NodeIdx, ResourceHealth, ResourceIdx, WorkingSet};
+use crate::options::LiveRule;
 
 /// Orders records by call id. A pending record without one is the newest, unless its time is earlier.
-pub(crate) fn in_time(a: &OperationRecord, b: &OperationRecord) -> std::cmp::Ordering {
+pub(crate) fn compare_by_call_order(
+    a: &OperationRecord,
+    b: &OperationRecord,
+) -> std::cmp::Ordering {
     if a.call_id == b.call_id {
         return match (a.last_rc_change, b.last_rc_change) {
             (Some(x), Some(y)) => x.cmp(&y),
@@ -21,14 +24,14 @@ pub(crate) fn in_time(a: &OperationRecord, b: &OperationRecord) -> std::cmp::Ord
         };
     }
     match (a.call_id < 0, b.call_id < 0) {
-        (true, false) => pending_after(a, b),
-        (false, true) => pending_after(b, a).reverse(),
+        (true, false) => compare_pending(a, b),
+        (false, true) => compare_pending(b, a).reverse(),
         _ => a.call_id.cmp(&b.call_id),
     }
 }
 
 /// Orders a record without a call id relative to another.
-pub(super) fn pending_after(
+pub(super) fn compare_pending(
     pending: &OperationRecord,
     other: &OperationRecord,
 ) -> std::cmp::Ordering {
@@ -38,13 +41,13 @@ pub(super) fn pending_after(
     }
 }
 
-/// Updates `reading` with the role and failure in one record.
-pub(super) fn record(
-    world: &mut World<'_>,
-    nid: Nid,
-    rid: Rid,
+/// Updates `summary` with the role and failure in one record.
+pub(super) fn unpack_record(
+    world: &mut WorkingSet<'_>,
+    nid: NodeIdx,
+    rid: ResourceIdx,
     op: &OperationRecord,
-    reading: &mut Reading,
+    summary: &mut HistorySummary,
     history: &ResourceHistory,
 ) {
     let kind = op.kind();
@@ -56,73 +59,76 @@ pub(super) fn record(
         return;
     }
     if op.op_status == status::PENDING {
-        under_way(world, op, reading);
+        unpack_pending(world, op, summary);
         return;
     }
-    let wanted = target_rc(op);
-    let rc = rota_cib::status::state_of_exit(op.rc);
-    if world.has_left(nid) {
+    let expected_rc = target_rc(op);
+    let rc = rota_cib::status::normalize_degraded_rc(op.rc);
+    if world.is_assumed_down(nid) {
         // The node left gracefully, so its resources are stopped.
         return;
     }
-    let (mut result, mut why_role) = (op.op_status, None);
+    let (mut result, mut implied_role) = (op.op_status, None);
     if result == status::DONE || result == status::ERROR || result == status::NOT_SUPPORTED {
-        (result, why_role) = judge(world, rid, op, rc, wanted);
+        (result, implied_role) = interpret_exit_code(world, rid, op, rc, expected_rc);
     }
     let expired = failure_expired(world, nid, rid, op, result, rc);
     if expired {
         // An expired record no longer shows the state, so the resource may need another probe.
         if op.interval_ms > 0 {
-            world.lapsed.insert((rid, nid, op.id.clone()));
-        } else if leaves_the_role_open(op, history) && is_asked(world, nid) {
-            reading.role = Role::Stopped;
+            world.expired_monitors.insert((rid, nid, op.id.clone()));
+        } else if leaves_role_unknown(op, history) && can_probe(world, nid) {
+            summary.role = Role::Stopped;
             world.rscs[rid].known_on.retain(|node| *node != nid);
         }
         return;
     }
     // A probe with an unknown result leaves the state unknown.
     if !(probe && op.rc == 193) {
-        known(world, nid, rid);
+        mark_state_known(world, nid, rid);
     }
-    if let Some(role) = why_role {
-        reading.role = role;
+    if let Some(role) = implied_role {
+        summary.role = role;
     }
     if op.interval_ms == 0 {
-        reading.demotion_failed = kind == OpKind::Demote && result != status::DONE && rc != 7;
+        summary.demotion_failed = kind == OpKind::Demote && result != status::DONE && rc != 7;
     }
-    let tells_a_role = result == status::DONE || why_role.is_some();
-    reading.role_is_open =
-        !tells_a_role && (reading.role_is_open || probe || marks::role_is_uncertain(op));
-    conclude(world, op, reading, result, history);
+    let reports_role = result == status::DONE || implied_role.is_some();
+    summary.role_is_unknown =
+        !reports_role && (summary.role_is_unknown || probe || marks::role_is_uncertain(op));
+    apply_result(world, op, summary, result, history);
     if marks::monitor_recovered(op) {
         // Replay the monitor's later success, whose record is gone.
-        success(world, op, reading, op.expected_rc(), history);
+        apply_success(world, op, summary, op.expected_rc(), history);
     }
 }
 
 /// Whether this is a role change and all other records are monitors. Their results may predate it, and trusting an old
 /// "unpromoted" would allow a second promotion.
-fn leaves_the_role_open(op: &OperationRecord, history: &ResourceHistory) -> bool {
+fn leaves_role_unknown(op: &OperationRecord, history: &ResourceHistory) -> bool {
     matches!(op.kind(), OpKind::Promote | OpKind::Demote)
-        && history.operations.iter().all(|one| one.interval_ms > 0 || one.call_id == op.call_id)
+        && history
+            .operations
+            .iter()
+            .all(|other| other.interval_ms > 0 || other.call_id == op.call_id)
 }
 
 /// Whether a node can be probed.
-fn is_asked(world: &World<'_>, nid: Nid) -> bool {
+fn can_probe(world: &WorkingSet<'_>, nid: NodeIdx) -> bool {
     let node = &world.nodes[nid];
-    node.found.online && node.discovery && world.opts.startup_probes
+    node.status.online && node.discovery_enabled && world.props.startup_probes
 }
 
 /// Applies an unexpired record whose effective status is `result`.
-fn conclude(
-    world: &mut World<'_>,
+fn apply_result(
+    world: &mut WorkingSet<'_>,
     op: &OperationRecord,
-    reading: &mut Reading,
+    summary: &mut HistorySummary,
     result: i32,
     history: &ResourceHistory,
 ) {
-    let (rid, nid) = (reading.rid, reading.nid);
-    let (wanted, rc) = (target_rc(op), rota_cib::status::state_of_exit(op.rc));
+    let (rid, nid) = (summary.rid, summary.nid);
+    let (expected_rc, rc) = (target_rc(op), rota_cib::status::normalize_degraded_rc(op.rc));
     // A missing agent cannot be ignored.
     let ignored = result != status::DONE && op.op_status != status::NOT_INSTALLED && {
         let severity = on_fail(world, nid, rid, op);
@@ -131,64 +137,64 @@ fn conclude(
     };
     match result {
         _ if ignored => {
-            success(world, op, reading, wanted.unwrap_or(0), history);
+            apply_success(world, op, summary, expected_rc.unwrap_or(0), history);
             world.rscs[rid].failure_ignored = true;
         }
-        status::DONE => success(world, op, reading, rc, history),
+        status::DONE => apply_success(world, op, summary, rc, history),
         _ => {
-            failure(world, nid, rid, op, reading, rc);
-            ban_for_error(world, reading, result);
+            unpack_failure(world, nid, rid, op, summary, rc);
+            ban_for_error(world, summary, result);
         }
     }
 }
 
 /// A hard error bans the resource from the node, a fatal one from all nodes.
-pub(super) fn ban_for_error(world: &mut World<'_>, reading: &Reading, result: i32) {
-    let target = world.instance_top(reading.rid);
+pub(super) fn ban_for_error(world: &mut WorkingSet<'_>, summary: &HistorySummary, result: i32) {
+    let target = world.ban_target(summary.rid);
     match result {
         status::ERROR_FATAL => {
             for nid in world.nodes.ids() {
-                world.ban(target, nid, Banned::HardError);
+                world.ban(target, nid, BanReason::HardError);
             }
         }
         // The content of a bundle replica has no other node: its fail count decides.
-        status::NOT_INSTALLED | status::ERROR_HARD if !world.is_inside_of_replica(reading.rid) => {
-            world.ban(target, reading.nid, Banned::HardError);
+        status::NOT_INSTALLED | status::ERROR_HARD if !world.runs_inside_replica(summary.rid) => {
+            world.ban(target, summary.nid, BanReason::HardError);
         }
         _ => {}
     }
 }
 
 /// Applies the record of a pending operation.
-fn under_way(world: &mut World<'_>, op: &OperationRecord, reading: &mut Reading) {
-    let (rid, nid) = (reading.rid, reading.nid);
+fn unpack_pending(world: &mut WorkingSet<'_>, op: &OperationRecord, summary: &mut HistorySummary) {
+    let (rid, nid) = (summary.rid, summary.nid);
     // A pending record expires like a failure if the node can be probed again. The DC's records of in-flight actions
     // have no time and never expire.
-    let may_be_old = op.last_rc_change.is_some() && is_asked(world, nid);
+    let may_be_old = op.last_rc_change.is_some() && can_probe(world, nid);
     if may_be_old && failure_expired(world, nid, rid, op, op.op_status, op.rc) {
         return;
     }
     // Only these pending operations imply the resulting state.
     if matches!(op.kind(), OpKind::Start | OpKind::Promote) {
-        known(world, nid, rid);
+        mark_state_known(world, nid, rid);
     }
-    pending(world, nid, rid, op, reading);
+    apply_pending(world, nid, rid, op, summary);
 }
 
 /// Marks the resource's state on this node as known.
-fn known(world: &mut World<'_>, nid: Nid, rid: Rid) {
+fn mark_state_known(world: &mut WorkingSet<'_>, nid: NodeIdx, rid: ResourceIdx) {
     if !world.rscs[rid].known_on.contains(&nid) {
         world.rscs[rid].known_on.push(nid);
     }
 }
 
 /// Compares the exit code with the expected one. Returns the effective status, and the role if the code implies one.
-pub(super) fn judge(
-    world: &World<'_>,
-    rid: Rid,
+pub(super) fn interpret_exit_code(
+    world: &WorkingSet<'_>,
+    rid: ResourceIdx,
     op: &OperationRecord,
     rc: i32,
-    wanted: Option<i32>,
+    expected_rc: Option<i32>,
 ) -> (i32, Option<Role>) {
     let kind = op.kind();
     let probe = op.is_probe();
@@ -196,25 +202,25 @@ pub(super) fn judge(
     let unmanaged = !world.rscs[rid].meta.managed || world.rscs[rid].maintenance;
     match rc {
         0 => {
-            if probe && wanted.is_some_and(|w| w != 0 && w != 7) {
+            if probe && expected_rc.is_some_and(|w| w != 0 && w != 7) {
                 return (status::DONE, None);
             }
-            match wanted {
+            match expected_rc {
                 Some(w) if w != 0 && !probe => (status::ERROR, None),
                 _ => (status::DONE, None),
             }
         }
         7 => {
-            let looked = kind == OpKind::Monitor || kind == OpKind::Start;
+            let reports_state = kind == OpKind::Monitor || kind == OpKind::Start;
             // A stop succeeds only with exit code 0 ("Pacemaker Administration", "Actions").
-            if probe || wanted == Some(7) || (unmanaged && looked) {
+            if probe || expected_rc == Some(7) || (unmanaged && reports_state) {
                 (status::DONE, Some(Role::Stopped))
             } else {
                 (status::ERROR, None)
             }
         }
         8 => {
-            if probe || wanted == Some(8) {
+            if probe || expected_rc == Some(8) {
                 (status::DONE, Some(Role::Promoted))
             } else {
                 (status::ERROR, Some(Role::Promoted))
@@ -235,22 +241,22 @@ pub(super) fn judge(
     }
 }
 
-pub(super) fn pending(
-    world: &mut World<'_>,
-    nid: Nid,
-    rid: Rid,
+pub(super) fn apply_pending(
+    world: &mut WorkingSet<'_>,
+    nid: NodeIdx,
+    rid: ResourceIdx,
     op: &OperationRecord,
-    reading: &mut Reading,
+    summary: &mut HistorySummary,
 ) {
     match op.kind() {
         OpKind::Start => {
             world.rscs[rid].start_pending = true;
-            if reading.role < Role::Started {
-                reading.role = active_role(world, rid);
+            if summary.role < Role::Started {
+                summary.role = active_role(world, rid);
             }
         }
-        OpKind::Promote => reading.role = Role::Promoted,
-        OpKind::MigrateTo if world.nodes[nid].found.unclean => {
+        OpKind::Promote => summary.role = Role::Promoted,
+        OpKind::MigrateTo if world.nodes[nid].status.unclean => {
             // The source was lost during the migration, so the state on the target is unknown.
             if let Some(target) = &op.migrate_target
                 && let Some(&t) = world.node_by_name.get(target)
@@ -262,14 +268,14 @@ pub(super) fn pending(
                             matches!(o.kind(), OpKind::MigrateFrom) && o.op_status == status::DONE
                         })
                     });
-                if !done && world.nodes[t].found.online {
+                if !done && world.nodes[t].status.online {
                     // It counts as active there, and is stopped before it starts anywhere.
                     world.add_running(rid, t);
                     let active = active_role(world, rid);
                     let rsc = &mut world.rscs[rid];
                     rsc.migration_source = Some(nid);
                     rsc.role = rsc.role.max(active);
-                    rsc.condition.add(Condition::Doomed);
+                    rsc.condition.escalate(ResourceHealth::MustStop);
                 }
             }
         }
@@ -277,88 +283,91 @@ pub(super) fn pending(
     }
     let record_pending = world
         .op_conf(rid, &op.operation, op.interval_ms)
-        .is_none_or(|o| rota_cib::options::RECORD_PENDING.of(&o.options));
+        .is_none_or(|o| rota_cib::options::RECORD_PENDING.get_or_default(&o.options));
     // A pending probe must not hide an operation that is pending on another node.
     if world.rscs[rid].pending_task.is_none() && record_pending && !op.is_probe() {
         world.rscs[rid].pending_task = Some((op.operation.clone(), nid));
     }
 }
 
-pub(super) fn success(
-    world: &mut World<'_>,
+pub(super) fn apply_success(
+    world: &mut WorkingSet<'_>,
     op: &OperationRecord,
-    reading: &mut Reading,
+    summary: &mut HistorySummary,
     rc: i32,
     history: &ResourceHistory,
 ) {
-    let (rid, nid) = (reading.rid, reading.nid);
+    let (rid, nid) = (summary.rid, summary.nid);
     let mut clears = false;
-    reading.promotion_failed = false;
+    summary.promotion_failed = false;
     if rc == 7 {
         // An expected "not running" determines the state, whatever the operation.
-        reading.role = Role::Stopped;
-        forgive(world, rid, reading);
+        summary.role = Role::Stopped;
+        clear_on_fail(world, rid, summary);
         return;
     }
     let promoted = rc == 8;
     if promoted {
-        reading.role = Role::Promoted;
+        summary.role = Role::Promoted;
     }
     match op.kind() {
         OpKind::Monitor => {
-            let same = reading
-                .last_failure
-                .as_ref()
-                .is_some_and(|(name, every)| *name == op.operation && *every == op.interval_ms);
+            let same = summary.last_failure.as_ref().is_some_and(|(name, interval_ms)| {
+                *name == op.operation && *interval_ms == op.interval_ms
+            });
             clears = same;
-            if !promoted && reading.role < Role::Started {
-                reading.role = active_role(world, rid);
+            if !promoted && summary.role < Role::Started {
+                summary.role = active_role(world, rid);
             }
         }
         OpKind::Start => {
-            reading.role = active_role(world, rid);
-            world.rscs[rid].just_started = true;
+            summary.role = active_role(world, rid);
+            world.rscs[rid].role_implied_by_start = true;
             clears = true;
         }
         OpKind::Stop => {
-            reading.hopeless = false;
-            reading.role = Role::Stopped;
+            summary.stop_failed_hard = false;
+            summary.role = Role::Stopped;
             clears = true;
         }
         OpKind::Promote => {
-            reading.role = Role::Promoted;
+            summary.role = Role::Promoted;
             clears = true;
         }
         OpKind::Demote => {
             // A demote recovers from a failure of the promoted role, but not of the resource itself.
-            clears = reading.on_fail == OnFail::Demote || marks::follows_recovery(op);
-            reading.role = Role::Unpromoted;
-            world.rscs[rid].just_started = false;
+            clears = summary.on_fail == OnFail::Demote || marks::follows_recovery(op);
+            summary.role = Role::Unpromoted;
+            world.rscs[rid].role_implied_by_start = false;
         }
         OpKind::MigrateFrom => {
-            reading.role = Role::Started;
+            summary.role = Role::Started;
             clears = true;
         }
-        OpKind::MigrateTo => migrated_away(world, nid, rid, op, reading, history),
+        OpKind::MigrateTo => unpack_migrate_to(world, nid, rid, op, summary, history),
         _ => {
-            if reading.role < Role::Started && !promoted {
-                reading.role = active_role(world, rid);
+            if summary.role < Role::Started && !promoted {
+                summary.role = active_role(world, rid);
             }
         }
     }
     // A successful monitor without a restart does not cancel fencing.
-    let is_fenced_for_it = reading.on_fail == OnFail::Fence && op.kind() == OpKind::Monitor;
-    if clears && !is_fenced_for_it {
-        forgive(world, rid, reading);
+    let still_needs_fencing = summary.on_fail == OnFail::Fence && op.kind() == OpKind::Monitor;
+    if clears && !still_needs_fencing {
+        clear_on_fail(world, rid, summary);
     }
 }
 
 /// Clears the response to earlier failures after a success, unless it needs a cleanup or affects the node.
-pub(super) fn forgive(world: &World<'_>, rid: Rid, reading: &mut Reading) {
-    match reading.on_fail {
+pub(super) fn clear_on_fail(
+    world: &WorkingSet<'_>,
+    rid: ResourceIdx,
+    summary: &mut HistorySummary,
+) {
+    match summary.on_fail {
         // With `reconnect_interval`, the failure applies until the interval has passed.
-        OnFail::ResetRemote if super::on_fail::reconnect_s(world, rid) > 0 => {}
-        OnFail::Fence if !world.asked.applies(LiveRule::NoLateFencing) => {}
+        OnFail::ResetRemote if super::on_fail::reconnect_interval_s(world, rid) > 0 => {}
+        OnFail::Fence if !world.options.applies(LiveRule::NoLateFencing) => {}
         OnFail::Stop | OnFail::Ban | OnFail::Standby => {}
         // A node that was spared for quorum must not be fenced later for a failure that has been recovered.
         OnFail::Fence
@@ -368,8 +377,8 @@ pub(super) fn forgive(world: &World<'_>, rid: Rid, reading: &mut Reading) {
         | OnFail::RestartContainer
         | OnFail::Block
         | OnFail::ResetRemote => {
-            reading.on_fail = OnFail::Ignore;
-            reading.fail_next = None;
+            summary.on_fail = OnFail::Ignore;
+            summary.max_role_after_failure = None;
         }
     }
 }

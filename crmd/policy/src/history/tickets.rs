@@ -2,37 +2,38 @@
 
 use rota_cib::constraint::{LossPolicy, Role};
 
-use crate::model::{Rid, TicketC, World};
+use crate::model::{ResourceIdx, TicketConstraint, WorkingSet};
 
 /// Applies `loss-policy=fence` and `loss-policy=freeze` for revoked tickets.
-pub(crate) fn apply(world: &mut World<'_>) {
-    for need in world.constraints.tickets.clone() {
-        if world.ticket(&need.ticket).granted {
+pub(crate) fn apply_ticket_loss(world: &mut WorkingSet<'_>) {
+    for constraint in world.constraints.tickets.clone() {
+        if world.ticket(&constraint.ticket).granted {
             continue;
         }
-        for leaf in world.leaves(need.rid) {
-            lost(world, leaf, &need);
+        for leaf in world.leaves(constraint.rid) {
+            apply_loss_policy(world, leaf, &constraint);
         }
     }
 }
 
-fn lost(world: &mut World<'_>, rid: Rid, need: &TicketC) {
+fn apply_loss_policy(world: &mut WorkingSet<'_>, rid: ResourceIdx, constraint: &TicketConstraint) {
     let rsc = &mut world.rscs[rid];
-    match need.loss {
+    match constraint.loss_policy {
         _ if rsc.running_on.is_empty() => {}
         LossPolicy::Stop | LossPolicy::Demote => {}
         // An unpromoted instance did not need the ticket.
-        LossPolicy::Fence if need.role == Some(Role::Promoted) && rsc.role != Role::Promoted => {}
+        LossPolicy::Fence
+            if constraint.role == Some(Role::Promoted) && rsc.role != Role::Promoted => {}
         LossPolicy::Fence => {
             for nid in rsc.running_on.clone() {
                 // On a node that quorum depends on, the resource is only stopped.
-                if !world.asked.needed.contains(&world.nodes[nid].name) {
-                    world.fence(nid, "deadman ticket was lost");
+                if !world.options.needed.contains(&world.nodes[nid].name) {
+                    world.mark_for_fencing(nid, "deadman ticket was lost");
                 }
             }
         }
         LossPolicy::Freeze => {
-            rsc.control.block();
+            rsc.management.block();
         }
     }
 }

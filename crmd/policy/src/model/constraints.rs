@@ -5,7 +5,7 @@ use rota_cib::constraint::{LossPolicy, OrderKind, Role};
 use rota_ids::OpKind;
 use rustc_hash::FxHashMap;
 
-use super::{Banned, Discover, Nid, Rid};
+use super::{BanReason, Discovery, NodeIdx, ResourceIdx};
 
 /// All constraints.
 #[derive(Default)]
@@ -13,27 +13,30 @@ pub(crate) struct Constraints {
     /// Bans caused by failures.
     pub bans: Vec<Ban>,
     /// Location constraints.
-    pub locations: Vec<LocationC>,
+    pub locations: Vec<LocationConstraint>,
     /// Colocations, including the implicit ones of group members and containers.
     pub colocations: Vec<Coloc>,
     /// For each resource, the colocations in which it is the dependent.
-    pub depends: FxHashMap<Rid, Vec<usize>>,
+    pub colocs_by_dependent: FxHashMap<ResourceIdx, Vec<usize>>,
     /// For each resource, the colocations in which it is the primary.
-    pub dependents: FxHashMap<Rid, Vec<usize>>,
+    pub colocs_by_primary: FxHashMap<ResourceIdx, Vec<usize>>,
     /// Orders, including the inverses of symmetrical ones.
-    pub orders: Vec<OrderC>,
+    pub orders: Vec<OrderConstraint>,
     /// Orders after sets with `require-all=false`.
-    pub order_sets: Vec<AnyOf>,
+    pub any_of_orders: Vec<AnyOfOrder>,
     /// Ticket constraints.
-    pub tickets: Vec<TicketC>,
+    pub tickets: Vec<TicketConstraint>,
 }
 
 impl Constraints {
     /// Adds a colocation, unless its score is zero.
-    pub fn colocate(&mut self, coloc: Coloc) {
+    pub fn add_colocation(&mut self, coloc: Coloc) {
         if coloc.score != 0 {
-            self.depends.entry(coloc.dependent).or_default().push(self.colocations.len());
-            self.dependents.entry(coloc.primary).or_default().push(self.colocations.len());
+            self.colocs_by_dependent
+                .entry(coloc.dependent)
+                .or_default()
+                .push(self.colocations.len());
+            self.colocs_by_primary.entry(coloc.primary).or_default().push(self.colocations.len());
             self.colocations.push(coloc);
         }
     }
@@ -43,26 +46,26 @@ impl Constraints {
 #[derive(Clone, Debug)]
 pub(crate) struct Ban {
     /// The banned resource.
-    pub rid: Rid,
+    pub rid: ResourceIdx,
     /// The node.
-    pub nid: Nid,
+    pub nid: NodeIdx,
     /// The cause, for explanations.
-    pub why: Banned,
+    pub reason: BanReason,
 }
 
 /// A location constraint with its rules evaluated.
 #[derive(Clone, Debug)]
-pub(crate) struct LocationC {
+pub(crate) struct LocationConstraint {
     /// The constraint's id.
     pub id: Text,
     /// The resource.
-    pub rid: Rid,
+    pub rid: ResourceIdx,
     /// The role that the constraint applies to; `None` means any.
     pub role: Option<Role>,
     /// The score on each matching node.
-    pub nodes: Vec<(Nid, i32)>,
+    pub node_scores: Vec<(NodeIdx, i32)>,
     /// `resource-discovery`.
-    pub discover: Discover,
+    pub discovery: Discovery,
 }
 
 /// A colocation of two resources.
@@ -71,9 +74,9 @@ pub(crate) struct Coloc {
     /// The constraint's id.
     pub id: Text,
     /// The resource that follows the primary.
-    pub dependent: Rid,
+    pub dependent: ResourceIdx,
     /// The resource that is placed first.
-    pub primary: Rid,
+    pub primary: ResourceIdx,
     /// The score; negative for anti-colocation.
     pub score: i32,
     /// The dependent's role that the constraint applies to; `None` means any.
@@ -81,35 +84,35 @@ pub(crate) struct Coloc {
     /// The primary's role that the constraint applies to; `None` means any.
     pub primary_role: Option<Role>,
     /// The node attribute that must be equal; the node itself by default.
-    pub attribute: Option<Text>,
+    pub node_attribute: Option<Text>,
     /// Whether the dependent's preferences can move an active primary.
     pub influence: bool,
     /// The effect on the dependent if the primary of a mandatory colocation cannot start.
-    pub holds_back: HoldsBack,
+    pub on_blocked_primary: BlockedPrimaryEffect,
 }
 
 /// The effect of a primary's blocked start on its dependent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum HoldsBack {
+pub(crate) enum BlockedPrimaryEffect {
     /// None: the colocation affects only placement.
-    Nothing,
+    NoEffect,
     /// The dependent cannot start, but keeps running if it is active.
-    Starts,
+    BlockStart,
     /// The dependent cannot run.
-    All,
+    StopDependent,
 }
 
 /// An order of two actions.
 #[derive(Clone, Debug)]
-pub(crate) struct OrderC {
+pub(crate) struct OrderConstraint {
     /// The constraint's id.
     pub id: Text,
     /// The resource that acts first.
-    pub first: Rid,
+    pub first: ResourceIdx,
     /// The first action.
     pub first_action: OpKind,
     /// The resource that acts second.
-    pub then: Rid,
+    pub then: ResourceIdx,
     /// The second action.
     pub then_action: OpKind,
     /// Mandatory, optional or serializing.
@@ -121,33 +124,33 @@ pub(crate) struct OrderC {
     /// For a clone, whether the order waits for all starting instances.
     pub require_all: bool,
     /// The `clone-min` of the first resource; 0 if it does not apply.
-    pub least: usize,
+    pub clone_min: usize,
 }
 
 /// An order after a set with `require-all=false`.
 #[derive(Clone, Debug)]
-pub(crate) struct AnyOf {
+pub(crate) struct AnyOfOrder {
     /// The id of the set.
     pub name: Text,
     /// The first actions, of which one is enough.
-    pub first: Vec<(Rid, OpKind)>,
+    pub first: Vec<(ResourceIdx, OpKind)>,
     /// The actions that follow.
-    pub then: Vec<(Rid, OpKind)>,
+    pub then: Vec<(ResourceIdx, OpKind)>,
     /// Mandatory, optional or serializing.
     pub kind: OrderKind,
 }
 
 /// A ticket constraint.
 #[derive(Clone, Debug)]
-pub(crate) struct TicketC {
+pub(crate) struct TicketConstraint {
     /// The constraint's id.
     pub id: Text,
     /// The ticket's name.
     pub ticket: Text,
     /// The resource that needs the ticket.
-    pub rid: Rid,
+    pub rid: ResourceIdx,
     /// The role that needs it; none: any.
     pub role: Option<Role>,
     /// `loss-policy`.
-    pub loss: LossPolicy,
+    pub loss_policy: LossPolicy,
 }

@@ -8,11 +8,11 @@ use rota_cib::constraint::Role;
 use rota_cib::nvset::NvSet;
 use rota_cib::resource::Operation;
 
-use crate::values::Pairs;
+use crate::nvset_resolver::NvPairs;
 
 /// The values of `multiple-active`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Multiple {
+pub(crate) enum MultipleActive {
     StopStart,
     StopOnly,
     Block,
@@ -30,9 +30,9 @@ pub(crate) enum Requires {
 
 /// Meta attributes, read once; shared by the instances of a clone.
 #[derive(Clone, Debug)]
-pub(crate) struct Meta {
+pub(crate) struct MetaAttributes {
     /// All meta attributes by name, as they are inherited and defaulted.
-    pub pairs: Pairs,
+    pub pairs: NvPairs,
     /// Resources with a higher priority are placed first.
     pub priority: i32,
     /// The highest allowed role; `None` means no limit.
@@ -48,7 +48,7 @@ pub(crate) struct Meta {
     /// Seconds until a failure expires; 0 means never.
     pub failure_timeout_s: i64,
     /// `multiple-active`.
-    pub multiple: Multiple,
+    pub multiple_active: MultipleActive,
     /// Whether the resource may live-migrate.
     pub allow_migrate: bool,
     /// The precondition for starting.
@@ -62,7 +62,7 @@ pub(crate) struct Meta {
 }
 
 /// A primitive's configuration, shared by its instances.
-pub(crate) struct PrimConf<'a> {
+pub(crate) struct PrimitiveConf<'a> {
     /// `ocf`, `systemd`, `stonith` …
     pub class: Text,
     /// The OCF provider.
@@ -73,19 +73,19 @@ pub(crate) struct PrimConf<'a> {
     /// level.
     pub params: Vec<Vec<&'a NvSet>>,
     /// Utilization attributes.
-    pub utilization: Pairs,
+    pub utilization: NvPairs,
     /// Configured operations, each with its defaults.
     pub ops: Vec<OpConf<'a>>,
     /// Parameters that are given by the cluster itself (bundles, connections).
-    pub fixed_params: Pairs,
+    pub implicit_params: NvPairs,
     /// Whether rules make the parameters depend on the node, which prevents caching.
-    pub params_by_node: bool,
+    pub params_depend_on_node: bool,
     /// The cache for node-independent parameters.
-    pub everywhere: Everywhere,
+    pub param_cache: ParamCache,
 }
 
-impl PrimConf<'_> {
-    pub fn is_fencing(&self) -> bool {
+impl PrimitiveConf<'_> {
+    pub fn is_fence_device(&self) -> bool {
         self.class == "stonith"
     }
     pub fn is_connection(&self) -> bool {
@@ -107,18 +107,18 @@ pub(crate) struct OpConf<'a> {
     /// Whether the operation is enabled.
     pub enabled: bool,
     /// Options of the operation: attributes, meta sets, op_defaults.
-    pub options: Pairs,
+    pub options: NvPairs,
     /// The configured element; `None` for an implicit operation.
     pub source: Option<&'a Operation>,
     /// Another operation has the same name and interval.
-    pub ambiguous: bool,
+    pub is_duplicate: bool,
 }
 
 /// Lazily cached node-independent parameters. Probing needs them for every resource on every node.
 #[derive(Default)]
-pub(crate) struct Everywhere {
+pub(crate) struct ParamCache {
     /// Names and values.
-    pub params: OnceCell<Arc<Pairs>>,
+    pub params: OnceCell<Arc<NvPairs>>,
     /// Their digest, shared by all non-recurring operations without parameters of their own.
     pub digest: OnceCell<Text>,
 }

@@ -1,26 +1,33 @@
 //! The working set: nodes and resources as dense tables, everything by index.
 
+mod bundle;
 mod constraints;
 mod definition;
-mod inside;
 mod node;
 mod parameters;
 mod properties;
 mod resource;
+mod resource_state;
 mod scores;
 mod table;
-mod verdict;
-mod world;
+mod working_set;
 
 pub(crate) use self::constraints::{
-    AnyOf, Ban, Coloc, Constraints, HoldsBack, LocationC, OrderC, TicketC,
+    AnyOfOrder, Ban, BlockedPrimaryEffect, Coloc, Constraints, LocationConstraint, OrderConstraint,
+    TicketConstraint,
 };
-pub(crate) use self::definition::{Meta, Multiple, OpConf, PrimConf, Requires};
-pub(crate) use self::node::{Cand, Discover, Node, NodeSort, Presence};
-pub(crate) use self::parameters::Call;
-pub(crate) use self::properties::{Health, NoQuorum, Placement, Properties};
-pub(crate) use self::resource::{BundleConf, CloneConf, FailCount, Kind, Replica, Rsc};
-pub(crate) use self::scores::{BulkChange, Scores};
-pub(crate) use self::table::{Id, Nid, Rid, Table, id};
-pub(crate) use self::verdict::{Banned, Condition, Control, Limit, Spared};
-pub(crate) use self::world::{Chore, EnrolledConnection, TicketInfo, World};
+pub(crate) use self::definition::{
+    MetaAttributes, MultipleActive, OpConf, PrimitiveConf, Requires,
+};
+pub(crate) use self::node::{Discovery, Node, NodeAvailability, NodeScore, NodeType};
+pub(crate) use self::parameters::OpCall;
+pub(crate) use self::properties::{HealthStrategy, NoQuorumPolicy, PlacementStrategy, Properties};
+pub(crate) use self::resource::{BundleConf, CloneConf, FailCount, Replica, ResourceKind, Rsc};
+pub(crate) use self::resource_state::{
+    BanReason, FencingExemption, ManagementState, ResourceHealth, RoleLimitReason,
+};
+pub(crate) use self::scores::{BulkScoreUpdate, Scores};
+pub(crate) use self::table::{NodeIdx, ResourceIdx, Table, TableIndex, id};
+pub(crate) use self::working_set::{
+    HistoryCleanup, NativeRemoteConnection, TicketInfo, WorkingSet,
+};

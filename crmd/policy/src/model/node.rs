@@ -5,12 +5,12 @@ use rota_cib::Text;
 use rota_cib::status::NodeState;
 use rustc_hash::FxHashMap;
 
-use super::Rid;
+use super::ResourceIdx;
 use crate::score::INF;
 
 /// The type of a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum NodeSort {
+pub(crate) enum NodeType {
     /// A full member.
     Member,
     /// Runs resources through a connection that is a resource itself.
@@ -24,7 +24,7 @@ pub(crate) enum NodeSort {
 /// A node's availability. For remote and guest nodes it depends on the placement of the connection, so each stage has a
 /// copy.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Presence {
+pub(crate) struct NodeAvailability {
     /// Whether the node is reachable.
     pub online: bool,
     /// Whether the node must be fenced before its resources are recovered.
@@ -37,14 +37,14 @@ pub(crate) struct Presence {
     pub remote_reset: bool,
 }
 
-impl Presence {
+impl NodeAvailability {
     /// Whether the node is online and clean.
-    pub fn is_sound(&self) -> bool {
+    pub fn is_online_clean(&self) -> bool {
         self.online && !self.unclean
     }
 
     /// Marks the node for fencing. The first reason is kept.
-    pub fn condemn(&mut self, reason: &str) {
+    pub fn mark_unclean(&mut self, reason: &str) {
         self.fence_reason.get_or_insert_with(|| reason.into());
         self.unclean = true;
     }
@@ -58,9 +58,9 @@ pub(crate) struct Node {
     /// The name used in constraints.
     pub name: Text,
     /// What kind of node it is.
-    pub sort: NodeSort,
+    pub kind: NodeType,
     /// The current availability. `Assignment` has the availability after placement.
-    pub found: Presence,
+    pub status: NodeAvailability,
     /// The node is in the membership but has not finished joining, so no action can run there.
     pub pending: bool,
     /// Nothing is known about the node, which makes it subject to startup fencing.
@@ -78,49 +78,49 @@ pub(crate) struct Node {
     /// Node attributes, permanent and transient.
     pub attributes: FxHashMap<Text, Text>,
     /// Only the transient attributes.
-    pub transient: FxHashMap<Text, Text>,
+    pub transient_attributes: FxHashMap<Text, Text>,
     /// Utilization attributes.
     pub capacity: Vec<(Text, i64)>,
     /// Added to every score on this node.
     pub base_score: i32,
     /// What its health adds to every score.
-    pub health: i32,
+    pub health_score: i32,
     /// Whether probes are enabled on this node.
-    pub discovery: bool,
+    pub discovery_enabled: bool,
     /// It only votes, and is not probed.
     pub is_witness: bool,
     /// The connection of a remote or guest node.
-    pub connection: Option<Rid>,
+    pub connection: Option<ResourceIdx>,
     /// The container resource of a guest node.
-    pub container: Option<Rid>,
+    pub container: Option<ResourceIdx>,
     /// Whether a bundle defines the node implicitly.
     pub from_bundle: bool,
     /// A remote or guest node of a Rota cluster; see [`NodeState::is_enrolled_remote`].
-    pub is_enrolled: bool,
+    pub is_native_remote: bool,
     /// Whether it was fenced since its connection was lost.
     pub remote_was_fenced: bool,
     /// Resources active here according to history.
-    pub running: Vec<Rid>,
+    pub running: Vec<ResourceIdx>,
 }
 
 impl Node {
     pub fn is_remote(&self) -> bool {
-        matches!(self.sort, NodeSort::Remote | NodeSort::Guest)
+        matches!(self.kind, NodeType::Remote | NodeType::Guest)
     }
 
     /// Whether its presence is recorded like a member's, and not inferred from a connection resource.
-    pub fn connects_itself(&self) -> bool {
-        self.is_enrolled && self.sort == NodeSort::Remote
+    pub fn is_native_remote_host(&self) -> bool {
+        self.is_native_remote && self.kind == NodeType::Remote
     }
 
     /// Whether it is unreachable and its fencing is withheld, so that its resources are left alone.
-    pub fn is_suspended(&self) -> bool {
-        self.connects_itself() && self.pending
+    pub fn is_fencing_withheld(&self) -> bool {
+        self.is_native_remote_host() && self.pending
     }
 
     /// Whether resources may be placed here at all.
-    pub fn can_run(&self, presence: &Presence) -> bool {
-        presence.is_sound()
+    pub fn can_run(&self, presence: &NodeAvailability) -> bool {
+        presence.is_online_clean()
             && !presence.shutdown
             && !self.standby
             && !self.maintenance
@@ -130,7 +130,7 @@ impl Node {
 
 /// The values of `resource-discovery`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
-pub(crate) enum Discover {
+pub(crate) enum Discovery {
     #[default]
     Always,
     Never,
@@ -139,23 +139,24 @@ pub(crate) enum Discover {
 
 /// A node as candidate for a resource.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Cand {
+pub(crate) struct NodeScore {
     /// The score; -INFINITY is a ban.
     pub score: i32,
     /// Whether the node is a candidate. In an opt-in cluster, this takes a location constraint.
-    pub present: bool,
+    pub is_candidate: bool,
     /// Whether the resource is probed there.
-    pub discover: Discover,
+    pub discovery: Discovery,
 }
 
-impl Cand {
+impl NodeScore {
     /// Not a candidate.
-    pub const ABSENT: Self = Self { score: 0, present: false, discover: Discover::Always };
+    pub const NOT_CANDIDATE: Self =
+        Self { score: 0, is_candidate: false, discovery: Discovery::Always };
     /// A candidate without preference.
-    pub const OPEN: Self = Self { score: 0, present: true, discover: Discover::Always };
+    pub const NEUTRAL: Self = Self { score: 0, is_candidate: true, discovery: Discovery::Always };
 
     /// The score; minus infinity when it is no candidate.
     pub fn effective(self) -> i32 {
-        if self.present { self.score } else { -INF }
+        if self.is_candidate { self.score } else { -INF }
     }
 }

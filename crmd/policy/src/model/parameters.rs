@@ -7,89 +7,97 @@ use rota_cib::options::TIMEOUT;
 use rota_ids::OpKind;
 use rota_transition::digest::parameters_digest;
 
-use crate::model::{Nid, OpConf, Rid, World};
-use crate::values::{Context, Pairs, get, limit_millis, whole_millis};
+use crate::model::{NodeIdx, OpConf, ResourceIdx, WorkingSet};
+use crate::nvset_resolver::{NvPairs, RuleInputs, get, parse_timeout_millis, to_millis};
 
 /// An operation of a resource, with all that its parameters depend on.
 #[derive(Clone, Copy)]
-pub(crate) struct Call<'n> {
+pub(crate) struct OpCall<'n> {
     /// The resource.
-    pub rid: Rid,
+    pub rid: ResourceIdx,
     /// The node, for rules.
-    pub nid: Option<Nid>,
+    pub nid: Option<NodeIdx>,
     /// `start`, `monitor` …
     pub name: &'n str,
     /// The interval; 0 for a non-recurring operation.
     pub interval_ms: u32,
     /// For a replica's connection, the container's host, which replaces `addr=#uname`.
-    pub host: Option<Nid>,
+    pub host: Option<NodeIdx>,
 }
 
-impl<'a> World<'a> {
+impl<'a> WorkingSet<'a> {
     /// Describes an operation under the current placement.
-    pub(crate) fn call<'n>(
+    pub(crate) fn op_call<'n>(
         &self,
-        rid: Rid,
-        nid: Option<Nid>,
+        rid: ResourceIdx,
+        nid: Option<NodeIdx>,
         name: &'n str,
         interval_ms: u32,
-    ) -> Call<'n> {
-        let host = self.replica_behind(rid).and_then(|c| self.rscs[c].running_on.first().copied());
-        Call { rid, nid, name, interval_ms, host }
+    ) -> OpCall<'n> {
+        let host =
+            self.connection_container(rid).and_then(|c| self.rscs[c].running_on.first().copied());
+        OpCall { rid, nid, name, interval_ms, host }
     }
 
     /// The parameters of a resource on a node, rules evaluated.
-    pub(crate) fn params(&self, rid: Rid, nid: Option<Nid>) -> Arc<Pairs> {
-        let Some(prim) = self.rscs[rid].prim else { return Arc::default() };
-        let by_node = self.prims[prim].params_by_node;
-        if !by_node && let Some(known) = self.prims[prim].everywhere.params.get() {
-            return Arc::clone(known);
+    pub(crate) fn params(&self, rid: ResourceIdx, nid: Option<NodeIdx>) -> Arc<NvPairs> {
+        let Some(prim) = self.rscs[rid].primitive_index else { return Arc::default() };
+        let by_node = self.primitives[prim].params_depend_on_node;
+        if !by_node && let Some(cached) = self.primitives[prim].param_cache.params.get() {
+            return Arc::clone(cached);
         }
         let meta = Arc::clone(&self.rscs[rid].meta);
-        let conf = &self.prims[prim];
-        let mut pairs = conf.fixed_params.clone();
-        let context = Context {
+        let conf = &self.primitives[prim];
+        let mut pairs = conf.implicit_params.clone();
+        let context = RuleInputs {
             attributes: if by_node { nid.map(|n| &self.nodes[n].attributes) } else { None },
             agent: Some((&conf.class, conf.provider.as_deref(), &conf.agent)),
             meta: Some(&meta.pairs),
-            ..Context::default()
+            ..RuleInputs::default()
         };
         for level in &conf.params {
-            self.values.collect(level, None, &context, &mut pairs);
+            self.resolver.resolve_into(level, None, &context, &mut pairs);
         }
         let shared = Arc::new(pairs);
         if !by_node {
-            conf.everywhere.params.get_or_init(|| Arc::clone(&shared));
+            conf.param_cache.params.get_or_init(|| Arc::clone(&shared));
         }
         shared
     }
 
     /// The configured operation of a name and interval.
-    pub(crate) fn op_conf(&self, rid: Rid, name: &str, interval_ms: u32) -> Option<&OpConf<'a>> {
+    pub(crate) fn op_conf(
+        &self,
+        rid: ResourceIdx,
+        name: &str,
+        interval_ms: u32,
+    ) -> Option<&OpConf<'a>> {
         let conf = self.conf(rid)?;
         conf.ops.iter().find(|op| op.name == name && op.interval_ms == interval_ms)
     }
 
     /// The `op_defaults` that apply to an unconfigured operation.
-    pub(crate) fn op_defaults(&self, rid: Rid, name: &str, interval_ms: u32) -> Pairs {
-        let mut options = Pairs::new();
+    pub(crate) fn op_defaults(&self, rid: ResourceIdx, name: &str, interval_ms: u32) -> NvPairs {
+        let mut options = NvPairs::new();
         let Some(conf) = self.conf(rid) else { return options };
-        let context = Context {
+        let context = RuleInputs {
             agent: Some((&conf.class, conf.provider.as_deref(), &conf.agent)),
             operation: Some((name, interval_ms)),
-            ..Context::default()
+            ..RuleInputs::default()
         };
         let defaults: Vec<_> = self.cib.config.op_defaults.iter().collect();
-        self.values.collect(&defaults, None, &context, &mut options);
+        self.resolver.resolve_into(&defaults, None, &context, &mut options);
         options
     }
 
     /// Timeout of an operation in milliseconds, as configured or by default.
-    pub(crate) fn timeout_ms(&self, rid: Rid, name: &str, interval_ms: u32) -> u32 {
+    pub(crate) fn timeout_ms(&self, rid: ResourceIdx, name: &str, interval_ms: u32) -> u32 {
         let kind = OpKind::from_name(name);
-        if self.is_fencing(rid) && matches!(kind, OpKind::Start | OpKind::Monitor) {
+        if self.is_fence_device(rid) && matches!(kind, OpKind::Start | OpKind::Monitor) {
             let params = self.params(rid, None);
-            if let Some(ms) = get(&params, "pcmk_monitor_timeout").and_then(|t| limit_millis(t)) {
+            if let Some(ms) =
+                get(&params, "pcmk_monitor_timeout").and_then(|t| parse_timeout_millis(t))
+            {
                 return ms.min(u64::from(u32::MAX)) as u32;
             }
         }
@@ -108,29 +116,29 @@ impl<'a> World<'a> {
             });
         }
         let timeout = match op {
-            Some(op) => TIMEOUT.of(&op.options),
-            None => TIMEOUT.of(&self.op_defaults(rid, name, interval_ms)),
+            Some(op) => TIMEOUT.get_or_default(&op.options),
+            None => TIMEOUT.get_or_default(&self.op_defaults(rid, name, interval_ms)),
         };
-        whole_millis(timeout).min(u64::from(u32::MAX)) as u32
+        to_millis(timeout).min(u64::from(u32::MAX)) as u32
     }
 
     /// The parameters of an operation: the resource's, overridden by the operation's own.
-    pub(crate) fn op_params(&self, call: Call<'_>) -> Arc<Pairs> {
-        let Call { rid, nid, name, interval_ms, host } = call;
+    pub(crate) fn op_params(&self, call: OpCall<'_>) -> Arc<NvPairs> {
+        let OpCall { rid, nid, name, interval_ms, host } = call;
         let mut params = self.params(rid, nid);
         let source = self.op_conf(rid, name, interval_ms).and_then(|op| op.source);
         if let Some(source) = source
             && !source.parameters.is_empty()
         {
-            let mut own = Pairs::new();
+            let mut own = NvPairs::new();
             let sets: Vec<_> = source.parameters.iter().collect();
-            self.values.collect(
+            self.resolver.resolve_into(
                 &sets,
                 None,
-                &Context {
+                &RuleInputs {
                     attributes: nid.map(|n| &self.nodes[n].attributes),
                     operation: Some((name, interval_ms)),
-                    ..Context::default()
+                    ..RuleInputs::default()
                 },
                 &mut own,
             );
@@ -151,19 +159,22 @@ impl<'a> World<'a> {
     }
 
     /// Digest of all parameters of an operation.
-    pub(crate) fn digest(&self, call: Call<'_>) -> Text {
+    pub(crate) fn digest(&self, call: OpCall<'_>) -> Text {
         let params = self.op_params(call);
-        let known = self.conf(call.rid).map(|conf| &conf.everywhere).filter(|known| {
-            call.interval_ms == 0 && known.params.get().is_some_and(|all| Arc::ptr_eq(all, &params))
+        let cached = self.conf(call.rid).map(|conf| &conf.param_cache).filter(|cached| {
+            call.interval_ms == 0
+                && cached.params.get().is_some_and(|all| Arc::ptr_eq(all, &params))
         });
-        match known {
-            Some(known) => known.digest.get_or_init(|| self.digest_of(call, &params)).clone(),
-            None => self.digest_of(call, &params),
+        match cached {
+            Some(cached) => {
+                cached.digest.get_or_init(|| self.compute_digest(call, &params)).clone()
+            }
+            None => self.compute_digest(call, &params),
         }
     }
 
-    fn digest_of(&self, call: Call<'_>, params: &Pairs) -> Text {
-        let mut pairs: Pairs =
+    fn compute_digest(&self, call: OpCall<'_>, params: &NvPairs) -> Text {
+        let mut pairs: NvPairs =
             params.iter().filter(|(n, _)| !n.starts_with("CRM_meta_")).cloned().collect();
         if call.interval_ms > 0 {
             let timeout = self.timeout_ms(call.rid, call.name, call.interval_ms);

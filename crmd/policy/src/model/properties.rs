@@ -2,12 +2,12 @@
 
 use rota_cib::{Cib, Text, options};
 
+use crate::nvset_resolver::{NvSetResolver, boolean, get, parse_millis, to_millis};
 use crate::score;
-use crate::values::{Values, boolean, get, millis, whole_millis};
 
 /// What to do without quorum.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum NoQuorum {
+pub(crate) enum NoQuorumPolicy {
     /// Carry on.
     Ignore,
     /// Keep what runs, start nothing.
@@ -20,9 +20,9 @@ pub(crate) enum NoQuorum {
     Fence,
 }
 
-impl NoQuorum {
-    fn read(word: &str, fencing: bool) -> Self {
-        match word {
+impl NoQuorumPolicy {
+    fn parse(value: &str, fencing: bool) -> Self {
+        match value {
             "ignore" => Self::Ignore,
             "freeze" => Self::Freeze,
             "demote" => Self::Demote,
@@ -34,7 +34,7 @@ impl NoQuorum {
 
 /// The values of `placement-strategy`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Placement {
+pub(crate) enum PlacementStrategy {
     /// Ignore capacity.
     Default,
     /// Respect capacity.
@@ -45,9 +45,9 @@ pub(crate) enum Placement {
     Balanced,
 }
 
-impl Placement {
-    fn read(word: &str) -> Self {
-        match word {
+impl PlacementStrategy {
+    fn parse(value: &str) -> Self {
+        match value {
             "utilization" => Self::Utilization,
             "minimal" => Self::Minimal,
             "balanced" => Self::Balanced,
@@ -58,7 +58,7 @@ impl Placement {
 
 /// The values of `node-health-strategy`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Health {
+pub(crate) enum HealthStrategy {
     /// Ignore node health.
     None,
     /// Red nodes run nothing.
@@ -71,9 +71,9 @@ pub(crate) enum Health {
     Custom,
 }
 
-impl Health {
-    fn read(word: &str) -> Self {
-        match word {
+impl HealthStrategy {
+    fn parse(value: &str) -> Self {
+        match value {
             "migrate-on-red" => Self::MigrateOnRed,
             "only-green" => Self::OnlyGreen,
             "progressive" => Self::Progressive,
@@ -87,13 +87,13 @@ impl Health {
 #[derive(Clone, Debug)]
 pub(crate) struct Properties {
     /// What is done without quorum.
-    pub no_quorum: NoQuorum,
+    pub no_quorum: NoQuorumPolicy,
     /// Whether lost nodes are fenced. Otherwise they are assumed to be down.
-    pub fencing: bool,
+    pub fencing_enabled: bool,
     /// Whether nodes self-fence with a watchdog.
     pub watchdog: bool,
     /// Whether `stonith-watchdog-timeout` is set. A live cluster does not set `have-watchdog`.
-    pub waits_for_watchdogs: bool,
+    pub has_watchdog_timeout: bool,
     /// Whether fencing powers off instead of rebooting.
     pub fencing_action_off: bool,
     /// The fencing timeout.
@@ -117,9 +117,9 @@ pub(crate) struct Properties {
     /// `stop-all-resources`.
     pub stop_all: bool,
     /// `placement-strategy`.
-    pub placement: Placement,
+    pub placement: PlacementStrategy,
     /// `node-health-strategy`.
-    pub health: Health,
+    pub health: HealthStrategy,
     /// The base health score of every node.
     pub health_base: i32,
     /// The score of a green health attribute.
@@ -156,53 +156,63 @@ pub(crate) struct Properties {
 
 impl Properties {
     /// Reads the properties of a Cib.
-    pub fn read<'a>(cib: &'a Cib, values: &Values<'a>) -> Self {
-        let given = &values.properties(cib);
-        let fencing = options::FENCING_ENABLED.of(given);
-        let short = |length| u32::try_from(whole_millis(length)).unwrap_or(u32::MAX);
+    pub fn from_cib<'a>(cib: &'a Cib, values: &NvSetResolver<'a>) -> Self {
+        let pairs = &values.properties(cib);
+        let fencing_enabled = options::FENCING_ENABLED.get_or_default(pairs);
+        let to_millis = |length| u32::try_from(to_millis(length)).unwrap_or(u32::MAX);
         // Options of other Pacemaker versions, which imported CIBs may contain.
-        let foreign = |name: &str| get(given, name).map(Text::as_str);
+        let foreign = |name: &str| get(pairs, name).map(Text::as_str);
         Self {
-            no_quorum: NoQuorum::read(options::NO_QUORUM_POLICY.of(given), fencing),
-            fencing,
-            watchdog: options::HAVE_WATCHDOG.of(given),
-            waits_for_watchdogs: ["fencing-watchdog-timeout", "stonith-watchdog-timeout"]
+            no_quorum: NoQuorumPolicy::parse(
+                options::NO_QUORUM_POLICY.get_or_default(pairs),
+                fencing_enabled,
+            ),
+            fencing_enabled,
+            watchdog: options::HAVE_WATCHDOG.get_or_default(pairs),
+            has_watchdog_timeout: ["fencing-watchdog-timeout", "stonith-watchdog-timeout"]
                 .into_iter()
-                .find_map(|name| get(given, name))
-                .is_some_and(|text| text.starts_with('-') || millis(text).is_some_and(|ms| ms > 0)),
-            fencing_action_off: options::FENCING_ACTION.of(given) != "reboot",
-            fencing_timeout_ms: short(options::FENCING_TIMEOUT.of(given)),
-            startup_fencing: options::STARTUP_FENCING.of(given),
-            symmetric: options::SYMMETRIC_CLUSTER.of(given),
-            maintenance: options::MAINTENANCE_MODE.of(given),
-            startup_probes: options::ENABLE_STARTUP_PROBES.of(given),
-            stop_orphans: options::STOP_REMOVED_RESOURCES.of(given),
-            stop_orphan_actions: options::CANCEL_REMOVED_ACTIONS.of(given),
-            remove_after_stop: options::REMOVE_AFTER_STOP.of(given),
-            start_failure_fatal: options::START_FAILURE_IS_FATAL.of(given),
-            stop_all: options::STOP_ALL_RESOURCES.of(given),
-            placement: Placement::read(options::PLACEMENT_STRATEGY.of(given)),
-            health: Health::read(options::NODE_HEALTH_STRATEGY.of(given)),
-            health_base: options::NODE_HEALTH_BASE.of(given).value(),
-            health_green: options::NODE_HEALTH_GREEN.of(given).value(),
-            health_yellow: options::NODE_HEALTH_YELLOW.of(given).value(),
-            health_red: options::NODE_HEALTH_RED.of(given).value(),
-            shutdown_lock: options::SHUTDOWN_LOCK.of(given),
-            shutdown_lock_limit_ms: whole_millis(options::SHUTDOWN_LOCK_LIMIT.of(given)),
-            batch_limit: options::BATCH_LIMIT.of(given).max(0) as u32,
+                .find_map(|name| get(pairs, name))
+                .is_some_and(|text| {
+                    text.starts_with('-') || parse_millis(text).is_some_and(|ms| ms > 0)
+                }),
+            fencing_action_off: options::FENCING_ACTION.get_or_default(pairs) != "reboot",
+            fencing_timeout_ms: to_millis(options::FENCING_TIMEOUT.get_or_default(pairs)),
+            startup_fencing: options::STARTUP_FENCING.get_or_default(pairs),
+            symmetric: options::SYMMETRIC_CLUSTER.get_or_default(pairs),
+            maintenance: options::MAINTENANCE_MODE.get_or_default(pairs),
+            startup_probes: options::ENABLE_STARTUP_PROBES.get_or_default(pairs),
+            stop_orphans: options::STOP_REMOVED_RESOURCES.get_or_default(pairs),
+            stop_orphan_actions: options::CANCEL_REMOVED_ACTIONS.get_or_default(pairs),
+            remove_after_stop: options::REMOVE_AFTER_STOP.get_or_default(pairs),
+            start_failure_fatal: options::START_FAILURE_IS_FATAL.get_or_default(pairs),
+            stop_all: options::STOP_ALL_RESOURCES.get_or_default(pairs),
+            placement: PlacementStrategy::parse(options::PLACEMENT_STRATEGY.get_or_default(pairs)),
+            health: HealthStrategy::parse(options::NODE_HEALTH_STRATEGY.get_or_default(pairs)),
+            health_base: options::NODE_HEALTH_BASE.get_or_default(pairs).value(),
+            health_green: options::NODE_HEALTH_GREEN.get_or_default(pairs).value(),
+            health_yellow: options::NODE_HEALTH_YELLOW.get_or_default(pairs).value(),
+            health_red: options::NODE_HEALTH_RED.get_or_default(pairs).value(),
+            shutdown_lock: options::SHUTDOWN_LOCK.get_or_default(pairs),
+            shutdown_lock_limit_ms: self::to_millis(
+                options::SHUTDOWN_LOCK_LIMIT.get_or_default(pairs),
+            ),
+            batch_limit: options::BATCH_LIMIT.get_or_default(pairs).max(0) as u32,
             // Treat 0 as unlimited, or a node could never be evacuated.
-            migration_limit: u32::try_from(options::MIGRATION_LIMIT.of(given))
+            migration_limit: u32::try_from(options::MIGRATION_LIMIT.get_or_default(pairs))
                 .ok()
                 .filter(|n| *n > 0),
-            cluster_delay_ms: short(options::CLUSTER_DELAY.of(given)),
+            cluster_delay_ms: to_millis(options::CLUSTER_DELAY.get_or_default(pairs)),
             default_stickiness: foreign("default-resource-stickiness").and_then(score::parse),
             managed_default: foreign("is-managed-default").and_then(boolean) != Some(false),
-            node_pending_timeout_s: (whole_millis(options::NODE_PENDING_TIMEOUT.of(given)) / 1000)
-                as i64,
+            node_pending_timeout_s: (self::to_millis(
+                options::NODE_PENDING_TIMEOUT.get_or_default(pairs),
+            ) / 1000) as i64,
             fence_remote_without_quorum: foreign("fence-remote-without-quorum").and_then(boolean)
                 == Some(true),
-            concurrent_fencing: options::CONCURRENT_FENCING.of(given),
-            priority_fencing_delay_s: short(options::PRIORITY_FENCING_DELAY.of(given)) / 1000,
+            concurrent_fencing: options::CONCURRENT_FENCING.get_or_default(pairs),
+            priority_fencing_delay_s: to_millis(
+                options::PRIORITY_FENCING_DELAY.get_or_default(pairs),
+            ) / 1000,
             unfencing: provides_unfencing(cib),
         }
     }

@@ -5,7 +5,9 @@ use std::sync::Arc;
 use rota_cib::Text;
 use rota_cib::constraint::Role;
 
-use super::{Condition, Control, Limit, Meta, Nid, Rid, Scores};
+use super::{
+    ManagementState, MetaAttributes, NodeIdx, ResourceHealth, ResourceIdx, RoleLimitReason, Scores,
+};
 
 /// Options of a clone.
 #[derive(Clone, Debug)]
@@ -23,7 +25,7 @@ pub(crate) struct CloneConf {
     /// Whether instances differ from each other, so that each is known by its number.
     pub unique: bool,
     /// Whether `globally-unique` was requested, even if the agent class does not support it.
-    pub wants_unique: bool,
+    pub unique_requested: bool,
     /// Whether instances start one after the other.
     pub ordered: bool,
     /// Whether an instance depends only on the other clone's instance on the same node.
@@ -36,15 +38,15 @@ pub(crate) struct CloneConf {
 #[derive(Clone, Debug)]
 pub(crate) struct Replica {
     /// The container resource.
-    pub container: Rid,
+    pub container: ResourceIdx,
     /// The IP address resource.
-    pub ip: Option<Rid>,
+    pub ip: Option<ResourceIdx>,
     /// The connection into the container.
-    pub remote: Option<Rid>,
+    pub remote: Option<ResourceIdx>,
     /// The instance of the bundle's resource inside.
-    pub child: Option<Rid>,
+    pub child: Option<ResourceIdx>,
     /// The container's guest node.
-    pub node: Option<Nid>,
+    pub node: Option<NodeIdx>,
     /// The IP address.
     pub ipaddr: Option<Text>,
 }
@@ -61,14 +63,14 @@ pub(crate) struct BundleConf {
     /// How many of them may have a promoted instance inside; 0: there are no roles.
     pub promoted_max: usize,
     /// The clone of the resource inside.
-    pub clone: Option<Rid>,
+    pub clone: Option<ResourceIdx>,
     /// The container image.
     pub image: Text,
 }
 
 /// The type of a resource.
 #[derive(Clone, Debug)]
-pub(crate) enum Kind {
+pub(crate) enum ResourceKind {
     Primitive,
     Group { ordered: bool, colocated: bool },
     Clone(Box<CloneConf>),
@@ -85,17 +87,17 @@ pub(crate) struct Rsc {
     /// Name in histories.
     pub history_id: Text,
     /// The resource type.
-    pub kind: Kind,
+    pub kind: ResourceKind,
     /// The group, clone or bundle that it is part of.
-    pub parent: Option<Rid>,
+    pub parent: Option<ResourceIdx>,
     /// Its members or instances.
-    pub children: Vec<Rid>,
-    /// Its definition in `World::prims`, if it is a primitive.
-    pub prim: Option<usize>,
+    pub children: Vec<ResourceIdx>,
+    /// Its definition in `WorkingSet::prims`, if it is a primitive.
+    pub primitive_index: Option<usize>,
     /// Its meta attributes.
-    pub meta: Arc<Meta>,
+    pub meta: Arc<MetaAttributes>,
     /// Whether the resource is effectively managed. `meta.managed` is only the configured value.
-    pub control: Control,
+    pub management: ManagementState,
     /// Whether the resource is in maintenance.
     pub maintenance: bool,
     /// Instance of an anonymous clone (or within one).
@@ -109,7 +111,7 @@ pub(crate) struct Rsc {
     /// Whether the resource is no longer configured, or is an instance beyond `clone-max`.
     pub orphan: bool,
     /// Its health according to the history.
-    pub condition: Condition,
+    pub condition: ResourceHealth,
     /// Whether a failure of it was ignored because `on-fail` says so.
     pub failure_ignored: bool,
     /// Why a probe could not determine the state.
@@ -117,49 +119,49 @@ pub(crate) struct Rsc {
     /// Whether a start is pending, so that no second one is needed.
     pub start_pending: bool,
     /// The nodes on which a failure requires a stop.
-    pub stops_for_failure: Vec<Nid>,
+    pub must_stop_on: Vec<NodeIdx>,
     /// The last promotion failed. It is not retried until another operation has succeeded.
     pub promotion_failed: bool,
     /// The instance is active in an unknown role, for example after a failed probe.
-    pub role_is_open: bool,
+    pub role_is_unknown: bool,
     /// Its role is known from the record of a start only (promotable).
-    pub just_started: bool,
+    pub role_implied_by_start: bool,
     /// Its highest role anywhere.
     pub role: Role,
     /// The highest role that its history allows, and why; `None` means no limit.
-    pub limit: Option<(Role, Limit)>,
+    pub role_limit: Option<(Role, RoleLimitReason)>,
     /// Where it is active.
-    pub running_on: Vec<Nid>,
+    pub running_on: Vec<NodeIdx>,
     /// The nodes on which it was found while unmanaged. It stays there regardless of constraints.
-    pub held_on: Vec<Nid>,
+    pub unmanaged_on: Vec<NodeIdx>,
     /// The nodes on which its state is known.
-    pub known_on: Vec<Nid>,
-    /// The indices of its histories in `World::records`, to avoid scanning them all.
-    pub records: Vec<usize>,
+    pub known_on: Vec<NodeIdx>,
+    /// The indices of its histories in `WorkingSet::records`, to avoid scanning them all.
+    pub history_indices: Vec<usize>,
     /// Nodes that it has migrated away from, and on which it has yet to be stopped.
-    pub dangling: Vec<Nid>,
+    pub dangling_migrations: Vec<NodeIdx>,
     /// The source of a partial migration.
-    pub migration_source: Option<Nid>,
+    pub migration_source: Option<NodeIdx>,
     /// The target of a partial migration.
-    pub migration_target: Option<Nid>,
+    pub migration_target: Option<NodeIdx>,
     /// The pending operation and its node.
-    pub pending_task: Option<(Text, Nid)>,
+    pub pending_task: Option<(Text, NodeIdx)>,
     /// The node that it is locked to (`shutdown-lock`).
-    pub lock_node: Option<Nid>,
+    pub lock_node: Option<NodeIdx>,
     /// The candidate nodes before constraints are applied.
     pub candidates: Scores,
     /// The `reconnect_interval` of a remote connection, in seconds.
-    pub reconnect_s: i64,
+    pub reconnect_interval_s: i64,
     /// Whether failures never expire, because a blocking failure awaits a cleanup.
-    pub failures_stay: bool,
+    pub failures_never_expire: bool,
     /// Fail counts: node, count, last failure.
-    pub fail_counts: Vec<(Nid, FailCount)>,
+    pub fail_counts: Vec<(NodeIdx, FailCount)>,
     /// The container this resource is inside of (bundles, guest connections).
-    pub container: Option<Rid>,
+    pub container: Option<ResourceIdx>,
     /// Resources that live inside this one.
-    pub fillers: Vec<Rid>,
+    pub contained: Vec<ResourceIdx>,
     /// The guest or remote node that this connection serves.
-    pub serves: Option<Nid>,
+    pub remote_node: Option<NodeIdx>,
 }
 
 /// How often a resource failed on a node.
@@ -170,61 +172,61 @@ pub(crate) struct FailCount {
     /// The Unix time of the last failure; 0 if unknown.
     pub last_failure: i64,
     /// Whether a promotion is among them.
-    pub of_promotion: bool,
+    pub includes_promotion: bool,
 }
 
 impl Rsc {
     pub fn is_primitive(&self) -> bool {
-        matches!(self.kind, Kind::Primitive)
+        matches!(self.kind, ResourceKind::Primitive)
     }
     pub fn is_group(&self) -> bool {
-        matches!(self.kind, Kind::Group { .. })
+        matches!(self.kind, ResourceKind::Group { .. })
     }
     pub fn is_clone(&self) -> bool {
-        matches!(self.kind, Kind::Clone(_))
+        matches!(self.kind, ResourceKind::Clone(_))
     }
     pub fn is_bundle(&self) -> bool {
-        matches!(self.kind, Kind::Bundle(_))
+        matches!(self.kind, ResourceKind::Bundle(_))
     }
     pub fn clone_conf(&self) -> Option<&CloneConf> {
         match &self.kind {
-            Kind::Clone(c) => Some(c),
-            Kind::Primitive | Kind::Group { .. } | Kind::Bundle(_) => None,
+            ResourceKind::Clone(c) => Some(c),
+            ResourceKind::Primitive | ResourceKind::Group { .. } | ResourceKind::Bundle(_) => None,
         }
     }
     pub fn bundle_conf(&self) -> Option<&BundleConf> {
         match &self.kind {
-            Kind::Bundle(b) => Some(b),
-            Kind::Primitive | Kind::Group { .. } | Kind::Clone(_) => None,
+            ResourceKind::Bundle(b) => Some(b),
+            ResourceKind::Primitive | ResourceKind::Group { .. } | ResourceKind::Clone(_) => None,
         }
     }
     /// Seconds until failures expire; 0 means never.
     pub fn failure_timeout_s(&self) -> i64 {
-        match (self.failures_stay, self.meta.failure_timeout_s) {
+        match (self.failures_never_expire, self.meta.failure_timeout_s) {
             (true, _) => 0,
-            (false, 0) => self.reconnect_s,
+            (false, 0) => self.reconnect_interval_s,
             (false, timeout) => timeout,
         }
     }
     /// The highest role that its history allows; `None` means no limit.
-    pub fn role_at_most(&self) -> Option<Role> {
-        self.limit.map(|(role, _)| role)
+    pub fn max_role(&self) -> Option<Role> {
+        self.role_limit.map(|(role, _)| role)
     }
     /// Whether the resource is neither unmanaged nor blocked.
     pub fn is_managed(&self) -> bool {
-        self.control == Control::Managed
+        self.management == ManagementState::Managed
     }
     /// Whether the resource is blocked until a cleanup.
     pub fn is_blocked(&self) -> bool {
-        matches!(self.control, Control::Blocked(_))
+        matches!(self.management, ManagementState::Blocked(_))
     }
     /// Whether the resource has an unrecovered failure.
     pub fn has_failed(&self) -> bool {
-        matches!(self.condition, Condition::Failed | Condition::Broken)
+        matches!(self.condition, ResourceHealth::Failed | ResourceHealth::FailedMustStop)
     }
     /// Whether the resource must stop before it starts anywhere.
     pub fn must_stop(&self) -> bool {
-        matches!(self.condition, Condition::Doomed | Condition::Broken)
+        matches!(self.condition, ResourceHealth::MustStop | ResourceHealth::FailedMustStop)
     }
     pub fn is_active(&self) -> bool {
         self.role >= Role::Started

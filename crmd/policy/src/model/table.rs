@@ -4,25 +4,25 @@ use std::marker::PhantomData;
 use std::ops::{Index, IndexMut};
 
 /// The index of a row in a [`Table`].
-pub(crate) trait Id: Copy {
+pub(crate) trait TableIndex: Copy {
     /// Wraps a position.
-    fn at(place: usize) -> Self;
+    fn from_usize(index: usize) -> Self;
     /// The position of the row.
-    fn place(self) -> usize;
+    fn as_usize(self) -> usize;
 }
 
-/// Declares a kind of [`Id`].
+/// Declares a kind of [`TableIndex`].
 macro_rules! id {
     ($(#[$doc:meta])* $name:ident) => {
         $(#[$doc])*
         #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
         pub(crate) struct $name(usize);
 
-        impl $crate::model::Id for $name {
-            fn at(place: usize) -> Self {
-                Self(place)
+        impl $crate::model::TableIndex for $name {
+            fn from_usize(index: usize) -> Self {
+                Self(index)
             }
-            fn place(self) -> usize {
+            fn as_usize(self) -> usize {
                 self.0
             }
         }
@@ -32,12 +32,12 @@ pub(crate) use id;
 
 id! {
     /// The index of a node.
-    Nid
+    NodeIdx
 }
 
 id! {
     /// The index of a resource of any kind. Each instance has its own.
-    Rid
+    ResourceIdx
 }
 
 /// An append-only vector with a typed index, which therefore stays valid.
@@ -49,15 +49,15 @@ pub(crate) struct Table<I, T> {
     id: PhantomData<I>,
 }
 
-impl<I: Id, T> Table<I, T> {
+impl<I: TableIndex, T> Table<I, T> {
     /// The index that the next row will get.
     pub fn next_id(&self) -> I {
-        I::at(self.rows.len())
+        I::from_usize(self.rows.len())
     }
 
-    /// Reserves capacity for `more` rows.
-    pub fn reserve(&mut self, more: usize) {
-        self.rows.reserve(more);
+    /// Reserves capacity for `additional` rows.
+    pub fn reserve(&mut self, additional: usize) {
+        self.rows.reserve(additional);
     }
 
     /// Adds a row.
@@ -69,7 +69,7 @@ impl<I: Id, T> Table<I, T> {
 
     /// The indices of the current rows. The iterator does not borrow the table.
     pub fn ids(&self) -> impl DoubleEndedIterator<Item = I> + Clone + use<I, T> {
-        (0..self.rows.len()).map(I::at)
+        (0..self.rows.len()).map(I::from_usize)
     }
 
     /// The rows.
@@ -83,12 +83,12 @@ impl<I: Id, T> Table<I, T> {
     }
 
     /// The rows with their indices.
-    pub fn each(&self) -> impl Iterator<Item = (I, &T)> {
+    pub fn enumerate(&self) -> impl Iterator<Item = (I, &T)> {
         self.ids().zip(&self.rows)
     }
 
     /// Iterates mutably over the rows with their indices.
-    pub fn each_mut(&mut self) -> impl Iterator<Item = (I, &mut T)> {
+    pub fn enumerate_mut(&mut self) -> impl Iterator<Item = (I, &mut T)> {
         self.ids().zip(&mut self.rows)
     }
 
@@ -110,16 +110,16 @@ impl<I, T> FromIterator<T> for Table<I, T> {
     }
 }
 
-impl<I: Id, T> Index<I> for Table<I, T> {
+impl<I: TableIndex, T> Index<I> for Table<I, T> {
     type Output = T;
 
     fn index(&self, id: I) -> &T {
-        &self.rows[id.place()]
+        &self.rows[id.as_usize()]
     }
 }
 
-impl<I: Id, T> IndexMut<I> for Table<I, T> {
+impl<I: TableIndex, T> IndexMut<I> for Table<I, T> {
     fn index_mut(&mut self, id: I) -> &mut T {
-        &mut self.rows[id.place()]
+        &mut self.rows[id.as_usize()]
     }
 }

@@ -7,20 +7,25 @@ use rota_transition::{Action, Graph, ResourceOp, Task};
 use rustc_hash::{FxHashMap, FxHashSet};
 use smol_str::format_smolstr;
 
-use crate::asked::Options;
+use crate::options::Options;
 
 /// Operations that are to fail: key such as `web_start_0`, node, exit code.
-pub type Failures = Vec<(String, String, i32)>;
+pub type InjectedFailures = Vec<(String, String, i32)>;
 
 /// Simulates a graph in passes, running each action once its inputs are complete.
 ///
 /// Writes the results into the status of `cib` and returns one line per action.
-pub fn execute(cib: &mut Cib, graph: &Graph, failures: &Failures, now: WallTime) -> Vec<String> {
-    let known = names_in_use(cib, now);
+pub fn execute(
+    cib: &mut Cib,
+    graph: &Graph,
+    failures: &InjectedFailures,
+    now: WallTime,
+) -> Vec<String> {
+    let recorded_ids = history_ids(cib, now);
     let mut lines = Vec::new();
     let mut done = vec![false; graph.actions.len()];
     let mut waiting: Vec<usize> = (0..graph.actions.len()).collect();
-    let mut calls: FxHashMap<Text, i64> = FxHashMap::default();
+    let mut last_call_ids: FxHashMap<Text, i64> = FxHashMap::default();
     loop {
         let mut blocked = Vec::new();
         let mut progress = false;
@@ -31,10 +36,10 @@ pub fn execute(cib: &mut Cib, graph: &Graph, failures: &Failures, now: WallTime)
                 continue;
             }
             progress = true;
-            if let Some(line) = line(&known, action) {
+            if let Some(line) = render_action(&recorded_ids, action) {
                 lines.push(line);
             }
-            done[i] = carry_out(cib, action, failures, now, &mut calls);
+            done[i] = simulate_action(cib, action, failures, now, &mut last_call_ids);
         }
         waiting = blocked;
         if !progress || waiting.is_empty() {
@@ -45,19 +50,19 @@ pub fn execute(cib: &mut Cib, graph: &Graph, failures: &Failures, now: WallTime)
 }
 
 /// The resource ids in the histories that the scheduler reads. A node that left gracefully has none.
-fn names_in_use(cib: &Cib, now: WallTime) -> FxHashSet<Text> {
-    let world = crate::facts::state(cib, now, &Options::default());
-    world.records.iter().map(|(_, _, history)| history.id.clone()).collect()
+fn history_ids(cib: &Cib, now: WallTime) -> FxHashSet<Text> {
+    let world = crate::input::unpack_state(cib, now, &Options::default());
+    world.histories.iter().map(|(_, _, history)| history.id.clone()).collect()
 }
 
 /// The resource name to print: the history's if there is one, otherwise the instance's.
-fn shown(known: &FxHashSet<Text>, op: &ResourceOp) -> Text {
+fn display_name(recorded_ids: &FxHashSet<Text>, op: &ResourceOp) -> Text {
     let instance = op.instance.as_ref().unwrap_or(&op.resource);
-    if known.contains(&op.resource) { op.resource.clone() } else { instance.clone() }
+    if recorded_ids.contains(&op.resource) { op.resource.clone() } else { instance.clone() }
 }
 
 /// What is printed for an action.
-fn line(known: &FxHashSet<Text>, action: &Action) -> Option<String> {
+fn render_action(recorded_ids: &FxHashSet<Text>, action: &Action) -> Option<String> {
     let node = action.node.as_ref().map_or("", |n| n.as_str());
     Some(match &action.task {
         Task::Pseudo { key } => match &action.node {
@@ -65,7 +70,7 @@ fn line(known: &FxHashSet<Text>, action: &Action) -> Option<String> {
             None => format!("Pseudo action:   {key}"),
         },
         Task::Resource(op) => {
-            let name = shown(known, op);
+            let name = display_name(recorded_ids, op);
             let interval =
                 if op.interval > 0 { format!("={}", op.interval) } else { String::new() };
             format!("Resource action: {name:<15} {}{interval} on {node}", op.operation)
@@ -88,27 +93,27 @@ fn line(known: &FxHashSet<Text>, action: &Action) -> Option<String> {
     })
 }
 
-fn carry_out(
+fn simulate_action(
     cib: &mut Cib,
     action: &Action,
-    failures: &Failures,
+    failures: &InjectedFailures,
     now: WallTime,
-    calls: &mut FxHashMap<Text, i64>,
+    last_call_ids: &mut FxHashMap<Text, i64>,
 ) -> bool {
     let node = action.node.as_ref().map_or("", |n| n.as_str());
     match &action.task {
         Task::Pseudo { .. } | Task::Shutdown | Task::Maintenance { .. } | Task::Cancel { .. } => {
             true
         }
-        Task::Resource(op) => result(cib, node, op, failures, now, calls),
+        Task::Resource(op) => simulate_operation(cib, node, op, failures, now, last_call_ids),
         Task::DeleteHistory { resource, .. } | Task::LiftShutdownLock { resource } => {
-            if let Some(state) = state(cib, node) {
+            if let Some(state) = ensure_node_state(cib, node) {
                 state.history.retain(|h| h.id != *resource);
             }
             true
         }
         Task::ClearFailures { resource, .. } => {
-            if let Some(state) = state(cib, node) {
+            if let Some(state) = ensure_node_state(cib, node) {
                 let counts = format!("fail-count-{resource}#");
                 let last = format!("last-failure-{resource}#");
                 let (old_count, old_last) =
@@ -134,7 +139,7 @@ fn carry_out(
         }
         Task::Fence { target, action, .. } => {
             if *action != rota_transition::FenceAction::On
-                && let Some(state) = state(cib, target.as_str())
+                && let Some(state) = ensure_node_state(cib, target.as_str())
             {
                 state.in_ccm = Some("false".into());
                 state.crmd = Some("offline".into());
@@ -148,9 +153,9 @@ fn carry_out(
     }
 }
 
-fn state<'c>(cib: &'c mut Cib, node: &str) -> Option<&'c mut NodeState> {
-    let known = cib.status.nodes.iter().any(|s| s.uname == node);
-    if !known {
+fn ensure_node_state<'c>(cib: &'c mut Cib, node: &str) -> Option<&'c mut NodeState> {
+    let recorded_ids = cib.status.nodes.iter().any(|s| s.uname == node);
+    if !recorded_ids {
         let id = cib
             .config
             .nodes
@@ -165,13 +170,13 @@ fn state<'c>(cib: &'c mut Cib, node: &str) -> Option<&'c mut NodeState> {
     cib.status.nodes.iter_mut().find(|s| s.uname == node)
 }
 
-fn result(
+fn simulate_operation(
     cib: &mut Cib,
     node: &str,
     op: &ResourceOp,
-    failures: &Failures,
+    failures: &InjectedFailures,
     now: WallTime,
-    calls: &mut FxHashMap<Text, i64>,
+    last_call_ids: &mut FxHashMap<Text, i64>,
 ) -> bool {
     if op.kind() == OpKind::Notify {
         return true;
@@ -183,20 +188,20 @@ fn result(
         .iter()
         .find(|(k, n, _)| (*k == key || *k == long) && n == node)
         .map_or(op.expected_rc, |(_, _, rc)| *rc);
-    record(cib, node, op, rc, now, calls);
+    record_operation(cib, node, op, rc, now, last_call_ids);
     rc == op.expected_rc
 }
 
 /// Writes the record of one operation.
-fn record(
+fn record_operation(
     cib: &mut Cib,
     node: &str,
     op: &ResourceOp,
     rc: i32,
     now: WallTime,
-    calls: &mut FxHashMap<Text, i64>,
+    last_call_ids: &mut FxHashMap<Text, i64>,
 ) {
-    let Some(state) = state(cib, node) else { return };
+    let Some(state) = ensure_node_state(cib, node) else { return };
     let index = match state.history.iter().position(|h| h.id == op.resource) {
         Some(index) => index,
         None => {
@@ -212,7 +217,7 @@ fn record(
     };
     let history = &mut state.history[index];
     let newest = history.operations.iter().map(|o| o.call_id).max().unwrap_or(0).max(0);
-    let call = calls.entry(node.into()).or_insert(0);
+    let call = last_call_ids.entry(node.into()).or_insert(0);
     *call = (*call).max(newest) + 1;
     let id = if op.interval == 0 {
         format_smolstr!("{}_last_0", op.resource)
@@ -227,7 +232,7 @@ fn record(
     // A reload leaves the resource as a start with these parameters would have.
     let task =
         if op.kind() == OpKind::ReloadAgent { OpKind::Start.into() } else { op.operation.clone() };
-    let mut made = OperationRecord {
+    let mut record = OperationRecord {
         id: id.clone(),
         key: Some(format_smolstr!("{}_{}_{}", op.resource, task, op.interval)),
         operation: task,
@@ -243,12 +248,12 @@ fn record(
         ..OperationRecord::default()
     };
     if failed {
-        let mut failure = made.clone();
+        let mut failure = record.clone();
         failure.id = format_smolstr!("{}_last_failure_0", op.resource);
         history.operations.retain(|o| o.id != failure.id);
         history.operations.push(failure);
     }
-    made.on_node = Some(node.into());
+    record.on_node = Some(node.into());
     history.operations.retain(|o| o.id != id);
-    history.operations.push(made);
+    history.operations.push(record);
 }

@@ -84,7 +84,7 @@ pub fn inject(
     let (rest, interval) = key.rsplit_once('_').ok_or(InjectError::Key)?;
     let interval_ms: u32 = interval.parse().map_err(|_| InjectError::Key)?;
     let (resource, operation) = match rest.rsplit_once("_migrate_") {
-        Some((resource, way)) => (resource, format!("migrate_{way}")),
+        Some((resource, direction)) => (resource, format!("migrate_{direction}")),
         None => {
             let (resource, operation) = rest.rsplit_once('_').ok_or(InjectError::Key)?;
             (resource, operation.to_owned())
@@ -94,7 +94,7 @@ pub fn inject(
     let primitive = find_primitive(cib, base)
         .ok_or_else(|| InjectError::Resource(resource.to_owned()))?
         .clone();
-    set_if_absent(cib, node);
+    ensure_node_state(cib, node);
     let Some(state) = cib.status.nodes.iter_mut().find(|s| s.uname == node) else {
         return Ok(Vec::new());
     };
@@ -145,8 +145,9 @@ pub fn inject(
 }
 
 /// Counts a failure in a node's transient attributes.
-fn count_failure(state: &mut NodeState, what: &str, now: WallTime) -> Vec<String> {
-    let (count, last) = (format!("fail-count-{what}"), format!("last-failure-{what}"));
+fn count_failure(state: &mut NodeState, operation_key: &str, now: WallTime) -> Vec<String> {
+    let (count, last) =
+        (format!("fail-count-{operation_key}"), format!("last-failure-{operation_key}"));
     let before =
         state.attributes.iter().find_map(|set| set.get(&count)).and_then(|v| v.parse().ok());
     let counted = before.unwrap_or(0u32).saturating_add(1);
@@ -167,7 +168,7 @@ fn count_failure(state: &mut NodeState, what: &str, now: WallTime) -> Vec<String
     vec![set(&count, "value++"), set(&last, &now.0.to_string())]
 }
 
-fn set_if_absent(cib: &mut Cib, node: &str) {
+fn ensure_node_state(cib: &mut Cib, node: &str) {
     if !cib.status.nodes.iter().any(|s| s.uname == node) {
         set_node(cib, node, ["true", "online", "member", "member"]);
     }

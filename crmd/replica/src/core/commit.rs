@@ -10,19 +10,19 @@ const COMMIT_LAG_TICKS: u64 = 10;
 impl<S: LogStore> Replica<S> {
     /// Makes the next flush store the commit index. Otherwise a restarted node may not apply the latest entries until
     /// it reaches its peers, which is impossible if those entries changed their addresses.
-    pub const fn keep_commit(&mut self) {
-        self.keeps_commit = true;
+    pub const fn request_commit_save(&mut self) {
+        self.must_save_commit = true;
     }
 
     /// Otherwise the last entry of an idle log would pass for uncommitted after a restart, and a leader
     /// that was restored from an old disk could overwrite it unnoticed.
     pub(super) const fn limit_commit_lag(&mut self) {
-        self.keeps_commit |= self.ticks.is_multiple_of(COMMIT_LAG_TICKS);
+        self.must_save_commit |= self.ticks.is_multiple_of(COMMIT_LAG_TICKS);
     }
 
-    pub(super) fn save_commit_if_wanted(&mut self) -> Result<(), Error> {
-        if std::mem::take(&mut self.keeps_commit) {
-            self.save_commit_up_to(self.applied)?;
+    pub(super) fn save_commit_if_requested(&mut self) -> Result<(), Error> {
+        if std::mem::take(&mut self.must_save_commit) {
+            self.save_commit_up_to(self.applied_index)?;
         }
         Ok(())
     }
@@ -40,8 +40,8 @@ impl<S: LogStore> Replica<S> {
 
     /// Stores the commit index if the stored one is below `index`.
     pub(super) fn save_commit_up_to(&mut self, index: u64) -> Result<(), Error> {
-        if self.saved.commit < index {
-            let hard = types::hard_from_raft(&self.raw.raft.hard_state());
+        if self.saved_hard_state.commit < index {
+            let hard = types::hard_from_raft(&self.raw_node.raft.hard_state());
             self.save(&[], hard)?;
         }
         Ok(())

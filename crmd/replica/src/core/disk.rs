@@ -24,19 +24,19 @@ impl<S: LogStore> Replica<S> {
 
     /// On the leader, the last entry that a follower has in memory but has not acknowledged.
     #[must_use]
-    pub fn received_by(&self, follower: NodeId) -> Option<LogIndex> {
-        let (term, index) = self.received.get(&u64::from(follower.0))?;
-        (*term == self.raw.raft.term).then_some(LogIndex(*index))
+    pub fn follower_received_index(&self, follower: NodeId) -> Option<LogIndex> {
+        let (term, index) = self.follower_received.get(&u64::from(follower.0))?;
+        (*term == self.raw_node.raft.term).then_some(LogIndex(*index))
     }
 
     /// Releases what has waited for the syncs that are now complete.
     pub(super) fn poll_disk(&mut self, out: &mut Vec<Effect>) {
-        self.unsynced.observe(self.raw.store().store.sync_progress());
+        self.unsynced.update_progress(self.raw_node.store().store.sync_progress());
         for message in self.unsynced.take_messages() {
             self.transmit(message, out);
         }
-        let (raft, me) = (&mut self.raw.raft, self.me);
-        if let Some(durable) = self.unsynced.take_write()
+        let (raft, me) = (&mut self.raw_node.raft, self.me);
+        if let Some(durable) = self.unsynced.take_durable_write()
             && raft.state == StateRole::Leader
             && durable.term.0 == raft.term
             && raft.mut_prs().get_mut(me).is_some_and(|own| own.maybe_update(durable.index.0))
@@ -48,8 +48,8 @@ impl<S: LogStore> Replica<S> {
 
     /// Keeps entries flowing to a follower whose acknowledgements wait for its disk. Only flow
     /// control is affected: commits depend on `matched`, which stays as it is.
-    pub(super) fn note_received(&mut self, response: &Message) {
-        let (raft, index) = (&mut self.raw.raft, response.index);
+    pub(super) fn record_follower_receipt(&mut self, response: &Message) {
+        let (raft, index) = (&mut self.raw_node.raft, response.index);
         if raft.state != StateRole::Leader
             || response.term != raft.term
             || index > raft.raft_log.last_index()
@@ -58,10 +58,10 @@ impl<S: LogStore> Replica<S> {
         }
         let Some(progress) = raft.mut_prs().get_mut(response.from) else { return };
         if index <= progress.matched {
-            self.received.remove(&response.from);
+            self.follower_received.remove(&response.from);
             return;
         }
-        self.received.insert(response.from, (response.term, index));
+        self.follower_received.insert(response.from, (response.term, index));
         if progress.state == ProgressState::Replicate {
             progress.ins.free_to(index);
         } else if index >= progress.pending_snapshot {

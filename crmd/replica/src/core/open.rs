@@ -5,12 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use raft::{RawNode, ReadOnlyOption};
 use rota_ids::Term;
 
-use super::{Replica, make_snapshot, open_snapshot};
-use crate::elect::Elector;
-use crate::members::Roll;
-use crate::raft_types::{Disk, snapshot_to_raft};
+use super::{Replica, decode_snapshot, make_snapshot};
+use crate::election_timer::ElectionTimer;
+use crate::members::MemberConfig;
+use crate::raft_types::{StorageAdapter, snapshot_to_raft};
 use crate::record::{self, HardState};
-use crate::{Config, Error, LogIndex, LogStore, Position, StoreId, check, limits, logger};
+use crate::{Config, Error, LogIndex, LogStore, Position, StoreId, limits, logger, validate};
 
 impl<S: LogStore> Replica<S> {
     /// Starts the first replica of a new cluster: it is the only voter, and `snapshot` is the state
@@ -38,9 +38,9 @@ impl<S: LogStore> Replica<S> {
         if store.snapshot_meta().index != 0 || store.bounds().last != 0 {
             return Err(Error::NotEmpty);
         }
-        let founding = first_snapshot(u64::from(config.me.0), store.id(), (first, term), snapshot);
+        let initial = first_snapshot(u64::from(config.me.0), store.id(), (first, term), snapshot);
         // The first term has no election.
-        store.install(&founding, HardState { term, vote: 0, commit: first })?;
+        store.install(&initial, HardState { term, vote: 0, commit: first })?;
         store.sync()?;
         Self::open(config, store)
     }
@@ -54,10 +54,10 @@ impl<S: LogStore> Replica<S> {
         if self.last_index().0 != 0 {
             return Err(Error::NotEmpty);
         }
-        let start = (old.index.0 + 1, old.term.0.max(self.raw.raft.term) + 1);
+        let start = (old.index.0 + 1, old.term.0.max(self.raw_node.raft.term) + 1);
         let snapshot = first_snapshot(self.me, self.store_id, start, snapshot);
-        self.raw.raft.become_follower(start.1, raft::INVALID_ID);
-        let is_restored = self.raw.raft.restore(snapshot_to_raft(snapshot));
+        self.raw_node.raft.become_follower(start.1, raft::INVALID_ID);
+        let is_restored = self.raw_node.raft.restore(snapshot_to_raft(snapshot));
         is_restored.then_some(()).ok_or(Error::NotEmpty)
     }
 
@@ -69,57 +69,57 @@ impl<S: LogStore> Replica<S> {
     /// # Errors
     /// [`Error::Inconsistent`] if the store contradicts itself; the disk's.
     pub fn open(config: Config, store: S) -> Result<Self, Error> {
-        let saved = store.hard_state();
-        verify(&store, saved)?;
+        let saved_hard_state = store.hard_state();
+        verify_store(&store, saved_hard_state)?;
         let store_id = store.id();
         let meta = store.snapshot_meta();
-        let mut to_tell = Vec::new();
-        let mut roll = Roll::default();
+        let mut queued_effects = Vec::new();
+        let mut membership = MemberConfig::default();
         if meta.index > 0 {
-            let (body, effect) = open_snapshot(store.snapshot()?)?;
-            roll = Roll::new(meta.conf_state.clone().unwrap_or_default(), &body);
-            to_tell.push(effect);
+            let (body, effect) = decode_snapshot(store.snapshot()?)?;
+            membership = MemberConfig::new(meta.conf_state.clone().unwrap_or_default(), &body);
+            queued_effects.push(effect);
         }
         let me = u64::from(config.me.0);
-        let raw = RawNode::new(
+        let raw_node = RawNode::new(
             &raft_config(&config, meta.index),
-            Disk::new(store),
+            StorageAdapter::new(store),
             &logger::raft_logger(),
         )
         .map_err(|error| Error::Raft(error.to_string()))?;
         let mut replica = Replica {
-            elector: Elector::new(config.seed, config.election_ticks),
+            elector: ElectionTimer::new(config.seed, config.election_ticks),
             quarantine: None,
-            extension: super::timing::Extension::default(),
+            timeout_extension: super::timing::TimeoutExtension::default(),
             may_elect_itself: true,
             me,
             store_id,
-            raw,
-            rolls: BTreeMap::new(),
+            raw_node,
+            configs_by_index: BTreeMap::new(),
             members: std::sync::Arc::default(),
-            seen_stores: BTreeMap::new(),
-            heard: BTreeMap::new(),
+            peer_store_ids: BTreeMap::new(),
+            last_contact_tick: BTreeMap::new(),
             ticks: 0,
-            follows_since: (0, 0),
-            applied: meta.index,
-            saved,
-            keeps_commit: false,
+            term_and_start_tick: (0, 0),
+            applied_index: meta.index,
+            saved_hard_state,
+            must_save_commit: false,
             bytes_since_snapshot: 0,
-            wishes: BTreeMap::new(),
-            unwritten: None,
+            requested_changes: BTreeMap::new(),
+            unlogged_change: None,
             transfers: Default::default(),
             unsynced: Default::default(),
-            received: BTreeMap::new(),
-            waiting: BTreeSet::new(),
-            reads: BTreeSet::new(),
-            told: None,
-            to_tell,
-            refused: 0,
-            begun: None,
+            follower_received: BTreeMap::new(),
+            awaiting_snapshot: BTreeSet::new(),
+            pending_reads: BTreeSet::new(),
+            last_reported_role: None,
+            queued_effects,
+            refused_messages: 0,
+            pending_ready: None,
             config,
         };
         if meta.index > 0 {
-            replica.adopt(meta.index, roll);
+            replica.set_config(meta.index, membership);
         }
         Ok(replica)
     }
@@ -133,8 +133,8 @@ fn first_snapshot(
     state: Vec<u8>,
 ) -> record::Snapshot {
     let conf = record::ConfState { voters: vec![me], ..record::ConfState::default() };
-    let founder = record::Person { node: me, store: store.0, votes: true };
-    make_snapshot(index, term, &Roll::new(conf, &[founder]), state)
+    let founder = record::MemberRecord { node: me, store: store.0, votes: true };
+    make_snapshot(index, term, &MemberConfig::new(conf, &[founder]), state)
 }
 
 fn raft_config(config: &Config, applied: u64) -> raft::Config {
@@ -148,7 +148,7 @@ fn raft_config(config: &Config, applied: u64) -> raft::Config {
         max_inflight_msgs: limits::INFLIGHT_MESSAGES,
         check_quorum: true,
         pre_vote: true,
-        // The random timer of raft-rs must never fire: `Elector` decides deterministically.
+        // The random timer of raft-rs must never fire: `ElectionTimer` decides deterministically.
         min_election_tick: usize::MAX - 1,
         max_election_tick: usize::MAX,
         read_only_option: ReadOnlyOption::Safe,
@@ -161,27 +161,28 @@ fn raft_config(config: &Config, applied: u64) -> raft::Config {
 }
 
 /// Detects a log that has lost entries, before raft-rs panics on it.
-fn verify<S: LogStore>(store: &S, hard: HardState) -> Result<(), Error> {
+fn verify_store<S: LogStore>(store: &S, hard: HardState) -> Result<(), Error> {
     let (bounds, meta) = (store.bounds(), store.snapshot_meta());
-    let wrong = |what: &str| {
-        let text = format!("{what} (commit {}, {bounds:?}, snapshot {})", hard.commit, meta.index);
+    let inconsistent = |problem: &str| {
+        let text =
+            format!("{problem} (commit {}, {bounds:?}, snapshot {})", hard.commit, meta.index);
         Err(Error::Inconsistent(text))
     };
     if hard.commit > bounds.last || hard.commit < meta.index {
-        return wrong("the commit index is outside the Raft log");
+        return inconsistent("the commit index is outside the Raft log");
     }
     if meta.index + 1 < bounds.first || meta.index > bounds.last {
-        return wrong("entries are missing between the snapshot and the Raft log");
+        return inconsistent("entries are missing between the snapshot and the Raft log");
     }
     if meta.index == 0 && bounds.last > 0 {
-        return wrong("the start of the Raft log is missing");
+        return inconsistent("the start of the Raft log is missing");
     }
     if store.term(bounds.last)? > hard.term {
-        return wrong("a Raft log entry has a later term than this node's current term");
+        return inconsistent("a Raft log entry has a later term than this node's current term");
     }
     match &meta.conf_state {
-        Some(conf) => check::check_conf(conf).or_else(|error| wrong(&error.to_string())),
+        Some(conf) => validate::check_conf(conf).or_else(|error| inconsistent(&error.to_string())),
         None if meta.index == 0 => Ok(()),
-        None => wrong("the Raft snapshot has no membership"),
+        None => inconsistent("the Raft snapshot has no membership"),
     }
 }

@@ -27,9 +27,9 @@ impl<S: LogStore> Replica<S> {
 
     /// Counts the time without a leader, and says whether the quarantine forbids a campaign.
     pub(super) fn quarantine_forbids_campaign(&mut self, ticked: bool) -> bool {
-        let is_alone = self.is_alone();
+        let is_alone = self.is_only_voter();
         let Some(Quarantine { leaderless_ticks }) = &mut self.quarantine else { return false };
-        let raft = &self.raw.raft;
+        let raft = &self.raw_node.raft;
         let has_leader = raft.leader_id != raft::INVALID_ID || raft.state == StateRole::Leader;
         *leaderless_ticks =
             if has_leader { 0 } else { leaderless_ticks.saturating_add(u32::from(ticked)) };

@@ -7,11 +7,11 @@ use crate::{LogStore, limits};
 
 /// By how many ticks the timeouts are extended.
 #[derive(Debug, Default)]
-pub(super) struct Extension {
-    pub election: u64,
-    pub lease: u64,
+pub(super) struct TimeoutExtension {
+    pub election_ticks: u64,
+    pub lease_ticks: u64,
     /// The part of an election tick that has passed.
-    credit: u64,
+    tick_remainder: u64,
 }
 
 impl<S: LogStore> Replica<S> {
@@ -22,21 +22,22 @@ impl<S: LogStore> Replica<S> {
             time.as_secs() * 1_000 / limits::TICK_MS
                 + u64::from(time.subsec_millis()) / limits::TICK_MS
         };
-        (self.extension.election, self.extension.lease) = (ticks(election), ticks(lease));
+        (self.timeout_extension.election_ticks, self.timeout_extension.lease_ticks) =
+            (ticks(election), ticks(lease));
     }
 
     pub(super) fn lease_ticks(&self) -> u64 {
-        u64::from(self.config.lease_ticks) + self.extension.lease
+        u64::from(self.config.lease_ticks) + self.timeout_extension.lease_ticks
     }
 
     /// Whether this tick counts for the election timer. raft-rs fixes its timeout at creation, so its
     /// clock is slowed down instead.
     pub(super) fn is_election_tick(&mut self) -> bool {
         let base = u64::from(self.config.election_ticks);
-        let Extension { election, credit, .. } = &mut self.extension;
-        *credit += base;
-        let counts = *credit >= base + *election;
-        *credit %= (base + *election).max(1);
+        let TimeoutExtension { election_ticks, tick_remainder, .. } = &mut self.timeout_extension;
+        *tick_remainder += base;
+        let counts = *tick_remainder >= base + *election_ticks;
+        *tick_remainder %= (base + *election_ticks).max(1);
         counts
     }
 }

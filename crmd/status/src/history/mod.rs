@@ -1,11 +1,11 @@
 //! The records of the history, their text, and the availability that follows from them.
 
 pub mod availability;
+mod display;
 mod operation;
 mod passwords;
 mod record;
-mod words;
 
 pub use operation::Operation;
 pub use passwords::devices_with_changed_passwords;
-pub use record::{Configured, Passage, Place, PlanId, Record, What};
+pub use record::{ConfigChange, HistoryEvent, NodeChange, Record, RecordPosition, TransitionId};

@@ -1,8 +1,8 @@
 //! Operation results.
 
-use rota_cib::status::{self, DONE, state_of_exit};
-use rota_cib::status_words::{rc_text, status_text};
-use rota_ids::{NodeName, Text, leaf};
+use rota_cib::status::{self, DONE, normalize_degraded_rc};
+use rota_cib::status_names::{rc_text, status_text};
+use rota_ids::{NodeName, Text, strip_instance_suffix};
 use rota_protocol::entry::Entry;
 use serde::{Deserialize, Serialize};
 
@@ -33,12 +33,12 @@ pub struct Operation {
 
 impl Operation {
     /// The operation result in an entry, if any.
-    pub fn of(entry: &Entry) -> Option<Self> {
+    pub fn from_entry(entry: &Entry) -> Option<Self> {
         match (entry, entry.result()) {
             (_, Some(result)) => {
                 let record = &result.record;
                 // Treated as a start, a reload would end the instance's promoted state.
-                let is_reload = record.stands_for_reload();
+                let is_reload = record.is_reload_recorded_as_start();
                 Some(Self {
                     node: result.node.clone(),
                     instance: result.resource.clone(),
@@ -70,21 +70,21 @@ impl Operation {
 
     /// The resource, without the number of its instance.
     pub fn resource(&self) -> &str {
-        leaf(&self.instance)
+        strip_instance_suffix(&self.instance)
     }
 
     /// Whether it had the expected result.
-    pub fn went_well(&self) -> bool {
-        self.status == DONE && state_of_exit(self.rc) == self.expected_rc
+    pub fn succeeded(&self) -> bool {
+        self.status == DONE && normalize_degraded_rc(self.rc) == self.expected_rc
     }
 
     /// Whether to send an alert. A probe with the expected result gets none.
-    pub fn is_worth_telling(&self) -> bool {
-        !self.is_probe || !self.went_well()
+    pub fn should_alert(&self) -> bool {
+        !self.is_probe || !self.succeeded()
     }
 
     /// How it ended, in the words that Pacemaker gives to alerts.
-    pub fn outcome(&self) -> &'static str {
+    pub fn outcome_text(&self) -> &'static str {
         match self.status {
             DONE => rc_text(self.rc),
             other => status_text(other),
@@ -92,14 +92,14 @@ impl Operation {
     }
 
     /// What it did, in a sentence.
-    pub fn sentence(&self) -> String {
+    pub fn describe(&self) -> String {
         let Self { instance, task, node, .. } = self;
         let every = match self.interval_ms {
             0 => String::new(),
             interval => format!(" (every {} s)", f64::from(interval) / 1e3),
         };
-        let end = if self.went_well() { "done" } else { self.outcome() };
-        let said = if self.reason.is_empty() { "" } else { ": " };
-        format!("{task} of {instance} on {node}{every} {end}{said}{}", self.reason)
+        let end = if self.succeeded() { "done" } else { self.outcome_text() };
+        let separator = if self.reason.is_empty() { "" } else { ": " };
+        format!("{task} of {instance} on {node}{every} {end}{separator}{}", self.reason)
     }
 }

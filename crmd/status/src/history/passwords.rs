@@ -4,53 +4,58 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use rota_cib::change::{Edit, Item};
 use rota_cib::resource::{AgentClass, Primitive};
-use rota_cib::secret::{VEIL, is_secret};
+use rota_cib::secret::{REDACTED, is_secret};
 use rota_ids::Text;
 
-use super::record::Configured;
+use super::record::ConfigChange;
 
 /// A password's location: device, set and parameter.
-type Spot = (Text, Option<Text>, Text);
+type PasswordLocation = (Text, Option<Text>, Text);
 
-impl Configured {
+impl ConfigChange {
     /// The devices for which a redacted record cannot revert this change, because it or a later one changed their
     /// password.
-    pub fn beyond_the_veil<'c>(&self, later: impl Iterator<Item = &'c Self>) -> BTreeSet<Text> {
-        let veiled = self.veiled();
-        let changed: BTreeSet<Text> =
-            later.flat_map(Self::given_others).chain(self.given_others()).collect();
-        veiled.intersection(&changed).cloned().collect()
+    pub fn unrevertible_devices<'c>(
+        &self,
+        later: impl Iterator<Item = &'c Self>,
+    ) -> BTreeSet<Text> {
+        let redacted = self.redacted_devices();
+        let changed: BTreeSet<Text> = later
+            .flat_map(Self::devices_with_new_passwords)
+            .chain(self.devices_with_new_passwords())
+            .collect();
+        redacted.intersection(&changed).cloned().collect()
     }
 
     /// The devices whose passwords changed. Older releases did not record them, so all redacted ones are assumed.
-    fn given_others(&self) -> BTreeSet<Text> {
-        self.other_passwords.clone().unwrap_or_else(|| self.veiled())
+    fn devices_with_new_passwords(&self) -> BTreeSet<Text> {
+        self.other_passwords.clone().unwrap_or_else(|| self.redacted_devices())
     }
 
     /// The devices with a redacted password in the inverse edits.
-    fn veiled(&self) -> BTreeSet<Text> {
-        let all = passwords(&self.back).into_iter();
-        all.filter(|(_, value)| value == VEIL).map(|((device, ..), _)| device).collect()
+    fn redacted_devices(&self) -> BTreeSet<Text> {
+        let all = collect_passwords(&self.back).into_iter();
+        all.filter(|(_, value)| value == REDACTED).map(|((device, ..), _)| device).collect()
     }
 }
 
 /// The devices whose passwords a change replaces or removes.
-pub fn devices_with_changed_passwords(edits: &[Edit], back: &[Edit]) -> BTreeSet<Text> {
-    let after = passwords(edits);
-    let before = passwords(back).into_iter();
-    let changed = before.filter(|(spot, value)| after.get(spot) != Some(value));
+pub fn devices_with_changed_passwords(edits: &[Edit], inverse_edits: &[Edit]) -> BTreeSet<Text> {
+    let after = collect_passwords(edits);
+    let before = collect_passwords(inverse_edits).into_iter();
+    let changed = before.filter(|(location, value)| after.get(location) != Some(value));
     changed.map(|((device, ..), _)| device).collect()
 }
 
-fn passwords(edits: &[Edit]) -> BTreeMap<Spot, Text> {
+fn collect_passwords(edits: &[Edit]) -> BTreeMap<PasswordLocation, Text> {
     let mut all = BTreeMap::new();
-    for device in edits.iter().flat_map(devices) {
+    for device in edits.iter().flat_map(fence_devices_in) {
         for set in &device.parameters {
             for pair in &set.pairs {
                 let (Some(name), Some(value)) = (&pair.name, &pair.value) else { continue };
                 if is_secret(name) {
-                    let spot = (device.id.clone(), set.id.clone(), name.clone());
-                    all.insert(spot, value.clone());
+                    let location = (device.id.clone(), set.id.clone(), name.clone());
+                    all.insert(location, value.clone());
                 }
             }
         }
@@ -59,7 +64,7 @@ fn passwords(edits: &[Edit]) -> BTreeMap<Spot, Text> {
 }
 
 /// The possible fence devices in an edit. A primitive without a class may be one through its template.
-fn devices(edit: &Edit) -> Vec<&Primitive> {
+fn fence_devices_in(edit: &Edit) -> Vec<&Primitive> {
     let mut all: Vec<&Primitive> = match edit {
         Edit::Put { item, .. } => match &**item {
             Item::Resource(resource) => resource.primitives().iter().collect(),
@@ -69,6 +74,6 @@ fn devices(edit: &Edit) -> Vec<&Primitive> {
         Edit::ReplaceAll(config) => config.all_primitives().collect(),
         Edit::Remove { .. } | Edit::SetProperties { .. } => Vec::new(),
     };
-    all.retain(|one| matches!(one.class, None | Some(AgentClass::Stonith)));
+    all.retain(|primitive| matches!(primitive.class, None | Some(AgentClass::Stonith)));
     all
 }

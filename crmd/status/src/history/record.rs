@@ -16,14 +16,14 @@ use super::operation::Operation;
 /// A record's position, by Raft log entry. An entry's first record has the same position on every node, so users can
 /// refer to a change by it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub struct Place {
+pub struct RecordPosition {
     /// The entry.
     pub entry: u64,
     /// The record's number within the entry, from 0.
     pub part: u32,
 }
 
-impl fmt::Display for Place {
+impl fmt::Display for RecordPosition {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.part {
             0 => write!(f, "{}", self.entry),
@@ -32,7 +32,7 @@ impl fmt::Display for Place {
     }
 }
 
-impl FromStr for Place {
+impl FromStr for RecordPosition {
     type Err = std::num::ParseIntError;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
@@ -43,14 +43,14 @@ impl FromStr for Place {
 
 /// Identifies a transition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct PlanId {
+pub struct TransitionId {
     /// The DC's term.
     pub term: u64,
     /// Its number in that term.
     pub number: u64,
 }
 
-impl fmt::Display for PlanId {
+impl fmt::Display for TransitionId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}/{}", self.term, self.number)
     }
@@ -64,25 +64,25 @@ pub struct Record {
     /// The node that proposed the entry.
     pub via: Option<NodeName>,
     /// The event.
-    pub what: What,
+    pub what: HistoryEvent,
 }
 
 /// What happened.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub enum What {
+pub enum HistoryEvent {
     /// The configuration changed.
-    Configured(Box<Configured>),
+    Configured(Box<ConfigChange>),
     /// An operation ended.
     Operation {
         /// Its result.
         operation: Box<Operation>,
         /// Its transition, if any.
-        plan: Option<PlanId>,
+        plan: Option<TransitionId>,
     },
     /// The DC computed a non-empty transition.
     Planned {
         /// Its id.
-        plan: PlanId,
+        plan: TransitionId,
         /// The DC.
         dc: NodeName,
         /// Its trigger.
@@ -95,7 +95,7 @@ pub enum What {
         /// The node.
         node: NodeName,
         /// The kind of change.
-        how: Passage,
+        how: NodeChange,
     },
     /// A fencing attempt ended.
     Fencing {
@@ -127,7 +127,7 @@ pub enum What {
     /// Another cluster-wide daemon setting changed.
     Agreed {
         /// The setting.
-        common: rota_protocol::common::Common,
+        common: rota_protocol::cluster_settings::ClusterSetting,
     },
     /// Links, keys or the feature level were changed.
     Altered {
@@ -161,7 +161,7 @@ pub enum What {
 
 /// A change of a node's membership or reachability.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Passage {
+pub enum NodeChange {
     /// It became a member.
     Came,
     /// Its daemon was started again within the same boot.
@@ -178,7 +178,7 @@ pub enum Passage {
 
 /// A configuration change with its inverse.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Configured {
+pub struct ConfigChange {
     /// The author.
     pub by: Author,
     /// `admin_epoch` and `epoch` before.

@@ -5,15 +5,15 @@ use std::fmt;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
 
-use rota_replica::laws::{Model, observe};
+use rota_replica::store_contract::{StoreModel, read_model};
 use rota_replica::{LogStore, StoreId};
-use rota_store::{Error, Opened};
+use rota_store::{Error, OpenOutcome};
 
-use super::disk::{Change, Disk, Op, What};
+use super::disk::{Change, Disk, Op, OpKind};
 use super::workload::{self, Workload};
 
 /// Up to this many changes at risk, all subsets are tried.
-const ALL_SUBSETS: usize = 5;
+const EXHAUSTIVE_MAX: usize = 5;
 /// Random subsets and torn writes per moment beyond that.
 const SAMPLES: u64 = 8;
 /// Moments with so many changes at risk get their single losses sampled, too.
@@ -21,33 +21,33 @@ const SINGLES_MAX: usize = 24;
 
 /// The results of all cases.
 #[derive(Default)]
-pub struct Verdict {
+pub struct CrashReport {
     pub cases: usize,
-    pub moments: usize,
+    pub crash_points: usize,
     /// Cases in which acknowledged state was gone and the store did not notice.
-    pub lost: Vec<String>,
+    pub silent_losses: Vec<String>,
     /// Cases in which the store noticed that it is damaged, with the reason.
-    pub damaged: Vec<String>,
+    pub detected_damage: Vec<String>,
     pub syncs: usize,
 }
 
-impl fmt::Display for Verdict {
+impl fmt::Display for CrashReport {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Verdict { cases, moments, lost, damaged, syncs } = self;
-        write!(f, "{cases} cases at {moments} moments, {syncs} syncs; ")?;
-        write!(f, "{} lost silently, {} damaged", lost.len(), damaged.len())?;
-        for text in lost.iter().take(5) {
+        let CrashReport { cases, crash_points, silent_losses, detected_damage, syncs } = self;
+        write!(f, "{cases} cases at {crash_points} moments, {syncs} syncs; ")?;
+        write!(f, "{} lost silently, {} damaged", silent_losses.len(), detected_damage.len())?;
+        for text in silent_losses.iter().take(5) {
             write!(f, "\n  LOST {text}")?;
         }
         let mut kinds: BTreeMap<&str, usize> = BTreeMap::new();
-        for text in damaged {
+        for text in detected_damage {
             let why = text.split(" || ").next().unwrap_or(text);
             *kinds.entry(why).or_default() += 1;
         }
         for (why, count) in kinds {
             write!(f, "\n  DAMAGED {count} x {why}")?;
         }
-        for text in damaged.iter().take(3) {
+        for text in detected_damage.iter().take(3) {
             write!(f, "\n  e.g. {text}")?;
         }
         Ok(())
@@ -56,7 +56,7 @@ impl fmt::Display for Verdict {
 
 /// What the power-cut does to one change that was at risk.
 #[derive(Clone, Copy, Debug, PartialEq)]
-enum Fate {
+enum WriteOutcome {
     Kept,
     Lost,
     /// Only these units of a write reach the disk: bit n of the mask is unit n modulo 64.
@@ -67,186 +67,198 @@ enum Fate {
 }
 
 pub fn run_all<S: LogStore>(
-    work: Workload,
+    load: Workload,
     ops: &[Op],
-    open: impl Fn(&Path) -> Result<Opened<S>, Error>,
-) -> Verdict {
-    let mut run = Run {
-        models: workload::models(work),
+    open: impl Fn(&Path) -> Result<OpenOutcome<S>, Error>,
+) -> CrashReport {
+    let mut run = CrashSimulation {
+        models: workload::expected_states(load),
         open,
-        seen: BTreeSet::new(),
-        random: 0,
-        verdict: Verdict::default(),
+        tested_states: BTreeSet::new(),
+        rng_state: 0,
+        report: CrashReport::default(),
         // Prefer tmpfs, because thousands of files are created and deleted.
-        place: match Path::new("/dev/shm").is_dir() {
+        temp_dir: match Path::new("/dev/shm").is_dir() {
             true => tempfile::tempdir_in("/dev/shm").unwrap(),
             false => tempfile::tempdir().unwrap(),
         },
     };
-    let mut safe = Disk::default();
-    let mut risk: Vec<&Op> = Vec::new();
+    let mut durable = Disk::default();
+    let mut unsynced: Vec<&Op> = Vec::new();
     let mut acked = None;
     for op in ops {
-        match &op.what {
-            What::Change(_) => risk.push(op),
-            What::Sync(node) => {
-                run.verdict.syncs += 1;
+        match &op.kind {
+            OpKind::Change(_) => unsynced.push(op),
+            OpKind::Sync(node) => {
+                run.report.syncs += 1;
                 // Order among the safe ones matters only within one file, and is kept.
-                let is_safe = |change: &Op| match &change.what {
-                    What::Change(one) => one.synced_by() == *node && change.ended < op.began,
-                    What::Sync(_) | What::Ack(_) => false,
+                let is_safe = |change: &Op| match &change.kind {
+                    OpKind::Change(one) => {
+                        one.sync_target() == *node && change.end_line < op.start_line
+                    }
+                    OpKind::Sync(_) | OpKind::Ack(_) => false,
                 };
-                risk.iter()
+                unsynced
+                    .iter()
                     .filter(|change| is_safe(change))
-                    .for_each(|change| apply(&mut safe, change));
-                risk.retain(|change| !is_safe(change));
+                    .for_each(|change| apply(&mut durable, change));
+                unsynced.retain(|change| !is_safe(change));
             }
-            What::Ack(step) => acked = Some(*step),
+            OpKind::Ack(step) => acked = Some(*step),
         }
-        run.moment(op, &safe, &risk, acked);
+        run.check_crash_point(op, &durable, &unsynced, acked);
     }
-    run.verdict
+    run.report
 }
 
 fn apply(disk: &mut Disk, op: &Op) {
-    if let What::Change(change) = &op.what {
+    if let OpKind::Change(change) = &op.kind {
         disk.apply(change);
     }
 }
 
-struct Run<F> {
-    models: Vec<Model>,
+struct CrashSimulation<F> {
+    models: Vec<StoreModel>,
     open: F,
-    seen: BTreeSet<((u32, u32), Option<u64>)>,
-    random: u64,
-    verdict: Verdict,
-    place: tempfile::TempDir,
+    tested_states: BTreeSet<((u32, u32), Option<u64>)>,
+    rng_state: u64,
+    report: CrashReport,
+    temp_dir: tempfile::TempDir,
 }
 
-impl<F> Run<F> {
-    fn draw(&mut self) -> u64 {
-        self.random = self.random.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mut z = self.random;
+impl<F> CrashSimulation<F> {
+    fn next_random(&mut self) -> u64 {
+        self.rng_state = self.rng_state.wrapping_add(0x9e37_79b9_7f4a_7c15);
+        let mut z = self.rng_state;
         z = (z ^ (z >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
         z = (z ^ (z >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
         z ^ (z >> 31)
     }
 
-    fn fates(&mut self, count: usize) -> Vec<Vec<Fate>> {
-        use Fate::{Kept, Lost, Torn};
+    fn outcome_combinations(&mut self, count: usize) -> Vec<Vec<WriteOutcome>> {
+        use WriteOutcome::{Kept, Lost, Torn};
         if count == 0 {
             return vec![Vec::new()];
         }
         let mut all = vec![vec![Kept; count], vec![Lost; count]];
-        if count <= ALL_SUBSETS {
+        if count <= EXHAUSTIVE_MAX {
             let bit = |set: usize, at: usize| if set >> at & 1 == 1 { Kept } else { Lost };
             all.extend((0..1 << count).map(|set| (0..count).map(|at| bit(set, at)).collect()));
         }
         let singles: Vec<usize> = match count <= SINGLES_MAX {
             true => (0..count).collect(),
-            false => (0..SINGLES_MAX).map(|_| self.draw() as usize % count).collect(),
+            false => (0..SINGLES_MAX).map(|_| self.next_random() as usize % count).collect(),
         };
         for at in singles {
             for (one, others) in [(Lost, Kept), (Kept, Lost)] {
-                let mut fates = vec![others; count];
-                fates[at] = one;
-                all.push(fates);
+                let mut outcomes = vec![others; count];
+                outcomes[at] = one;
+                all.push(outcomes);
             }
         }
         // The simplest crash: the latest change is torn, and all earlier ones survive.
         for (unit, mask) in [(512, 1), (512, !1), (4096, 1), (4096, !1)] {
-            let mut fates = vec![Kept; count];
-            fates[count - 1] = Torn { unit, mask };
-            all.push(fates);
+            let mut outcomes = vec![Kept; count];
+            outcomes[count - 1] = Torn { unit, mask };
+            all.push(outcomes);
         }
         for _ in 0..SAMPLES {
-            let fates = (0..count).map(|_| match self.draw() % 8 {
+            let outcomes = (0..count).map(|_| match self.next_random() % 8 {
                 0..=2 => Kept,
                 3..=5 => Lost,
-                6 => Torn { unit: 512, mask: self.draw() },
-                _ => Torn { unit: 4096, mask: self.draw() },
+                6 => Torn { unit: 512, mask: self.next_random() },
+                _ => Torn { unit: 4096, mask: self.next_random() },
             });
-            all.push(fates.collect());
+            all.push(outcomes.collect());
         }
         all
     }
 }
 
-impl<S: LogStore, F: Fn(&Path) -> Result<Opened<S>, Error>> Run<F> {
-    fn moment(&mut self, op: &Op, safe: &Disk, risk: &[&Op], acked: Option<u64>) {
-        self.verdict.moments += 1;
-        for fates in self.fates(risk.len()) {
-            let mut disk = safe.clone();
-            for (change, fate) in risk.iter().zip(&fates) {
-                suffer(&mut disk, change, *fate);
+impl<S: LogStore, F: Fn(&Path) -> Result<OpenOutcome<S>, Error>> CrashSimulation<F> {
+    fn check_crash_point(&mut self, op: &Op, durable: &Disk, unsynced: &[&Op], acked: Option<u64>) {
+        self.report.crash_points += 1;
+        for outcomes in self.outcome_combinations(unsynced.len()) {
+            let mut disk = durable.clone();
+            for (change, write_outcome) in unsynced.iter().zip(&outcomes) {
+                apply_with_outcome(&mut disk, change, *write_outcome);
             }
-            if self.seen.insert((disk.fingerprint(), acked)) {
-                self.case(&disk, acked, || describe(op, risk, &fates));
+            if self.tested_states.insert((disk.fingerprint(), acked)) {
+                self.run_case(&disk, acked, || describe_case(op, unsynced, &outcomes));
             }
         }
     }
 
-    fn case(&mut self, disk: &Disk, acked: Option<u64>, what: impl Fn() -> String) {
-        self.verdict.cases += 1;
-        let root = self.place.path().join(self.verdict.cases.to_string());
-        disk.build(&root);
-        let outcome = catch_unwind(AssertUnwindSafe(|| self.judge(&root.join("raft"), acked)));
+    fn run_case(&mut self, disk: &Disk, acked: Option<u64>, description: impl Fn() -> String) {
+        self.report.cases += 1;
+        let root = self.temp_dir.path().join(self.report.cases.to_string());
+        disk.materialize(&root);
+        let outcome =
+            catch_unwind(AssertUnwindSafe(|| self.check_recovery(&root.join("raft"), acked)));
         match outcome {
-            Ok(Outcome::Good) => {}
-            Ok(Outcome::Damaged(why)) => self.verdict.damaged.push(format!("{why} || {}", what())),
-            Ok(Outcome::Lost(why)) => self.verdict.lost.push(format!("{why}: {}", what())),
-            Err(_) => self.verdict.lost.push(format!("it panicked when read: {}", what())),
+            Ok(RecoveryOutcome::Good) => {}
+            Ok(RecoveryOutcome::Damaged(why)) => {
+                self.report.detected_damage.push(format!("{why} || {}", description()))
+            }
+            Ok(RecoveryOutcome::Lost(why)) => {
+                self.report.silent_losses.push(format!("{why}: {}", description()))
+            }
+            Err(_) => {
+                self.report.silent_losses.push(format!("it panicked when read: {}", description()))
+            }
         }
         std::fs::remove_dir_all(&root).unwrap();
     }
 
-    fn judge(&self, dir: &Path, acked: Option<u64>) -> Outcome {
+    fn check_recovery(&self, dir: &Path, acked: Option<u64>) -> RecoveryOutcome {
         let mut store = match (self.open)(dir) {
-            Ok(Opened::Ready(store)) => store,
-            Ok(Opened::Fresh(_)) if acked.is_none() => return Outcome::Good,
-            Ok(Opened::Fresh(_)) => return Outcome::Lost("the store is gone".to_owned()),
-            Ok(Opened::Damaged { why, .. }) => return Outcome::Damaged(why),
-            Err(error) => return Outcome::Damaged(format!("did not open: {error}")),
+            Ok(OpenOutcome::Ready(store)) => store,
+            Ok(OpenOutcome::Fresh(_)) if acked.is_none() => return RecoveryOutcome::Good,
+            Ok(OpenOutcome::Fresh(_)) => {
+                return RecoveryOutcome::Lost("the store is gone".to_owned());
+            }
+            Ok(OpenOutcome::Damaged { why, .. }) => return RecoveryOutcome::Damaged(why),
+            Err(error) => return RecoveryOutcome::Damaged(format!("did not open: {error}")),
         };
         if store.id() != StoreId(1) {
-            return Outcome::Lost("another store".to_owned());
+            return RecoveryOutcome::Lost("another store".to_owned());
         }
-        let seen = match observe(&store) {
+        let seen = match read_model(&store) {
             Ok(seen) => seen,
-            Err(error) => return Outcome::Damaged(format!("opened, but: {error}")),
+            Err(error) => return RecoveryOutcome::Damaged(format!("opened, but: {error}")),
         };
         let oldest = acked.unwrap_or(0);
         let at = self.models.iter().rposition(|model| *model == seen);
         match at {
-            None => Outcome::Lost("a state that never was".to_owned()),
+            None => RecoveryOutcome::Lost("a state that never was".to_owned()),
             Some(at) if (at as u64) < oldest => {
-                Outcome::Lost(format!("acknowledged {oldest}, found {at}"))
+                RecoveryOutcome::Lost(format!("acknowledged {oldest}, found {at}"))
             }
-            Some(_) => goes_on(&mut store),
+            Some(_) => check_writable(&mut store),
         }
     }
 }
 
 /// A store that opened must also work.
-fn goes_on(store: &mut impl LogStore) -> Outcome {
+fn check_writable(store: &mut impl LogStore) -> RecoveryOutcome {
     let hard = rota_replica::record::HardState { term: 99, vote: 3, commit: 0 };
     match store.append(&[], Some(hard)).and_then(|()| store.sync()) {
-        Ok(()) => Outcome::Good,
-        Err(error) => Outcome::Damaged(format!("opened, but cannot write: {error}")),
+        Ok(()) => RecoveryOutcome::Good,
+        Err(error) => RecoveryOutcome::Damaged(format!("opened, but cannot write: {error}")),
     }
 }
 
-enum Outcome {
+enum RecoveryOutcome {
     Good,
     Damaged(String),
     Lost(String),
 }
 
-fn suffer(disk: &mut Disk, op: &Op, fate: Fate) {
-    let What::Change(change) = &op.what else { return };
-    match (fate, change) {
-        (Fate::Kept, change) => disk.apply(change),
-        (Fate::Torn { unit, mask }, Change::Write { node, offset, data }) => {
+fn apply_with_outcome(disk: &mut Disk, op: &Op, write_outcome: WriteOutcome) {
+    let OpKind::Change(change) = &op.kind else { return };
+    match (write_outcome, change) {
+        (WriteOutcome::Kept, change) => disk.apply(change),
+        (WriteOutcome::Torn { unit, mask }, Change::Write { node, offset, data }) => {
             let mut start = 0;
             while start < data.len() {
                 let at = *offset as usize + start;
@@ -258,20 +270,23 @@ fn suffer(disk: &mut Disk, op: &Op, fate: Fate) {
                 start = end;
             }
         }
-        (Fate::Lost | Fate::Torn { .. }, _) => {}
+        (WriteOutcome::Lost | WriteOutcome::Torn { .. }, _) => {}
     }
 }
 
-fn describe(op: &Op, risk: &[&Op], fates: &[Fate]) -> String {
-    let short = |op: &Op| match &op.what {
-        What::Change(Change::Write { node, offset, data }) => {
+fn describe_case(op: &Op, unsynced: &[&Op], outcomes: &[WriteOutcome]) -> String {
+    let short = |op: &Op| match &op.kind {
+        OpKind::Change(Change::Write { node, offset, data }) => {
             format!("write(file {node}, {} bytes at {offset})", data.len())
         }
-        What::Change(change) => format!("{change:?}"),
-        What::Sync(node) => format!("sync({node})"),
-        What::Ack(step) => format!("ack {step}"),
+        OpKind::Change(change) => format!("{change:?}"),
+        OpKind::Sync(node) => format!("sync({node})"),
+        OpKind::Ack(step) => format!("ack {step}"),
     };
-    let parts: Vec<String> =
-        risk.iter().zip(fates).map(|(op, fate)| format!("{} {fate:?}", short(op))).collect();
-    format!("line {}, after {}; {}", op.ended + 1, short(op), parts.join("; "))
+    let parts: Vec<String> = unsynced
+        .iter()
+        .zip(outcomes)
+        .map(|(op, write_outcome)| format!("{} {write_outcome:?}", short(op)))
+        .collect();
+    format!("line {}, after {}; {}", op.end_line + 1, short(op), parts.join("; "))
 }

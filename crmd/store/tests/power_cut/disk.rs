@@ -7,39 +7,39 @@ use std::collections::{BTreeMap, HashMap};
 use std::path::Path;
 
 /// A file or directory, counted as they appear. 0 is the directory that was there before.
-pub type Node = usize;
+pub type Inode = usize;
 
 /// One thing that the store asked the kernel to do.
 #[derive(Clone, Debug)]
 pub enum Change {
-    MakeDir { parent: Node, name: String, node: Node },
-    MakeFile { parent: Node, name: String, node: Node },
-    Rename { from: (Node, String), to: (Node, String), node: Node },
-    Remove { parent: Node, name: String },
-    Write { node: Node, offset: u64, data: Vec<u8> },
-    SetLen { node: Node, len: u64 },
+    MakeDir { parent: Inode, name: String, node: Inode },
+    MakeFile { parent: Inode, name: String, node: Inode },
+    Rename { from: (Inode, String), to: (Inode, String), node: Inode },
+    Remove { parent: Inode, name: String },
+    Write { node: Inode, offset: u64, data: Vec<u8> },
+    SetLen { node: Inode, len: u64 },
 }
 
 /// An operation, with the trace lines at which it began and ended.
 #[derive(Clone, Debug)]
 pub struct Op {
-    pub began: usize,
-    pub ended: usize,
-    pub what: What,
+    pub start_line: usize,
+    pub end_line: usize,
+    pub kind: OpKind,
 }
 
 #[derive(Clone, Debug)]
-pub enum What {
+pub enum OpKind {
     Change(Change),
     /// All changes of this file, or of names in this directory, that ended before this began.
-    Sync(Node),
+    Sync(Inode),
     /// The store has acknowledged this step.
     Ack(u64),
 }
 
 impl Change {
     /// The file or directory whose sync makes this durable. All renames here stay within one directory.
-    pub fn synced_by(&self) -> Node {
+    pub fn sync_target(&self) -> Inode {
         match self {
             Change::MakeDir { parent, .. }
             | Change::MakeFile { parent, .. }
@@ -53,28 +53,28 @@ impl Change {
 /// The content of a disk.
 #[derive(Clone, Debug, Default)]
 pub struct Disk {
-    names: BTreeMap<(Node, String), Node>,
-    files: HashMap<Node, Vec<u8>>,
+    dir_entries: BTreeMap<(Inode, String), Inode>,
+    files: HashMap<Inode, Vec<u8>>,
 }
 
 impl Disk {
     pub fn apply(&mut self, change: &Change) {
         match change {
             Change::MakeDir { parent, name, node } => {
-                self.names.insert((*parent, name.clone()), *node);
+                self.dir_entries.insert((*parent, name.clone()), *node);
             }
             Change::MakeFile { parent, name, node } => {
-                self.names.insert((*parent, name.clone()), *node);
+                self.dir_entries.insert((*parent, name.clone()), *node);
                 self.files.entry(*node).or_default();
             }
             Change::Rename { from, to, node } => {
-                if self.names.get(from) == Some(node) {
-                    self.names.remove(from);
-                    self.names.insert(to.clone(), *node);
+                if self.dir_entries.get(from) == Some(node) {
+                    self.dir_entries.remove(from);
+                    self.dir_entries.insert(to.clone(), *node);
                 }
             }
             Change::Remove { parent, name } => {
-                self.names.remove(&(*parent, name.clone()));
+                self.dir_entries.remove(&(*parent, name.clone()));
             }
             Change::Write { node, offset, data } => self.write(*node, *offset, data),
             Change::SetLen { node, len } => {
@@ -83,7 +83,7 @@ impl Disk {
         }
     }
 
-    fn write(&mut self, node: Node, offset: u64, data: &[u8]) {
+    fn write(&mut self, node: Inode, offset: u64, data: &[u8]) {
         let file = self.files.entry(node).or_default();
         let (start, end) = (offset as usize, offset as usize + data.len());
         if file.len() < end {
@@ -93,16 +93,18 @@ impl Disk {
     }
 
     /// Creates the files that are reachable from the root.
-    pub fn build(&self, root: &Path) {
-        self.build_dir(0, root);
+    pub fn materialize(&self, root: &Path) {
+        self.materialize_dir(0, root);
     }
 
-    fn build_dir(&self, dir: Node, path: &Path) {
+    fn materialize_dir(&self, dir: Inode, path: &Path) {
         std::fs::create_dir_all(path).unwrap();
-        for ((_, name), node) in self.names.range((dir, String::new())..(dir + 1, String::new())) {
+        for ((_, name), node) in
+            self.dir_entries.range((dir, String::new())..(dir + 1, String::new()))
+        {
             match self.files.get(node) {
                 Some(bytes) => std::fs::write(path.join(name), bytes).unwrap(),
-                None => self.build_dir(*node, &path.join(name)),
+                None => self.materialize_dir(*node, &path.join(name)),
             }
         }
     }
@@ -110,7 +112,7 @@ impl Disk {
     /// Identifies the content, so that duplicate cases can be skipped.
     pub fn fingerprint(&self) -> (u32, u32) {
         let (mut one, mut two) = (crc32fast::Hasher::new(), crc32fast::Hasher::new_with_initial(7));
-        for ((parent, name), node) in &self.names {
+        for ((parent, name), node) in &self.dir_entries {
             let bytes = self.files.get(node).map_or(&[][..], Vec::as_slice);
             for hasher in [&mut one, &mut two] {
                 hasher.update(format!("{parent} {name} {node} {}", bytes.len()).as_bytes());

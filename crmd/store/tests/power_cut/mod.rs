@@ -17,24 +17,24 @@ use std::path::Path;
 use std::process::Command;
 
 use rota_replica::{LogStore, StoreId};
-use rota_store::{Error, Opened, open, open_sled};
+use rota_store::{Error, OpenOutcome, open, open_sled};
 use rota_test_programs::skip;
 
 use crate::disk_faults::open_in_background;
-use cases::Verdict;
-use disk::{Op, What};
+use cases::CrashReport;
+use disk::{Op, OpKind};
 use workload::Workload;
 
-const CHILD: &str = "ROTA_POWER_CUT_CHILD";
-const WORK: &str = "ROTA_POWER_CUT_WORK";
+const CHILD_ENV: &str = "ROTA_POWER_CUT_CHILD";
+const WORKLOAD_ENV: &str = "ROTA_POWER_CUT_WORK";
 
 /// Not a test by itself: the child that the others run under strace.
 #[test]
 fn child() {
-    let Some(root) = std::env::var_os(CHILD) else { return };
+    let Some(root) = std::env::var_os(CHILD_ENV) else { return };
     let dir = Path::new(&root).join("raft");
     let acks = Path::new(&root).with_extension("acks");
-    let work = std::env::var(WORK).unwrap();
+    let work = std::env::var(WORKLOAD_ENV).unwrap();
     let [kind, steps, scale] = work.split(' ').collect::<Vec<_>>()[..] else { panic!("{work}") };
     let work = Workload { steps: steps.parse().unwrap(), scale: scale.parse().unwrap() };
     match kind {
@@ -45,36 +45,36 @@ fn child() {
 }
 
 /// What the store did; `None` when strace cannot be used here.
-fn record(kind: &str, work: Workload) -> Option<Vec<Op>> {
+fn trace_workload(kind: &str, work: Workload) -> Option<Vec<Op>> {
     if !Command::new("strace").arg("true").output().is_ok_and(|run| run.status.success()) {
         skip::missing("strace is not installed or may not trace");
         return None;
     }
-    let place = tempfile::tempdir().unwrap();
-    let root = place.path().join("disk");
+    let temp_dir = tempfile::tempdir().unwrap();
+    let root = temp_dir.path().join("disk");
     std::fs::create_dir(&root).unwrap();
-    let log = place.path().join("trace");
+    let log = temp_dir.path().join("trace");
     let status = Command::new("strace")
         .args(["-f", "-y", "-xx", "-s", "4000000", "-e", trace::SYSCALLS, "-o"])
         .arg(&log)
         .arg(std::env::current_exe().unwrap())
         .args(["--exact", "power_cut::child", "--test-threads=1"])
-        .env(CHILD, &root)
-        .env(WORK, format!("{kind} {} {}", work.steps, work.scale))
+        .env(CHILD_ENV, &root)
+        .env(WORKLOAD_ENV, format!("{kind} {} {}", work.steps, work.scale))
         .stdout(std::process::Stdio::null())
         .status();
     assert!(status.unwrap().success(), "the traced workload failed");
     Some(trace::read(&log, &root))
 }
 
-fn cut_everywhere<S: LogStore>(
+fn simulate_power_cuts<S: LogStore>(
     work: Workload,
     ops: &[Op],
-    open: impl Fn(&Path) -> Result<Opened<S>, Error>,
-) -> Verdict {
-    let verdict = cases::run_all(work, ops, open);
-    eprintln!("{verdict}");
-    verdict
+    open: impl Fn(&Path) -> Result<OpenOutcome<S>, Error>,
+) -> CrashReport {
+    let report = cases::run_all(work, ops, open);
+    eprintln!("{report}");
+    report
 }
 
 /// `ROTA_POWER_CUT_SCALE=20` makes it a run of minutes, with megabytes of snapshots.
@@ -82,11 +82,12 @@ fn cut_everywhere<S: LogStore>(
 fn redb_survives_every_power_cut() {
     let scale = std::env::var("ROTA_POWER_CUT_SCALE").map_or(1, |text| text.parse().unwrap());
     let work = Workload { steps: 40, scale };
-    let Some(ops) = record("redb", work) else { return };
-    let verdict = cut_everywhere(work, &ops, |dir| open(dir, StoreId(9), Some(&[7; 32].into())));
-    assert!(verdict.cases > 1_000, "too few cases: {verdict}");
-    assert!(verdict.lost.is_empty(), "acknowledged state was lost: {verdict}");
-    assert!(verdict.damaged.is_empty(), "a power-cut costs the node its vote: {verdict}");
+    let Some(ops) = trace_workload("redb", work) else { return };
+    let report =
+        simulate_power_cuts(work, &ops, |dir| open(dir, StoreId(9), Some(&[7; 32].into())));
+    assert!(report.cases > 1_000, "too few cases: {report}");
+    assert!(report.silent_losses.is_empty(), "acknowledged state was lost: {report}");
+    assert!(report.detected_damage.is_empty(), "a power-cut costs the node its vote: {report}");
 }
 
 /// The counterexample in docs/decisions/0002-storage.md. If this test fails, sled has changed, and the decision can be
@@ -94,17 +95,18 @@ fn redb_survives_every_power_cut() {
 #[test]
 fn sled_loses_acknowledged_entries_even_with_fdatasync() {
     let work = Workload { steps: 5, scale: 20 };
-    let Some(ops) = record("sled", work) else { return };
-    let verdict = cut_everywhere(work, &ops, |dir| open_sled(dir, StoreId(9)));
-    assert!(!verdict.lost.is_empty(), "sled passed: {verdict}");
+    let Some(ops) = trace_workload("sled", work) else { return };
+    let report = simulate_power_cuts(work, &ops, |dir| open_sled(dir, StoreId(9)));
+    assert!(!report.silent_losses.is_empty(), "sled passed: {report}");
 }
 
 /// Checks the test itself: it must fail when the syncs are removed from the trace.
 #[test]
 fn a_store_that_does_not_sync_is_caught() {
     let work = Workload { steps: 6, scale: 1 };
-    let Some(mut ops) = record("redb", work) else { return };
-    ops.retain(|op| !matches!(op.what, What::Sync(_)));
-    let verdict = cut_everywhere(work, &ops, |dir| open(dir, StoreId(9), Some(&[7; 32].into())));
-    assert!(!verdict.lost.is_empty(), "not caught: {verdict}");
+    let Some(mut ops) = trace_workload("redb", work) else { return };
+    ops.retain(|op| !matches!(op.kind, OpKind::Sync(_)));
+    let report =
+        simulate_power_cuts(work, &ops, |dir| open(dir, StoreId(9), Some(&[7; 32].into())));
+    assert!(!report.silent_losses.is_empty(), "not caught: {report}");
 }

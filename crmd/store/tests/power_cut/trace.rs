@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::path::Path;
 
-use super::disk::{Change, Node, Op, What};
+use super::disk::{Change, Inode, Op, OpKind};
 
 /// Everything that changes files or makes changes safe. A call that is listed here and not
 /// understood below fails the test.
@@ -13,9 +13,9 @@ pub const SYSCALLS: &str = "trace=openat,creat,close,dup,dup2,dup3,write,writev,
     copy_file_range,sendfile,io_uring_enter";
 
 /// One system call, joined from its "unfinished" and "resumed" lines.
-struct Call {
-    began: usize,
-    ended: usize,
+struct Syscall {
+    start_line: usize,
+    end_line: usize,
     name: String,
     args: Vec<String>,
     result: i64,
@@ -23,29 +23,29 @@ struct Call {
 
 pub fn read(log: &Path, root: &Path) -> Vec<Op> {
     let text = std::fs::read_to_string(log).unwrap();
-    let mut reader = Reader {
+    let mut reader = TraceParser {
         root: root.to_str().unwrap().to_owned(),
-        acks: root.with_extension("acks").to_str().unwrap().to_owned(),
-        nodes: HashMap::new(),
-        next: 1,
-        positions: HashMap::new(),
+        acks_path: root.with_extension("acks").to_str().unwrap().to_owned(),
+        inodes: HashMap::new(),
+        next_inode: 1,
+        fd_offsets: HashMap::new(),
         lengths: HashMap::new(),
         ops: Vec::new(),
     };
-    for call in calls(&text) {
+    for call in parse_syscalls(&text) {
         if call.result >= 0 {
-            reader.call(&call);
+            reader.handle_syscall(&call);
         }
     }
-    reader.ops.sort_by_key(|op| match op.what {
+    reader.ops.sort_by_key(|op| match op.kind {
         // A change may reach the disk as soon as it begins; a sync counts only when it ends.
-        What::Change(_) => op.began,
-        What::Sync(_) | What::Ack(_) => op.ended,
+        OpKind::Change(_) => op.start_line,
+        OpKind::Sync(_) | OpKind::Ack(_) => op.end_line,
     });
     reader.ops
 }
 
-fn calls(text: &str) -> Vec<Call> {
+fn parse_syscalls(text: &str) -> Vec<Syscall> {
     let mut open: HashMap<&str, (usize, String)> = HashMap::new();
     let mut calls = Vec::new();
     for (at, line) in text.lines().enumerate() {
@@ -55,61 +55,61 @@ fn calls(text: &str) -> Vec<Call> {
             open.insert(pid, (at, begin.to_owned()));
         } else if rest.starts_with("<... ") {
             let (_, end) = rest.split_once(" resumed>").unwrap();
-            if let Some((began, begin)) = open.remove(pid) {
-                calls.extend(parse(began, at, &format!("{begin}{end}")));
+            if let Some((start_line, begin)) = open.remove(pid) {
+                calls.extend(parse_syscall(start_line, at, &format!("{begin}{end}")));
             }
         } else {
-            calls.extend(parse(at, at, rest));
+            calls.extend(parse_syscall(at, at, rest));
         }
     }
     calls
 }
 
 /// `name(args) = result`; `None` for signals and exits.
-fn parse(began: usize, ended: usize, line: &str) -> Option<Call> {
+fn parse_syscall(start_line: usize, end_line: usize, line: &str) -> Option<Syscall> {
     let (call, result) = line.rsplit_once(" = ")?;
     let (name, args) = call.trim_end().strip_suffix(')')?.split_once('(')?;
     let result = result.split(['<', ' ']).next()?.parse().ok()?;
     let args = args.split(", ").map(|arg| arg.trim().to_owned()).collect();
-    Some(Call { began, ended, name: name.to_owned(), args, result })
+    Some(Syscall { start_line, end_line, name: name.to_owned(), args, result })
 }
 
 /// `"\x61\x62"` as bytes.
-fn bytes(text: &str) -> Vec<u8> {
+fn parse_hex_string(text: &str) -> Vec<u8> {
     let inner = text.trim().strip_prefix('"').and_then(|text| text.strip_suffix('"'));
     let inner =
         inner.unwrap_or_else(|| panic!("not a whole string: {}", &text[..40.min(text.len())]));
     inner.split("\\x").skip(1).map(|hex| u8::from_str_radix(hex, 16).unwrap()).collect()
 }
 
-fn path_of_string(text: &str) -> String {
-    String::from_utf8(bytes(text)).unwrap()
+fn parse_path(text: &str) -> String {
+    String::from_utf8(parse_hex_string(text)).unwrap()
 }
 
 /// `5<\x2f\x74>` as number and path.
-fn descriptor(text: &str) -> (i64, String) {
+fn parse_descriptor(text: &str) -> (i64, String) {
     let (fd, path) = text.split_once('<').unwrap_or((text, ">"));
     let path = path.trim_end_matches('>');
     let path = match path.starts_with("\\x") {
-        true => path_of_string(&format!("\"{path}\"")),
+        true => parse_path(&format!("\"{path}\"")),
         false => path.to_owned(),
     };
     (fd.parse().unwrap_or(-1), path)
 }
 
-struct Reader {
+struct TraceParser {
     root: String,
-    acks: String,
-    nodes: HashMap<String, Node>,
-    next: Node,
-    positions: HashMap<i64, u64>,
-    lengths: HashMap<Node, u64>,
+    acks_path: String,
+    inodes: HashMap<String, Inode>,
+    next_inode: Inode,
+    fd_offsets: HashMap<i64, u64>,
+    lengths: HashMap<Inode, u64>,
     ops: Vec<Op>,
 }
 
-impl Reader {
+impl TraceParser {
     /// The path below the root, `Some("")` for the root itself.
-    fn inside(&self, path: &str) -> Option<String> {
+    fn relative_path(&self, path: &str) -> Option<String> {
         let rest = path.strip_prefix(&self.root)?;
         match rest.strip_prefix('/') {
             Some(below) => Some(below.to_owned()),
@@ -117,27 +117,27 @@ impl Reader {
         }
     }
 
-    fn place(&self, path: &str) -> (Node, String) {
+    fn parent_and_name(&self, path: &str) -> (Inode, String) {
         let (parent, name) = path.rsplit_once('/').unwrap_or(("", path));
-        (self.node(parent), name.to_owned())
+        (self.inode(parent), name.to_owned())
     }
 
-    fn node(&self, path: &str) -> Node {
+    fn inode(&self, path: &str) -> Inode {
         match path {
             "" => 0,
-            _ => *self.nodes.get(path).unwrap_or_else(|| panic!("unknown file {path}")),
+            _ => *self.inodes.get(path).unwrap_or_else(|| panic!("unknown file {path}")),
         }
     }
 
-    fn push(&mut self, call: &Call, what: What) {
-        self.ops.push(Op { began: call.began, ended: call.ended, what });
+    fn push(&mut self, call: &Syscall, kind: OpKind) {
+        self.ops.push(Op { start_line: call.start_line, end_line: call.end_line, kind });
     }
 
-    fn change(&mut self, call: &Call, change: Change) {
-        self.push(call, What::Change(change));
+    fn push_change(&mut self, call: &Syscall, change: Change) {
+        self.push(call, OpKind::Change(change));
     }
 
-    fn call(&mut self, call: &Call) {
+    fn handle_syscall(&mut self, call: &Syscall) {
         match call.name.as_str() {
             "openat" => self.open(call),
             "mkdir" => self.make_dir(call, &call.args[0]),
@@ -146,34 +146,34 @@ impl Reader {
             "renameat" | "renameat2" => self.rename(call, &call.args[1], &call.args[3]),
             "unlink" | "rmdir" => self.remove(call, &call.args[0]),
             "unlinkat" => {
-                let (_, dir) = descriptor(&call.args[0]);
-                let name = path_of_string(&call.args[1]);
+                let (_, dir) = parse_descriptor(&call.args[0]);
+                let name = parse_path(&call.args[1]);
                 let path = if name.starts_with('/') { name } else { format!("{dir}/{name}") };
                 self.remove_path(call, &path);
             }
             "lseek" => {
-                let (fd, _) = descriptor(&call.args[0]);
-                self.positions.insert(fd, call.result as u64);
+                let (fd, _) = parse_descriptor(&call.args[0]);
+                self.fd_offsets.insert(fd, call.result as u64);
             }
             "close" | "dup" | "dup2" | "dup3" => {}
-            _ => self.on_descriptor(call),
+            _ => self.handle_fd_syscall(call),
         }
     }
 
-    fn on_descriptor(&mut self, call: &Call) {
-        let (fd, path) = descriptor(&call.args[0]);
-        if path == self.acks {
-            let text = String::from_utf8(bytes(&call.args[1])).unwrap();
+    fn handle_fd_syscall(&mut self, call: &Syscall) {
+        let (fd, path) = parse_descriptor(&call.args[0]);
+        if path == self.acks_path {
+            let text = String::from_utf8(parse_hex_string(&call.args[1])).unwrap();
             let step = text.trim().strip_prefix("ack ").unwrap().parse().unwrap();
-            return self.push(call, What::Ack(step));
+            return self.push(call, OpKind::Ack(step));
         }
-        let Some(path) = self.inside(&path) else { return };
-        let node = self.node(&path);
+        let Some(path) = self.relative_path(&path) else { return };
+        let node = self.inode(&path);
         let number = |at: usize| -> u64 { call.args[at].parse().unwrap() };
         match call.name.as_str() {
             "write" => {
-                let offset = self.positions.get(&fd).copied().unwrap_or(0);
-                self.positions.insert(fd, offset + call.result as u64);
+                let offset = self.fd_offsets.get(&fd).copied().unwrap_or(0);
+                self.fd_offsets.insert(fd, offset + call.result as u64);
                 self.write(call, node, offset);
             }
             "pwrite64" => self.write(call, node, number(3)),
@@ -185,62 +185,68 @@ impl Reader {
                 let len = self.lengths.get(&node).copied().unwrap_or(0);
                 self.set_len(call, node, len.max(number(2) + number(3)));
             }
-            "fsync" | "fdatasync" => self.push(call, What::Sync(node)),
+            "fsync" | "fdatasync" => self.push(call, OpKind::Sync(node)),
             // Promises nothing about metadata or the disk's own cache.
             "sync_file_range" => {}
             other => panic!("{other} is not understood"),
         }
     }
 
-    fn write(&mut self, call: &Call, node: Node, offset: u64) {
-        let mut data = bytes(&call.args[1]);
+    fn write(&mut self, call: &Syscall, node: Inode, offset: u64) {
+        let mut data = parse_hex_string(&call.args[1]);
         data.truncate(call.result as usize);
         let len = self.lengths.entry(node).or_default();
         *len = (*len).max(offset + data.len() as u64);
-        self.change(call, Change::Write { node, offset, data });
+        self.push_change(call, Change::Write { node, offset, data });
     }
 
-    fn set_len(&mut self, call: &Call, node: Node, len: u64) {
+    fn set_len(&mut self, call: &Syscall, node: Inode, len: u64) {
         self.lengths.insert(node, len);
-        self.change(call, Change::SetLen { node, len });
+        self.push_change(call, Change::SetLen { node, len });
     }
 
-    fn open(&mut self, call: &Call) {
-        self.positions.insert(call.result, 0);
-        let Some(path) = self.inside(&path_of_string(&call.args[1])) else { return };
+    fn open(&mut self, call: &Syscall) {
+        self.fd_offsets.insert(call.result, 0);
+        let Some(path) = self.relative_path(&parse_path(&call.args[1])) else { return };
         let flags = &call.args[2];
-        if flags.contains("O_CREAT") && !self.nodes.contains_key(&path) {
-            let node = self.fresh(&path);
-            let (parent, name) = self.place(&path);
-            self.change(call, Change::MakeFile { parent, name, node });
+        if flags.contains("O_CREAT") && !self.inodes.contains_key(&path) {
+            let node = self.allocate_inode(&path);
+            let (parent, name) = self.parent_and_name(&path);
+            self.push_change(call, Change::MakeFile { parent, name, node });
         } else if flags.contains("O_TRUNC") {
-            let node = self.node(&path);
+            let node = self.inode(&path);
             self.set_len(call, node, 0);
         }
     }
 
-    fn fresh(&mut self, path: &str) -> Node {
-        let node = self.next;
-        self.next += 1;
-        self.nodes.insert(path.to_owned(), node);
+    fn allocate_inode(&mut self, path: &str) -> Inode {
+        let node = self.next_inode;
+        self.next_inode += 1;
+        self.inodes.insert(path.to_owned(), node);
         node
     }
 
-    fn make_dir(&mut self, call: &Call, path: &str) {
-        let Some(path) = self.inside(&path_of_string(path)) else { return };
-        let node = self.fresh(&path);
-        let (parent, name) = self.place(&path);
-        self.change(call, Change::MakeDir { parent, name, node });
+    fn make_dir(&mut self, call: &Syscall, path: &str) {
+        let Some(path) = self.relative_path(&parse_path(path)) else { return };
+        let node = self.allocate_inode(&path);
+        let (parent, name) = self.parent_and_name(&path);
+        self.push_change(call, Change::MakeDir { parent, name, node });
     }
 
-    fn rename(&mut self, call: &Call, from: &str, to: &str) {
-        let (from, to) = (path_of_string(from), path_of_string(to));
-        let (Some(from), Some(to)) = (self.inside(&from), self.inside(&to)) else { return };
-        let node = self.node(&from);
-        let change = Change::Rename { from: self.place(&from), to: self.place(&to), node };
+    fn rename(&mut self, call: &Syscall, from: &str, to: &str) {
+        let (from, to) = (parse_path(from), parse_path(to));
+        let (Some(from), Some(to)) = (self.relative_path(&from), self.relative_path(&to)) else {
+            return;
+        };
+        let node = self.inode(&from);
+        let change = Change::Rename {
+            from: self.parent_and_name(&from),
+            to: self.parent_and_name(&to),
+            node,
+        };
         // Everything below moves with it.
         let below = format!("{from}/");
-        self.nodes = std::mem::take(&mut self.nodes)
+        self.inodes = std::mem::take(&mut self.inodes)
             .into_iter()
             .filter(|(path, _)| *path != to)
             .map(|(path, node)| match path.strip_prefix(&below) {
@@ -249,17 +255,17 @@ impl Reader {
                 None => (path, node),
             })
             .collect();
-        self.change(call, change);
+        self.push_change(call, change);
     }
 
-    fn remove(&mut self, call: &Call, path: &str) {
-        self.remove_path(call, &path_of_string(path));
+    fn remove(&mut self, call: &Syscall, path: &str) {
+        self.remove_path(call, &parse_path(path));
     }
 
-    fn remove_path(&mut self, call: &Call, path: &str) {
-        let Some(path) = self.inside(path) else { return };
-        let (parent, name) = self.place(&path);
-        self.nodes.remove(&path);
-        self.change(call, Change::Remove { parent, name });
+    fn remove_path(&mut self, call: &Syscall, path: &str) {
+        let Some(path) = self.relative_path(path) else { return };
+        let (parent, name) = self.parent_and_name(&path);
+        self.inodes.remove(&path);
+        self.push_change(call, Change::Remove { parent, name });
     }
 }

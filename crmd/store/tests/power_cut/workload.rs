@@ -5,10 +5,10 @@ use std::io::Write as _;
 use std::ops::Range;
 use std::path::Path;
 
-use rota_replica::laws::{Model, observe};
 use rota_replica::record::{ConfState, Entry, HardState, Snapshot, SnapshotMeta};
+use rota_replica::store_contract::{StoreModel, read_model};
 use rota_replica::{LogStore, MemStore, StoreError, StoreId};
-use rota_store::Opened;
+use rota_store::OpenOutcome;
 
 /// Votes, appends, truncations, compactions, a snapshot from elsewhere.
 #[derive(Clone, Copy)]
@@ -19,7 +19,7 @@ pub struct Workload {
 }
 
 /// Runs all steps, and syncs and acknowledges all but every seventh.
-pub fn run<S: LogStore>(work: Workload, open: impl Fn() -> Opened<S>, acks: &Path) {
+pub fn run<S: LogStore>(work: Workload, open: impl Fn() -> OpenOutcome<S>, acks: &Path) {
     let mut acks = File::create(acks).unwrap();
     let mut store = open().into_store();
     acks.write_all(b"ack 0\n").unwrap();
@@ -38,12 +38,12 @@ pub fn run<S: LogStore>(work: Workload, open: impl Fn() -> Opened<S>, acks: &Pat
 }
 
 /// The state after 0, 1, 2 ... steps.
-pub fn models(work: Workload) -> Vec<Model> {
+pub fn expected_states(work: Workload) -> Vec<StoreModel> {
     let mut store = MemStore::new(StoreId(1));
-    let mut models = vec![observe(&store).unwrap()];
+    let mut models = vec![read_model(&store).unwrap()];
     for n in 1..=work.steps {
         step(&mut store, n, work.scale).unwrap();
-        models.push(observe(&store).unwrap());
+        models.push(read_model(&store).unwrap());
     }
     models
 }

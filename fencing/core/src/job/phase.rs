@@ -40,10 +40,10 @@ impl FencingJob {
         match &self.state {
             State::Delaying { until, .. } => Phase::Delaying { until: *until },
             State::Trying { level, .. } => {
-                Phase::Trying { level: level + 1, failures: self.ledger.summary() }
+                Phase::Trying { level: level + 1, failures: self.attempt_log.summary() }
             }
             State::Exhausted { retry_at } => {
-                Phase::Exhausted { why: self.ledger.summary(), retry_at: *retry_at }
+                Phase::Exhausted { why: self.attempt_log.summary(), retry_at: *retry_at }
             }
             State::TurningOn { .. } => Phase::TurningOn,
             State::Ended => Phase::Ended,
@@ -62,15 +62,15 @@ impl FencingJob {
 
     /// Whether the target is to stay off.
     pub(crate) fn stays_off(&self) -> bool {
-        self.requests.stay_off()
+        self.requests.must_stay_off()
     }
 
     /// The devices with a running action for this job.
-    pub(crate) fn devices_at_work(&self) -> impl Iterator<Item = &DeviceId> {
-        let legs = match &self.state {
-            State::Trying { legs, .. } | State::TurningOn { legs } => legs.as_slice(),
+    pub(crate) fn busy_devices(&self) -> impl Iterator<Item = &DeviceId> {
+        let tasks = match &self.state {
+            State::Trying { tasks, .. } | State::TurningOn { tasks } => tasks.as_slice(),
             State::Delaying { .. } | State::Exhausted { .. } | State::Ended => &[],
         };
-        legs.iter().filter(|leg| leg.running_on().is_some()).map(|leg| &leg.device)
+        tasks.iter().filter(|task| task.running_on().is_some()).map(|task| &task.device)
     }
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use rota_fencing::*;
 use rota_ids::{BootId, Incarnation, Moment, NodeId, NodeName, StartId};
 
-pub const fn life(boot: u64) -> Option<Incarnation> {
+pub const fn boot_incarnation(boot: u64) -> Option<Incarnation> {
     Some(Incarnation { boot: BootId(boot), start: StartId(1) })
 }
 
@@ -15,7 +15,7 @@ pub fn device(id: &str, hosts: &str) -> Device {
     Device::from_params(id.into(), "fence_test", params).0
 }
 
-pub fn tuned(id: &str, params: &[(&str, &str)]) -> Device {
+pub fn device_with_params(id: &str, params: &[(&str, &str)]) -> Device {
     let (device, findings) = Device::from_params(id.into(), "fence_test", params.iter().copied());
     assert_eq!(findings, []);
     device
@@ -30,11 +30,11 @@ pub fn node(id: u32, verified: &[&str]) -> Executor {
     }
 }
 
-pub fn request(target: &str, wish: Wish, boot: u64) -> Request {
+pub fn request(target: &str, goal: FenceGoal, boot: u64) -> Request {
     Request {
         target: target.into(),
-        incarnation: life(boot),
-        wish,
+        incarnation: boot_incarnation(boot),
+        wish: goal,
         delay: RequestDelay::Add(Duration::ZERO),
         anew: false,
         requested_by: "policy".into(),
@@ -46,34 +46,34 @@ pub fn off_reply() -> Reply {
     Reply::ProvenOff { how: "off twice".into() }
 }
 
-pub fn unreachable() -> Reply {
+pub fn unreachable_reply() -> Reply {
     Reply::Unreachable { why: "no answer".into() }
 }
 
-pub struct World {
+pub struct FencerHarness {
     pub fencer: Fencer,
     pub now: Moment,
 }
 
-impl World {
+impl FencerHarness {
     /// The local node is n1.
     pub fn new(devices: Vec<Device>, topology: Topology, nodes: Vec<Executor>) -> Self {
-        let mut world =
+        let mut harness =
             Self { fencer: Fencer::new(NodeId(1), AttemptId(1)), now: Moment::from_millis(0) };
-        assert_eq!(world.send(Event::Devices { devices, topology }), [""; 0]);
-        assert_eq!(world.send(Event::Nodes(nodes)), [""; 0]);
-        world
+        assert_eq!(harness.send(Event::Devices { devices, topology }), [""; 0]);
+        assert_eq!(harness.send(Event::Nodes(nodes)), [""; 0]);
+        harness
     }
 
     pub fn send(&mut self, event: Event) -> Vec<String> {
-        let mut todo = Vec::new();
-        self.fencer.step(self.now, event, &mut todo);
+        let mut effects = Vec::new();
+        self.fencer.step(self.now, event, &mut effects);
         // Omit wake-ups, because the tests advance the time themselves.
-        todo.iter().filter(|e| !matches!(e, Effect::WakeAt(_))).map(line).collect()
+        effects.iter().filter(|e| !matches!(e, Effect::WakeAt(_))).map(render_effect).collect()
     }
 
-    pub fn ask(&mut self, request: Request) -> Vec<String> {
-        self.send(Event::Asked { request, chance: Chance(u32::MAX / 2) })
+    pub fn submit(&mut self, request: Request) -> Vec<String> {
+        self.send(Event::Asked { request, chance: RandomFraction(u32::MAX / 2) })
     }
 
     pub fn reply(&mut self, attempt: u64, reply: Reply) -> Vec<String> {
@@ -81,16 +81,16 @@ impl World {
     }
 
     /// Wakes the fencer every second until `ms`, and returns all effects.
-    pub fn looking_till(&mut self, ms: u64) -> Vec<String> {
-        let (mut said, end) = (Vec::new(), Moment::from_millis(ms));
+    pub fn tick_until(&mut self, ms: u64) -> Vec<String> {
+        let (mut lines, end) = (Vec::new(), Moment::from_millis(ms));
         while self.now < end {
             self.now = (self.now + Duration::from_secs(1)).min(end);
-            said.extend(self.send(Event::Woken));
+            lines.extend(self.send(Event::Woken));
         }
-        said
+        lines
     }
 
-    pub fn at(&mut self, millis: u64) -> Vec<String> {
+    pub fn wake_at(&mut self, millis: u64) -> Vec<String> {
         self.now = Moment::from_millis(millis);
         self.send(Event::Woken)
     }
@@ -100,7 +100,7 @@ impl World {
     }
 }
 
-pub fn line(effect: &Effect) -> String {
+pub fn render_effect(effect: &Effect) -> String {
     match effect {
         Effect::Run { attempt, executor, device, action, target, plug, .. } => {
             let plug = if *plug == target.0 { String::new() } else { format!(" plug {plug}") };
@@ -108,12 +108,19 @@ pub fn line(effect: &Effect) -> String {
         }
         Effect::Cancel { attempt, executor } => format!("cancel {} on n{executor}", attempt.0),
         Effect::Proven(Verdict { target, incarnation, proof, .. }) => {
-            format!("PROVEN {target} {}: {proof}", boot(*incarnation))
+            format!("PROVEN {target} {}: {proof}", render_boot(*incarnation))
         }
         Effect::Exhausted { target, why, retry_at } => {
             format!("exhausted {target} until {}: {why}", retry_at.elapsed().as_millis())
         }
-        Effect::Note(HistoryEntry { target, incarnation, wish, requested_by, outcome, .. }) => {
+        Effect::Note(HistoryEntry {
+            target,
+            incarnation,
+            wish: goal,
+            requested_by,
+            outcome,
+            ..
+        }) => {
             let outcome = match outcome {
                 Outcome::Proven(_) => "proven".into(),
                 Outcome::TurnedOn => "turned on".into(),
@@ -121,12 +128,15 @@ pub fn line(effect: &Effect) -> String {
                 Outcome::Exhausted { .. } => "exhausted".into(),
                 Outcome::Withdrawn => "withdrawn".into(),
             };
-            format!("note {target} {} {wish:?} by {requested_by}: {outcome}", boot(*incarnation))
+            format!(
+                "note {target} {} {goal:?} by {requested_by}: {outcome}",
+                render_boot(*incarnation)
+            )
         }
         Effect::WakeAt(at) => format!("wake at {}", at.elapsed().as_millis()),
     }
 }
 
-fn boot(life: Option<Incarnation>) -> String {
-    life.map_or("unseen".into(), |life| format!("boot {}", life.boot.0))
+fn render_boot(incarnation: Option<Incarnation>) -> String {
+    incarnation.map_or("unseen".into(), |incarnation| format!("boot {}", incarnation.boot.0))
 }

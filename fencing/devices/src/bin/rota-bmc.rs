@@ -10,8 +10,8 @@
 
 use std::process::ExitCode;
 
-use rota_fencing_devices::ipmi::Suite;
-use rota_fencing_devices::ipmi::server::{Account, Behaviour, Bmc, Power};
+use rota_fencing_devices::ipmi::CipherSuite;
+use rota_fencing_devices::ipmi::server::{Account, Behaviour, Bmc, PowerBackend};
 use rota_fencing_devices::redfish::server as redfish;
 
 /// What is wrong with the arguments or the accounts file.
@@ -42,17 +42,17 @@ const USAGE: &str = "usage: rota-bmc --listen ADDRESS:PORT --accounts FILE [--su
 struct Settings {
     listen: String,
     accounts: Vec<Account>,
-    suites: Vec<Suite>,
+    suites: Vec<CipherSuite>,
     /// Accept cipher suite 0, like a vulnerable BMC.
-    zero: bool,
-    redfish: Option<String>,
+    allow_cipher_zero: bool,
+    redfish_address: Option<String>,
     /// Files with a certificate and its key.
-    identity: Option<(String, String)>,
-    program: Vec<String>,
+    tls_files: Option<(String, String)>,
+    power_program: Vec<String>,
 }
 
 fn main() -> ExitCode {
-    let settings = match settings() {
+    let settings = match parse_settings() {
         Ok(settings) => settings,
         Err(problem) => {
             eprintln!("rota-bmc: {problem}\n{USAGE}");
@@ -72,13 +72,13 @@ fn serve(settings: Settings) -> std::io::Result<()> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     runtime.block_on(async {
         let socket = tokio::net::UdpSocket::bind(&settings.listen).await?;
-        let power = Power::Program(settings.program);
-        if let Some(address) = &settings.redfish {
+        let power = PowerBackend::Program(settings.power_program);
+        if let Some(address) = &settings.redfish_address {
             let listener = tokio::net::TcpListener::bind(address).await?;
-            let identity = match &settings.identity {
+            let identity = match &settings.tls_files {
                 None => None,
                 Some((certificate, key)) => {
-                    Some(redfish::identity(&std::fs::read(certificate)?, &std::fs::read(key)?)?)
+                    Some(redfish::tls_acceptor(&std::fs::read(certificate)?, &std::fs::read(key)?)?)
                 }
             };
             let behaviour = redfish::Behaviour::default();
@@ -86,15 +86,18 @@ fn serve(settings: Settings) -> std::io::Result<()> {
             tokio::spawn(bmc.serve(listener, identity));
         }
         println!("listening on {}", socket.local_addr()?);
-        let behaviour =
-            Behaviour { suites: settings.suites, zero: settings.zero, ..Behaviour::default() };
+        let behaviour = Behaviour {
+            suites: settings.suites,
+            zero: settings.allow_cipher_zero,
+            ..Behaviour::default()
+        };
         Bmc::new(settings.accounts, power, behaviour).serve(socket).await
     })
 }
 
-fn settings() -> Result<Settings, UsageError> {
+fn parse_settings() -> Result<Settings, UsageError> {
     let (mut listen, mut accounts, mut suites) = (None, None, "3,17".to_owned());
-    let (mut redfish, mut certificate, mut key) = (None, None, None);
+    let (mut redfish_address, mut certificate, mut key) = (None, None, None);
     let mut arguments = std::env::args().skip(1);
     while let Some(argument) = arguments.next() {
         let mut value = || arguments.next().ok_or(UsageError::MissingValue(argument.clone()));
@@ -102,46 +105,50 @@ fn settings() -> Result<Settings, UsageError> {
             "--listen" => listen = Some(value()?),
             "--accounts" => accounts = Some(value()?),
             "--suites" => suites = value()?,
-            "--redfish" => redfish = Some(value()?),
+            "--redfish" => redfish_address = Some(value()?),
             "--certificate" => certificate = Some(value()?),
             "--key" => key = Some(value()?),
             "--" => break,
             other => return Err(UsageError::UnknownOption(other.into())),
         }
     }
-    let program: Vec<String> = arguments.collect();
-    if program.is_empty() {
+    let power_program: Vec<String> = arguments.collect();
+    if power_program.is_empty() {
         return Err(UsageError::MissingProgram);
     }
     let file = accounts.ok_or(UsageError::MissingOption("--accounts"))?;
     let text = std::fs::read_to_string(&file)
         .map_err(|error| UsageError::UnreadableAccounts { file, error })?;
-    let identity = match (certificate, key) {
+    let tls_files = match (certificate, key) {
         (None, None) => None,
         (Some(certificate), Some(key)) => Some((certificate, key)),
         _ => return Err(UsageError::IncompleteIdentity),
     };
     let suite = |name: &str| match name {
-        "3" => Ok(Suite::Three),
-        "17" => Ok(Suite::Seventeen),
+        "3" => Ok(CipherSuite::Three),
+        "17" => Ok(CipherSuite::Seventeen),
         other => Err(UsageError::UnsupportedSuite(other.into())),
     };
     Ok(Settings {
         listen: listen.ok_or(UsageError::MissingOption("--listen"))?,
-        accounts: text.lines().filter(|l| !l.is_empty()).map(account).collect::<Result<_, _>>()?,
-        zero: suites.split(',').any(|name| name == "0"),
+        accounts: text
+            .lines()
+            .filter(|l| !l.is_empty())
+            .map(parse_account)
+            .collect::<Result<_, _>>()?,
+        allow_cipher_zero: suites.split(',').any(|name| name == "0"),
         suites: suites
             .split(',')
             .filter(|name| *name != "0")
             .map(suite)
             .collect::<Result<_, _>>()?,
-        redfish,
-        identity,
-        program,
+        redfish_address,
+        tls_files,
+        power_program,
     })
 }
 
-fn account(line: &str) -> Result<Account, UsageError> {
+fn parse_account(line: &str) -> Result<Account, UsageError> {
     let (name, rest) = line.split_once(':').ok_or(UsageError::MalformedAccount)?;
     let (password, privilege) = rest.rsplit_once(':').ok_or(UsageError::MalformedAccount)?;
     let privilege = match privilege {

@@ -7,66 +7,67 @@
 //! - `power`: off, on, status
 //! - `look`: testing a BMC without changing the power state
 //! - `session`, `handshake`, `net`: login, commands and retransmission
-//! - `warm`: persistent sessions
+//! - `persistent_sessions`: persistent sessions
 //! - `rakp`, `packet`, `crypto`: messages, encoding and cryptography
 //! - `server`: a simulated BMC for the sandbox and for tests
 
 mod crypto;
 mod handshake;
-mod look;
 mod net;
 mod options;
 mod packet;
+mod persistent_sessions;
 mod power;
+mod preflight;
 #[cfg(test)]
 mod quirks;
 mod rakp;
 pub mod server;
 mod session;
-mod warm;
 
 use std::time::Duration;
 
 use rota_fencing::{Action, Reply};
 use tokio::time::{Instant, sleep, timeout_at};
 
+pub use crate::compat::ipmi_aliases::*;
 pub use crate::compat::ipmi_metadata as metadata;
-pub use crypto::Suite;
-pub(crate) use look::lets_anybody_in;
-pub use look::look;
+pub use crypto::CipherSuite;
 pub(crate) use options::DEFAULT_LOGIN_TIMEOUT;
 pub use options::NAME;
 pub(crate) use options::agent_metadata;
-pub use warm::{KEEP_WARM_EVERY, keep_warm, keeps_session};
+pub use persistent_sessions::{SESSION_REFRESH_INTERVAL, keeps_session, refresh_sessions};
+pub(crate) use preflight::accepts_cipher_zero;
+pub use preflight::preflight;
 
 use crate::device::Params;
-use crate::failure::Failure;
+use crate::failure::DeviceFailure;
 use options::Options;
-use power::Bmc;
-use session::Login;
+use power::BmcClient;
+use session::LoginConfig;
 
 /// Runs one action on a BMC. `deadline` covers everything from name lookup to the last status query.
 pub async fn run(params: &Params, action: Action, deadline: Duration) -> Reply {
-    let end = Instant::now() + deadline;
-    if let Ok(Options { delay, .. }) = Options::read(params)
+    let expires_at = Instant::now() + deadline;
+    if let Ok(Options { delay, .. }) = Options::from_params(params)
         && action == Action::Off
         && !delay.is_zero()
-        && timeout_at(end, sleep(delay)).await.is_err()
+        && timeout_at(expires_at, sleep(delay)).await.is_err()
     {
         return Reply::TimedOut { why: "the configured delay is longer than the timeout".into() };
     }
-    match login(params, end).await {
-        Ok(login) => act(&login, action, end).await.unwrap_or_else(Reply::from),
+    match resolve_login(params, expires_at).await {
+        Ok(login) => run_action(&login, action, expires_at).await.unwrap_or_else(Reply::from),
         Err(reply) => reply,
     }
 }
 
 /// Resolves the parameters to an address and credentials, or returns the failure reply.
-async fn login(params: &Params, end: Instant) -> Result<Login, Reply> {
-    let options =
-        Options::read(params).map_err(|why| Reply::Refused { why: why.to_string().into() })?;
-    match timeout_at(end, options.logins()).await {
-        Ok(Ok(logins)) => Ok(first_reachable(logins, end).await),
+async fn resolve_login(params: &Params, expires_at: Instant) -> Result<LoginConfig, Reply> {
+    let options = Options::from_params(params)
+        .map_err(|why| Reply::Refused { why: why.to_string().into() })?;
+    match timeout_at(expires_at, options.resolve_logins()).await {
+        Ok(Ok(logins)) => Ok(first_reachable(logins, expires_at).await),
         Ok(Err(error)) => Err(Reply::Unreachable { why: error.to_string().into() }),
         Err(_) => Err(Reply::TimedOut { why: "looking up the BMC's name".into() }),
     }
@@ -74,10 +75,10 @@ async fn login(params: &Params, end: Instant) -> Result<Login, Reply> {
 
 /// The first of a name's addresses that answers, or else the first. A whole action uses one address, so that the
 /// power state is read where the power was switched.
-async fn first_reachable(mut logins: Vec<Login>, end: Instant) -> Login {
+async fn first_reachable(mut logins: Vec<LoginConfig>, expires_at: Instant) -> LoginConfig {
     if logins.len() > 1 {
         for login in &logins {
-            if net::answers(login.address, end).await {
+            if net::is_reachable(login.address, expires_at).await {
                 return login.clone();
             }
         }
@@ -85,14 +86,18 @@ async fn first_reachable(mut logins: Vec<Login>, end: Instant) -> Login {
     logins.swap_remove(0)
 }
 
-async fn act(login: &Login, action: Action, end: Instant) -> Result<Reply, Failure> {
-    let mut bmc = Bmc::new(login, end);
+async fn run_action(
+    login: &LoginConfig,
+    action: Action,
+    expires_at: Instant,
+) -> Result<Reply, DeviceFailure> {
+    let mut bmc = BmcClient::new(login, expires_at);
     let result = match action {
         Action::Off => {
-            bmc.begin_with(warm::take(login));
-            bmc.off().await
+            bmc.reuse_session(persistent_sessions::take_session(login));
+            bmc.power_off().await
         }
-        Action::On => bmc.on().await,
+        Action::On => bmc.power_on().await,
         Action::Status => bmc.status().await,
         Action::Monitor => bmc.status().await.map(|_| Reply::Works),
     };
@@ -101,6 +106,6 @@ async fn act(login: &Login, action: Action, end: Instant) -> Result<Reply, Failu
 }
 
 /// Validates parameters without contacting the BMC.
-pub fn check(params: &Params) -> Result<(), crate::Error> {
-    Options::read(params).map(drop)
+pub fn validate_params(params: &Params) -> Result<(), crate::Error> {
+    Options::from_params(params).map(drop)
 }

@@ -10,43 +10,46 @@ use super::packet;
 use crate::limits::{HANDSHAKE_SENDS, RETRY_FIRST, RETRY_MAX};
 
 /// The retransmission timeout. It is kept for the whole call, so that it adapts to a slow BMC.
-pub(crate) struct Pace {
-    wait: Duration,
-    last_heard: Instant,
-    patience: Duration,
+pub(crate) struct RetransmitTimer {
+    interval: Duration,
+    last_response_at: Instant,
+    silence_timeout: Duration,
 }
 
-impl Pace {
-    /// `patience` is how long the BMC may be silent before it counts as unreachable.
-    pub(crate) fn new(patience: Duration) -> Self {
-        Self { wait: RETRY_FIRST, last_heard: Instant::now(), patience }
+impl RetransmitTimer {
+    /// `silence_timeout` is how long the BMC may be silent before it counts as unreachable.
+    pub(crate) fn new(silence_timeout: Duration) -> Self {
+        Self { interval: RETRY_FIRST, last_response_at: Instant::now(), silence_timeout }
     }
 
     /// Whether the BMC has been silent for too long.
-    pub(crate) fn is_silent(&self) -> bool {
-        self.last_heard.elapsed() >= self.patience
+    pub(crate) fn has_timed_out(&self) -> bool {
+        self.last_response_at.elapsed() >= self.silence_timeout
     }
 
     /// Records a valid response.
-    pub(crate) fn heard(&mut self) {
-        self.last_heard = Instant::now();
+    pub(crate) fn record_response(&mut self) {
+        self.last_response_at = Instant::now();
     }
 
     /// Records a round trip that belongs to exactly one transmission (Karn's rule). The timeout shrinks gradually,
     /// because one fast response after a slow one does not predict the next.
-    pub(crate) fn measured(&mut self, sent: Instant) {
-        self.heard();
-        self.wait = (sent.elapsed() * 2).max(self.wait * 3 / 4).clamp(RETRY_FIRST, RETRY_MAX);
+    pub(crate) fn record_round_trip(&mut self, sent_at: Instant) {
+        self.record_response();
+        self.interval =
+            (sent_at.elapsed() * 2).max(self.interval * 3 / 4).clamp(RETRY_FIRST, RETRY_MAX);
     }
 
     /// Doubles the retransmission timeout.
     pub(crate) fn back_off(&mut self) {
-        self.wait = (self.wait * 2).min(RETRY_MAX);
+        self.interval = (self.interval * 2).min(RETRY_MAX);
     }
 
     /// When to send again, or to give up.
-    pub(crate) fn until(&self, deadline: Instant) -> Instant {
-        (Instant::now() + self.wait).min(self.last_heard + self.patience).min(deadline)
+    pub(crate) fn next_retry_at(&self, deadline: Instant) -> Instant {
+        (Instant::now() + self.interval)
+            .min(self.last_response_at + self.silence_timeout)
+            .min(deadline)
     }
 }
 
@@ -59,17 +62,21 @@ pub(crate) async fn connect(address: SocketAddr) -> std::io::Result<UdpSocket> {
 }
 
 /// A request that every BMC answers without a session.
-pub(crate) fn ping() -> Vec<u8> {
+pub(crate) fn ping_packet() -> Vec<u8> {
     let this_channel = [0x0e, 0x04];
-    packet::old_format(&packet::request(packet::GET_CHANNEL_AUTH_CAPABILITIES, 0, &this_channel))
+    packet::encode_ipmi_v15(&packet::encode_request(
+        packet::GET_CHANNEL_AUTH_CAPABILITIES,
+        0,
+        &this_channel,
+    ))
 }
 
 /// Whether a BMC answers at this address.
-pub(crate) async fn answers(address: SocketAddr, deadline: Instant) -> bool {
+pub(crate) async fn is_reachable(address: SocketAddr, deadline: Instant) -> bool {
     let Ok(socket) = connect(address).await else { return false };
     for _ in 0..HANDSHAKE_SENDS {
         // A send error is treated as packet loss.
-        let _ = socket.send(&ping()).await;
+        let _ = socket.send(&ping_packet()).await;
         if receive(&socket, (Instant::now() + RETRY_FIRST).min(deadline), |_| Some(()))
             .await
             .is_some()

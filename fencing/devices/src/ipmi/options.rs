@@ -3,12 +3,12 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use rota_calling::metadata::{Metadata, Parameter};
-use rota_ids::duration::parse_limit;
+use rota_agent_process::metadata::{Metadata, Parameter};
+use rota_ids::duration::parse_timeout;
 use zeroize::Zeroizing;
 
-use super::crypto::Suite;
-use super::session::Login;
+use super::crypto::CipherSuite;
+use super::session::LoginConfig;
 use crate::Error;
 use crate::address::split_port;
 use crate::device::Params;
@@ -37,7 +37,7 @@ pub(super) const DEFAULT_PORT: u16 = 623;
 pub(crate) const DEFAULT_LOGIN_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Parameter names and their deprecated aliases.
-const NAMES: [(&str, &[&str]); 13] = [
+const PARAM_ALIASES: [(&str, &[&str]); 13] = [
     ("ip", &["ipaddr"]),
     ("ipport", &["port_number"]),
     ("username", &["login"]),
@@ -54,7 +54,7 @@ const NAMES: [(&str, &[&str]); 13] = [
 ];
 
 /// Parameters of related agents that are accepted and ignored for compatibility.
-const WITHOUT_MEANING: [&str; 19] = [
+const IGNORED_PARAMS: [&str; 19] = [
     "action",
     "port",
     "plug",
@@ -82,8 +82,8 @@ pub(crate) struct Options {
     port: u16,
     user: String,
     password: Zeroizing<String>,
-    kg: Option<Zeroizing<Vec<u8>>>,
-    suites: Vec<Suite>,
+    bmc_key: Option<Zeroizing<Vec<u8>>>,
+    suites: Vec<CipherSuite>,
     privilege: u8,
     login_timeout: Duration,
     pub(super) keeps_session: bool,
@@ -95,126 +95,134 @@ pub(crate) struct Options {
 
 impl Options {
     /// Reads and checks the parameters; `pcmk_*` ones belong to the fencer and are ignored.
-    pub(crate) fn read(params: &Params) -> Result<Self, Error> {
+    pub(crate) fn from_params(params: &Params) -> Result<Self, Error> {
         for name in params.names().filter(|name| !name.starts_with("pcmk_")) {
-            let known = NAMES.iter().any(|(new, old)| *new == name || old.contains(&name));
-            if !known && !WITHOUT_MEANING.contains(&name) && !name.starts_with("debug") {
-                return Err(bad(name, "unknown parameter"));
+            let known = PARAM_ALIASES.iter().any(|(new, old)| *new == name || old.contains(&name));
+            if !known && !IGNORED_PARAMS.contains(&name) && !name.starts_with("debug") {
+                return Err(invalid_param(name, "unknown parameter"));
             }
         }
-        if !truth(get(params, "lanplus").unwrap_or("1")) {
-            return Err(bad("lanplus", "only IPMI 2.0 (lanplus) is supported"));
+        if !is_truthy(param_or_alias(params, "lanplus").unwrap_or("1")) {
+            return Err(invalid_param("lanplus", "only IPMI 2.0 (lanplus) is supported"));
         }
         if params.get("method").is_some_and(|method| method != "onoff") {
-            return Err(bad(
+            return Err(invalid_param(
                 "method",
                 "only method=onoff is supported, because a power cycle cannot be verified",
             ));
         }
-        let user = get(params, "username").unwrap_or_default();
+        let user = param_or_alias(params, "username").unwrap_or_default();
         if user.len() > USER_MAX {
-            return Err(bad("username", "the user name is longer than the 16 bytes of IPMI 2.0"));
+            return Err(invalid_param(
+                "username",
+                "the user name is longer than the 16 bytes of IPMI 2.0",
+            ));
         }
-        let password = get(params, "password").unwrap_or_default();
+        let password = param_or_alias(params, "password").unwrap_or_default();
         if password.is_empty() || password.len() > PASSWORD_MAX {
-            return Err(bad("password", "IPMI 2.0 needs a password of 1 to 20 bytes"));
+            return Err(invalid_param("password", "IPMI 2.0 needs a password of 1 to 20 bytes"));
         }
-        let host = get(params, "ip").filter(|ip| !ip.is_empty());
-        let (host, port) = split_port(host.ok_or_else(|| bad("ip", "is required"))?);
-        let kg = get(params, "hexadecimal_kg").map(key).transpose()?;
+        let host = param_or_alias(params, "ip").filter(|ip| !ip.is_empty());
+        let (host, port) = split_port(host.ok_or_else(|| invalid_param("ip", "is required"))?);
+        let kg = param_or_alias(params, "hexadecimal_kg").map(parse_bmc_key).transpose()?;
         Ok(Self {
             host: host.to_owned(),
-            inet4_only: get(params, "inet4_only").is_some_and(truth),
-            inet6_only: get(params, "inet6_only").is_some_and(truth),
+            inet4_only: param_or_alias(params, "inet4_only").is_some_and(is_truthy),
+            inet6_only: param_or_alias(params, "inet6_only").is_some_and(is_truthy),
             // An unreadable value must not prevent fencing; it is rejected when the device is configured.
-            delay: get(params, "delay").and_then(parse_limit).unwrap_or_default(),
-            port: match port.or(get(params, "ipport")) {
+            delay: param_or_alias(params, "delay").and_then(parse_timeout).unwrap_or_default(),
+            port: match port.or(param_or_alias(params, "ipport")) {
                 None => DEFAULT_PORT,
-                Some(text) => text.parse().map_err(|_| bad("ipport", "not a port number"))?,
+                Some(text) => {
+                    text.parse().map_err(|_| invalid_param("ipport", "not a port number"))?
+                }
             },
             user: user.to_owned(),
             password: Zeroizing::new(password.to_owned()),
             // All zeros is how a BMC says that it has no key.
-            kg: kg.filter(|kg| kg.iter().any(|byte| *byte != 0)),
-            suites: suites(get(params, "cipher").unwrap_or("auto"))?,
-            privilege: privilege(get(params, "privlvl").unwrap_or("operator"))?,
-            keeps_session: get(params, "keep_session").is_some_and(truth),
-            login_timeout: match get(params, "login_timeout") {
+            bmc_key: kg.filter(|kg| kg.iter().any(|byte| *byte != 0)),
+            suites: parse_suites(param_or_alias(params, "cipher").unwrap_or("auto"))?,
+            privilege: parse_privilege(param_or_alias(params, "privlvl").unwrap_or("operator"))?,
+            keeps_session: param_or_alias(params, "keep_session").is_some_and(is_truthy),
+            login_timeout: match param_or_alias(params, "login_timeout") {
                 None => DEFAULT_LOGIN_TIMEOUT,
-                Some(text) => {
-                    parse_limit(text).ok_or_else(|| bad("login_timeout", "not a time"))?
-                }
+                Some(text) => parse_timeout(text)
+                    .ok_or_else(|| invalid_param("login_timeout", "not a time"))?,
             },
         })
     }
 
     /// A login for each address of the BMC, at least one.
-    pub(crate) async fn logins(&self) -> Result<Vec<Login>, ResolveError> {
+    pub(crate) async fn resolve_logins(&self) -> Result<Vec<LoginConfig>, ResolveError> {
         let found = tokio::net::lookup_host((self.host.as_str(), self.port)).await;
         let found =
             found.map_err(|error| ResolveError::Lookup { host: self.host.to_string(), error })?;
         let is_excluded =
             |at: &SocketAddr| if at.is_ipv4() { self.inet6_only } else { self.inet4_only };
-        let logins: Vec<Login> =
-            found.filter(|at| !is_excluded(at)).map(|at| self.login(at)).collect();
+        let logins: Vec<LoginConfig> =
+            found.filter(|at| !is_excluded(at)).map(|at| self.login_for(at)).collect();
         match logins.is_empty() {
             true => Err(ResolveError::WrongIpVersion { host: self.host.to_string() }),
             false => Ok(logins),
         }
     }
 
-    pub(super) fn login(&self, address: SocketAddr) -> Login {
-        Login {
+    pub(super) fn login_for(&self, address: SocketAddr) -> LoginConfig {
+        LoginConfig {
             address,
             user: self.user.clone(),
             password: Zeroizing::new(self.password.as_bytes().to_vec()),
-            kg: self.kg.clone(),
+            bmc_key: self.bmc_key.clone(),
             suites: self.suites.clone(),
             privilege: self.privilege,
-            patience: self.login_timeout,
+            silence_timeout: self.login_timeout,
         }
     }
 }
 
-fn get<'a>(params: &'a Params, name: &str) -> Option<&'a str> {
-    let old = NAMES.iter().find(|(new, _)| *new == name).map_or(&[][..], |(_, old)| old);
+fn param_or_alias<'a>(params: &'a Params, name: &str) -> Option<&'a str> {
+    let old = PARAM_ALIASES.iter().find(|(new, _)| *new == name).map_or(&[][..], |(_, old)| old);
     std::iter::once(name).chain(old.iter().copied()).find_map(|name| params.get(name))
 }
 
-fn bad(parameter: &str, problem: &'static str) -> Error {
+fn invalid_param(parameter: &str, problem: &'static str) -> Error {
     Error::Parameter { name: parameter.into(), problem: problem.into() }
 }
 
-fn truth(value: &str) -> bool {
+fn is_truthy(value: &str) -> bool {
     matches!(value.to_ascii_lowercase().as_str(), "1" | "yes" | "on" | "true")
 }
 
-fn suites(cipher: &str) -> Result<Vec<Suite>, Error> {
+fn parse_suites(cipher: &str) -> Result<Vec<CipherSuite>, Error> {
     match cipher {
-        "auto" => Ok(vec![Suite::Seventeen, Suite::Three]),
-        "17" => Ok(vec![Suite::Seventeen]),
-        "3" => Ok(vec![Suite::Three]),
-        _ => Err(bad(
+        "auto" => Ok(vec![CipherSuite::Seventeen, CipherSuite::Three]),
+        "17" => Ok(vec![CipherSuite::Seventeen]),
+        "3" => Ok(vec![CipherSuite::Three]),
+        _ => Err(invalid_param(
             "cipher",
             "the cipher suite must be one of 17, 3, auto; weaker suites are not supported",
         )),
     }
 }
 
-fn privilege(level: &str) -> Result<u8, Error> {
+fn parse_privilege(level: &str) -> Result<u8, Error> {
     match level.to_ascii_lowercase().as_str() {
         "user" => Ok(2),
         "operator" => Ok(3),
         "administrator" => Ok(4),
-        _ => {
-            Err(bad("privlvl", "the privilege level must be one of user, operator, administrator"))
-        }
+        _ => Err(invalid_param(
+            "privlvl",
+            "the privilege level must be one of user, operator, administrator",
+        )),
     }
 }
 
-fn key(hex: &str) -> Result<Zeroizing<Vec<u8>>, Error> {
+fn parse_bmc_key(hex: &str) -> Result<Zeroizing<Vec<u8>>, Error> {
     let wrong = || {
-        bad("hexadecimal_kg", "the key must have up to 40 hexadecimal digits, two for each byte")
+        invalid_param(
+            "hexadecimal_kg",
+            "the key must have up to 40 hexadecimal digits, two for each byte",
+        )
     };
     let digits = hex.trim_start_matches("0x");
     if digits.is_empty()
@@ -256,20 +264,20 @@ pub(crate) fn agent_metadata() -> Metadata {
             .default_value("operator"),
             Parameter::boolean("lanplus", "IPMI 2.0, the only supported version").default_value("1"),
             text("hexadecimal_kg", "The BMC's own key (K_g), in hexadecimal"),
-            Parameter::second("login_timeout", "Time without a response after which the BMC counts as unreachable")
+            Parameter::seconds("login_timeout", "Time without a response after which the BMC counts as unreachable")
                 .default_value("5"),
             Parameter::boolean(
                 "keep_session",
                 "Keep a session open on two cluster nodes, so that fencing needs no login",
             )
             .default_value("0"),
-            Parameter::second("delay", "Delay before the power-off").default_value("0"),
-            Parameter::second(
+            Parameter::seconds("delay", "Delay before the power-off").default_value("0"),
+            Parameter::seconds(
                 "power_timeout",
                 "Time for the power to change, when run standalone",
             )
             .default_value("20"),
-            Parameter::second("power_wait", "Delay between power-off and power-on, when run standalone")
+            Parameter::seconds("power_wait", "Delay between power-off and power-on, when run standalone")
                 .default_value("0"),
             Parameter::boolean("inet4_only", "Use only the name's IPv4 addresses").default_value("0"),
             Parameter::boolean("inet6_only", "Use only the name's IPv6 addresses").default_value("0"),

@@ -27,7 +27,7 @@ pub(crate) enum PayloadType {
 }
 
 impl PayloadType {
-    fn of(number: u8) -> Option<Self> {
+    fn from_code(number: u8) -> Option<Self> {
         Some(match number {
             0x00 => Self::Ipmi,
             0x10 => Self::OpenSessionRequest,
@@ -45,11 +45,11 @@ impl PayloadType {
 #[derive(Debug)]
 pub(crate) struct Packet<'a> {
     pub kind: PayloadType,
-    pub session: u32,
-    sealed: bool,
+    pub session_id: u32,
+    is_encrypted: bool,
     payload: &'a [u8],
     /// Everything the signature covers, and the signature.
-    signed: Option<(&'a [u8], &'a [u8])>,
+    signed_data_and_mac: Option<(&'a [u8], &'a [u8])>,
 }
 
 impl<'a> Packet<'a> {
@@ -60,29 +60,29 @@ impl<'a> Packet<'a> {
         if header[0] != FORMAT_RMCP_PLUS {
             return None;
         }
-        let kind = PayloadType::of(header[1] & 0x3f)?;
+        let kind = PayloadType::from_code(header[1] & 0x3f)?;
         let id = u32::from_le_bytes(header[2..6].try_into().ok()?);
         let length = usize::from(u16::from_le_bytes(header[10..12].try_into().ok()?));
         let payload = session.get(12..12 + length)?;
-        let sealed = header[1] & ENCRYPTED != 0;
-        let signed = if header[1] & AUTHENTICATED != 0 {
+        let is_encrypted = header[1] & ENCRYPTED != 0;
+        let signed_data_and_mac = if header[1] & AUTHENTICATED != 0 {
             let end = session.len().checked_sub(signature_length).filter(|end| *end >= 14)?;
             Some((&session[..end], &session[end..]))
         } else {
             None
         };
-        Some(Self { kind, session: id, sealed, payload, signed })
+        Some(Self { kind, session_id: id, is_encrypted, payload, signed_data_and_mac })
     }
 
     /// The payload of a packet outside a session.
-    pub(crate) fn open_plain(&self) -> Option<&'a [u8]> {
-        (!self.sealed && self.signed.is_none()).then_some(self.payload)
+    pub(crate) fn plain_payload(&self) -> Option<&'a [u8]> {
+        (!self.is_encrypted && self.signed_data_and_mac.is_none()).then_some(self.payload)
     }
 
     /// The payload of a packet inside a session, or `None` unless it is correctly signed and encrypted.
-    pub(crate) fn open_sealed(&self, keys: &SessionKeys) -> Option<Vec<u8>> {
-        let (covered, signature) = self.signed?;
-        if !self.sealed || !keys.verify(covered, signature) {
+    pub(crate) fn verify_and_decrypt(&self, keys: &SessionKeys) -> Option<Vec<u8>> {
+        let (covered, signature) = self.signed_data_and_mac?;
+        if !self.is_encrypted || !keys.verify(covered, signature) {
             return None;
         }
         keys.decrypt(self.payload)
@@ -90,15 +90,15 @@ impl<'a> Packet<'a> {
 }
 
 /// A packet outside a session (or before its keys are agreed).
-pub(crate) fn plain(kind: PayloadType, payload: &[u8]) -> Vec<u8> {
+pub(crate) fn encode_plain(kind: PayloadType, payload: &[u8]) -> Vec<u8> {
     let mut out = RMCP.to_vec();
-    header(&mut out, kind as u8, 0, 0, payload);
+    write_frame(&mut out, kind as u8, 0, 0, payload);
     out
 }
 
 /// A message outside a session in IPMI 1.5 framing, in which every BMC answers: type, sequence and
 /// session are all zero, then one byte of length (13.6).
-pub(crate) fn old_format(message: &[u8]) -> Vec<u8> {
+pub(crate) fn encode_ipmi_v15(message: &[u8]) -> Vec<u8> {
     let mut out = RMCP.to_vec();
     out.extend([0; 9]);
     out.push(u8::try_from(message.len()).unwrap_or(u8::MAX));
@@ -107,17 +107,17 @@ pub(crate) fn old_format(message: &[u8]) -> Vec<u8> {
 }
 
 /// A signed and encrypted packet; `None` if the payload is too long.
-pub(crate) fn sealed(
+pub(crate) fn encode_encrypted(
     keys: &SessionKeys,
-    vector: [u8; AES_BLOCK],
+    iv: [u8; AES_BLOCK],
     session: u32,
     sequence: u32,
     payload: &[u8],
 ) -> Option<Vec<u8>> {
-    let payload = keys.encrypt(vector, payload).filter(|p| p.len() < 1000)?;
+    let payload = keys.encrypt(iv, payload).filter(|p| p.len() < 1000)?;
     let mut out = RMCP.to_vec();
     let kind = PayloadType::Ipmi as u8 | ENCRYPTED | AUTHENTICATED;
-    header(&mut out, kind, session, sequence, &payload);
+    write_frame(&mut out, kind, session, sequence, &payload);
     // Padded so that what is signed is a multiple of four bytes.
     let pad = (4 - (out.len() - RMCP.len() + 2) % 4) % 4;
     out.extend([0xff; 3].iter().take(pad));
@@ -127,7 +127,7 @@ pub(crate) fn sealed(
     Some(out)
 }
 
-fn header(out: &mut Vec<u8>, kind: u8, session: u32, sequence: u32, payload: &[u8]) {
+fn write_frame(out: &mut Vec<u8>, kind: u8, session: u32, sequence: u32, payload: &[u8]) {
     out.extend([FORMAT_RMCP_PLUS, kind]);
     out.extend(session.to_le_bytes());
     out.extend(sequence.to_le_bytes());
@@ -154,7 +154,7 @@ pub(crate) const CLOSE_SESSION: Command = Command { net_fn: 0x06, number: 0x3c }
 pub(crate) const GET_CHANNEL_CIPHER_SUITES: Command = Command { net_fn: 0x06, number: 0x54 };
 
 /// A message to the BMC.
-pub(crate) fn request(command: Command, sequence: u8, data: &[u8]) -> Vec<u8> {
+pub(crate) fn encode_request(command: Command, sequence: u8, data: &[u8]) -> Vec<u8> {
     let mut out = vec![BMC_ADDRESS, command.net_fn << 2];
     out.push(checksum(&out));
     let body = out.len();
@@ -166,32 +166,39 @@ pub(crate) fn request(command: Command, sequence: u8, data: &[u8]) -> Vec<u8> {
 
 /// The BMC's answer: completion code and data.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Answer {
-    pub code: u8,
+pub(crate) struct IpmiResponse {
+    pub completion_code: u8,
     pub data: Vec<u8>,
 }
 
-impl Answer {
+impl IpmiResponse {
     /// Node busy, timeout, or BMC initialisation in progress (table 5-2).
     pub(crate) fn is_busy(&self) -> bool {
-        matches!(self.code, 0xc0 | 0xc3 | 0xd2)
+        matches!(self.completion_code, 0xc0 | 0xc3 | 0xd2)
     }
 }
 
 /// The answer in a message, if it is the one to this command and sequence number.
 ///
 /// Checksums are ignored: some BMCs get them wrong, and the session's MAC has covered the message already.
-pub(crate) fn answer(message: &[u8], command: Command, sequence: u8) -> Option<Answer> {
+pub(crate) fn parse_response(
+    message: &[u8],
+    command: Command,
+    sequence: u8,
+) -> Option<IpmiResponse> {
     let whole = message.get(..8)?;
     let ours = whole[0] == CONSOLE_ADDRESS
         && whole[1] >> 2 == command.net_fn | 1
         && whole[4] >> 2 == sequence
         && whole[5] == command.number;
-    ours.then(|| Answer { code: message[6], data: message[7..message.len() - 1].to_vec() })
+    ours.then(|| IpmiResponse {
+        completion_code: message[6],
+        data: message[7..message.len() - 1].to_vec(),
+    })
 }
 
 /// Parses a request into command, sequence number and data.
-pub(crate) fn read_request(message: &[u8]) -> Option<(Command, u8, &[u8])> {
+pub(crate) fn parse_request(message: &[u8]) -> Option<(Command, u8, &[u8])> {
     message.get(..7)?;
     let intact = checksum(&message[..2]) == message[2]
         && checksum(&message[3..message.len() - 1]) == message[message.len() - 1];
@@ -200,7 +207,7 @@ pub(crate) fn read_request(message: &[u8]) -> Option<(Command, u8, &[u8])> {
 }
 
 /// Encodes a BMC response.
-pub(crate) fn response(command: Command, sequence: u8, code: u8, data: &[u8]) -> Vec<u8> {
+pub(crate) fn encode_response(command: Command, sequence: u8, code: u8, data: &[u8]) -> Vec<u8> {
     let mut out = vec![CONSOLE_ADDRESS, (command.net_fn | 1) << 2];
     out.push(checksum(&out));
     let body = out.len();
@@ -217,50 +224,53 @@ fn checksum(bytes: &[u8]) -> u8 {
 
 #[cfg(test)]
 mod tests {
-    use super::super::crypto::Suite;
+    use super::super::crypto::CipherSuite;
     use super::*;
     use proptest::prelude::*;
 
     fn keys() -> SessionKeys {
-        SessionKeys::derive(Suite::Three, b"sik")
+        SessionKeys::derive(CipherSuite::Three, b"sik")
     }
 
     #[test]
     fn request_encoding_matches_the_specification() {
         // Get Device ID, sequence 1: worked example of every IPMI tool's debug output.
-        assert_eq!(request(GET_DEVICE_ID, 1, &[]), [0x20, 0x18, 0xc8, 0x81, 0x04, 0x01, 0x7a]);
-        let reply = response(GET_DEVICE_ID, 1, 0, &[9, 8]);
-        let read = answer(&reply, GET_DEVICE_ID, 1);
-        assert_eq!(read, Some(Answer { code: 0, data: vec![9, 8] }));
-        assert_eq!(answer(&reply, GET_DEVICE_ID, 2), None, "another sequence number");
-        assert_eq!(answer(&reply, CHASSIS_CONTROL, 1), None, "another command");
+        assert_eq!(
+            encode_request(GET_DEVICE_ID, 1, &[]),
+            [0x20, 0x18, 0xc8, 0x81, 0x04, 0x01, 0x7a]
+        );
+        let reply = encode_response(GET_DEVICE_ID, 1, 0, &[9, 8]);
+        let read = parse_response(&reply, GET_DEVICE_ID, 1);
+        assert_eq!(read, Some(IpmiResponse { completion_code: 0, data: vec![9, 8] }));
+        assert_eq!(parse_response(&reply, GET_DEVICE_ID, 2), None, "another sequence number");
+        assert_eq!(parse_response(&reply, CHASSIS_CONTROL, 1), None, "another command");
     }
 
     #[test]
     fn signed_bytes_are_padded_to_a_multiple_of_four() {
         for length in 0..40 {
-            let packet = sealed(&keys(), [1; 16], 5, 6, &vec![0; length]).unwrap();
+            let packet = encode_encrypted(&keys(), [1; 16], 5, 6, &vec![0; length]).unwrap();
             assert_eq!((packet.len() - RMCP.len() - 12) % 4, 0);
         }
     }
 
     #[test]
     fn one_flipped_bit_anywhere_is_refused() {
-        let packet = sealed(&keys(), [1; 16], 5, 6, b"hello").unwrap();
-        let opened = Packet::parse(&packet, 12).unwrap().open_sealed(&keys()).unwrap();
+        let packet = encode_encrypted(&keys(), [1; 16], 5, 6, b"hello").unwrap();
+        let opened = Packet::parse(&packet, 12).unwrap().verify_and_decrypt(&keys()).unwrap();
         assert_eq!(opened, b"hello");
         for bit in 0..packet.len() * 8 {
             let mut damaged = packet.clone();
             damaged[bit / 8] ^= 1 << (bit % 8);
-            let opened = Packet::parse(&damaged, 12).and_then(|p| p.open_sealed(&keys()));
+            let opened = Packet::parse(&damaged, 12).and_then(|p| p.verify_and_decrypt(&keys()));
             assert_eq!(opened, None, "bit {bit}");
         }
     }
 
     #[test]
     fn plain_packets_are_rejected_inside_a_session() {
-        let packet = plain(PayloadType::Ipmi, b"power is off, honestly");
-        assert!(Packet::parse(&packet, 12).unwrap().open_sealed(&keys()).is_none());
+        let packet = encode_plain(PayloadType::Ipmi, b"power is off, honestly");
+        assert!(Packet::parse(&packet, 12).unwrap().verify_and_decrypt(&keys()).is_none());
     }
 
     proptest! {
@@ -273,11 +283,11 @@ mod tests {
             let mut datagram = if with_header { [&RMCP[..], &[FORMAT_RMCP_PLUS]].concat() } else { vec![] };
             datagram.extend(&bytes);
             if let Some(packet) = Packet::parse(&datagram, signature) {
-                let _ = packet.open_plain();
-                prop_assert!(packet.open_sealed(&keys()).is_none());
+                let _ = packet.plain_payload();
+                prop_assert!(packet.verify_and_decrypt(&keys()).is_none());
             }
-            let _ = answer(&bytes, CHASSIS_CONTROL, 1);
-            let _ = read_request(&bytes);
+            let _ = parse_response(&bytes, CHASSIS_CONTROL, 1);
+            let _ = parse_request(&bytes);
             let _ = keys().decrypt(&bytes);
         }
     }

@@ -3,14 +3,14 @@
 use rota_fencing::Reply;
 use tokio::time::{Instant, sleep};
 
-use super::crypto::Suite;
-use super::net::Pace;
-use super::packet::{Answer, CHASSIS_CONTROL, Command, GET_CHASSIS_STATUS};
-use super::session::{Login, Session};
-use crate::failure::Failure;
+use super::crypto::CipherSuite;
+use super::net::RetransmitTimer;
+use super::packet::{CHASSIS_CONTROL, Command, GET_CHASSIS_STATUS, IpmiResponse};
+use super::session::{LoginConfig, Session};
+use crate::failure::DeviceFailure;
 use crate::limits::{
-    KEPT_WAIT, LOOK_FAST, LOOK_SLOW, LOOKS_FAST, OFF_AGAIN, OFF_SEEN, ORDER_AGAIN,
-    STATUS_ERRORS_MAX,
+    BUSY_RETRY_DELAY, FAST_POLL_INTERVAL, FAST_POLLS, OFF_CONFIRMATIONS, POWER_RESEND_DELAY,
+    REUSED_SESSION_TIMEOUT, SLOW_POLL_INTERVAL, STATUS_ERRORS_MAX,
 };
 
 /// Chassis Control (28.3): the two actions that may be repeated without harm. Cycle (2) and hard
@@ -26,28 +26,34 @@ const CODE_PRIVILEGE: u8 = 0xd4;
 const CODE_PRESENT_STATE: u8 = 0xd5;
 
 /// A BMC, for one action with one deadline.
-pub(crate) struct Bmc<'a> {
-    login: &'a Login,
+pub(crate) struct BmcClient<'a> {
+    login: &'a LoginConfig,
     deadline: Instant,
-    pace: Pace,
+    timer: RetransmitTimer,
     session: Option<Session>,
     /// The session is a persistent one that has not been used in this call, so the BMC may have dropped it.
-    is_kept: bool,
+    is_session_reused: bool,
 }
 
-impl<'a> Bmc<'a> {
-    pub(crate) fn new(login: &'a Login, deadline: Instant) -> Self {
-        Self { login, deadline, pace: Pace::new(login.patience), session: None, is_kept: false }
+impl<'a> BmcClient<'a> {
+    pub(crate) fn new(login: &'a LoginConfig, deadline: Instant) -> Self {
+        Self {
+            login,
+            deadline,
+            timer: RetransmitTimer::new(login.silence_timeout),
+            session: None,
+            is_session_reused: false,
+        }
     }
 
     /// Uses a persistent session, if there is one, to skip the login.
-    pub(crate) fn begin_with(&mut self, kept: Option<Session>) {
-        self.is_kept = kept.is_some();
-        self.session = kept;
+    pub(crate) fn reuse_session(&mut self, cached: Option<Session>) {
+        self.is_session_reused = cached.is_some();
+        self.session = cached;
     }
 
     /// The cipher suite of the session, if there is one.
-    pub(crate) fn suite(&self) -> Option<Suite> {
+    pub(crate) fn suite(&self) -> Option<CipherSuite> {
         self.session.as_ref().map(Session::suite)
     }
 
@@ -59,22 +65,22 @@ impl<'a> Bmc<'a> {
     }
 
     /// Powers off and confirms with two consecutive status queries.
-    pub(crate) async fn off(&mut self) -> Result<Reply, Failure> {
+    pub(crate) async fn power_off(&mut self) -> Result<Reply, DeviceFailure> {
         let began = Instant::now();
         loop {
-            let code = self.order(POWER_DOWN).await?;
+            let code = self.chassis_control(POWER_DOWN).await?;
             let accepted = match code {
                 CODE_OK => "accepted off",
                 CODE_PRESENT_STATE => "reported that the power is already off",
                 // The power may be off anyway, so query the status.
-                _ => return self.refused_unless_off(code).await,
+                _ => return self.refuse_unless_off(code).await,
             };
-            if let Some(looks) = self.look_for_off().await? {
+            if let Some(polls) = self.poll_until_off().await? {
                 let after = began.elapsed().as_millis();
-                let suite = self.suite().map_or(0, Suite::number);
+                let suite = self.suite().map_or(0, CipherSuite::number);
                 let how = format!(
-                    "the BMC at {} (cipher suite {suite}) {accepted}, then reported the power off in {OFF_SEEN} of \
-                     {looks} status queries, {after} ms in all",
+                    "the BMC at {} (cipher suite {suite}) {accepted}, then reported the power off in {OFF_CONFIRMATIONS} of \
+                     {polls} status queries, {after} ms in all",
                     self.login.address,
                 );
                 return Ok(Reply::ProvenOff { how: how.into() });
@@ -83,114 +89,125 @@ impl<'a> Bmc<'a> {
     }
 
     /// Powers on and confirms with a status query.
-    pub(crate) async fn on(&mut self) -> Result<Reply, Failure> {
-        let (mut looks, mut again) = (0, Instant::now());
+    pub(crate) async fn power_on(&mut self) -> Result<Reply, DeviceFailure> {
+        let (mut polls, mut resend_at) = (0, Instant::now());
         loop {
             // Some BMCs refuse or ignore "on" for a few seconds after "off".
-            if Instant::now() >= again {
-                again = match self.order(POWER_UP).await? {
-                    CODE_OK => Instant::now() + OFF_AGAIN,
-                    CODE_PRESENT_STATE => Instant::now() + ORDER_AGAIN,
-                    code => return Ok(refused("on", code)),
+            if Instant::now() >= resend_at {
+                resend_at = match self.chassis_control(POWER_UP).await? {
+                    CODE_OK => Instant::now() + POWER_RESEND_DELAY,
+                    CODE_PRESENT_STATE => Instant::now() + BUSY_RETRY_DELAY,
+                    code => return Ok(refusal_reply("on", code)),
                 };
             }
             if self.is_on().await? {
                 return Ok(Reply::On);
             }
-            looks += 1;
-            self.pause(looks, "the BMC accepted the power-on, but the power stays off").await?;
+            polls += 1;
+            self.wait_before_poll(polls, "the BMC accepted the power-on, but the power stays off")
+                .await?;
         }
     }
 
-    pub(crate) async fn status(&mut self) -> Result<Reply, Failure> {
+    pub(crate) async fn status(&mut self) -> Result<Reply, DeviceFailure> {
         Ok(if self.is_on().await? { Reply::On } else { Reply::Off })
     }
 
     /// Polls until the power-off is confirmed and returns the number of queries, or `None` when the command should be
     /// sent again.
-    async fn look_for_off(&mut self) -> Result<Option<u32>, Failure> {
-        let again = Instant::now() + OFF_AGAIN;
-        let (mut seen, mut looks) = (0, 0);
+    async fn poll_until_off(&mut self) -> Result<Option<u32>, DeviceFailure> {
+        let resend_at = Instant::now() + POWER_RESEND_DELAY;
+        let (mut off_count, mut polls) = (0, 0);
         loop {
-            looks += 1;
-            seen = if self.is_on().await? { 0 } else { seen + 1 };
-            if seen >= OFF_SEEN {
-                return Ok(Some(looks));
+            polls += 1;
+            off_count = if self.is_on().await? { 0 } else { off_count + 1 };
+            if off_count >= OFF_CONFIRMATIONS {
+                return Ok(Some(polls));
             }
-            if seen == 0 && Instant::now() >= again {
+            if off_count == 0 && Instant::now() >= resend_at {
                 return Ok(None);
             }
-            self.pause(looks, "the BMC accepted the power-off, but the power stays on").await?;
+            self.wait_before_poll(polls, "the BMC accepted the power-off, but the power stays on")
+                .await?;
         }
     }
 
-    async fn refused_unless_off(&mut self, code: u8) -> Result<Reply, Failure> {
-        for _ in 0..OFF_SEEN {
+    async fn refuse_unless_off(&mut self, code: u8) -> Result<Reply, DeviceFailure> {
+        for _ in 0..OFF_CONFIRMATIONS {
             if self.is_on().await? {
-                return Ok(refused("off", code));
+                return Ok(refusal_reply("off", code));
             }
-            sleep(LOOK_FAST).await;
+            sleep(FAST_POLL_INTERVAL).await;
         }
         let how = format!(
             "the BMC at {} answered the power-off with code {code:#04x}, then reported the power off in \
-             {OFF_SEEN} status queries",
+             {OFF_CONFIRMATIONS} status queries",
             self.login.address
         );
         Ok(Reply::ProvenOff { how: how.into() })
     }
 
-    async fn pause(&mut self, looks: u32, what: &str) -> Result<(), Failure> {
-        let pause = if looks < LOOKS_FAST { LOOK_FAST } else { LOOK_SLOW };
+    async fn wait_before_poll(
+        &mut self,
+        polls: u32,
+        timeout_reason: &str,
+    ) -> Result<(), DeviceFailure> {
+        let pause = if polls < FAST_POLLS { FAST_POLL_INTERVAL } else { SLOW_POLL_INTERVAL };
         if Instant::now() + pause >= self.deadline {
-            return Err(Failure::TimeUp(what.into()));
+            return Err(DeviceFailure::TimedOut(timeout_reason.into()));
         }
         sleep(pause).await;
         Ok(())
     }
 
     /// Sends Chassis Control, retrying while the BMC is busy, and returns the completion code.
-    async fn order(&mut self, what: u8) -> Result<u8, Failure> {
-        Ok(self.ask(CHASSIS_CONTROL, &[what]).await?.code)
+    async fn chassis_control(&mut self, control: u8) -> Result<u8, DeviceFailure> {
+        Ok(self.send_command(CHASSIS_CONTROL, &[control]).await?.completion_code)
     }
 
-    async fn is_on(&mut self) -> Result<bool, Failure> {
+    async fn is_on(&mut self) -> Result<bool, DeviceFailure> {
         let mut errors = 0;
         loop {
-            let Answer { code, data } = self.ask(GET_CHASSIS_STATUS, &[]).await?;
-            if let (CODE_OK, Some(state)) = (code, data.first()) {
+            let IpmiResponse { completion_code, data } =
+                self.send_command(GET_CHASSIS_STATUS, &[]).await?;
+            if let (CODE_OK, Some(state)) = (completion_code, data.first()) {
                 return Ok(state & POWER_IS_ON != 0);
             }
-            let why = format!("status failed with code {code:#04x}");
+            let why = format!("status failed with code {completion_code:#04x}");
             errors += 1;
-            if code == CODE_PRIVILEGE || errors >= STATUS_ERRORS_MAX {
-                return Err(Failure::Refused(why));
+            if completion_code == CODE_PRIVILEGE || errors >= STATUS_ERRORS_MAX {
+                return Err(DeviceFailure::Refused(why));
             }
-            self.pause(LOOKS_FAST, &why).await?;
+            self.wait_before_poll(FAST_POLLS, &why).await?;
         }
     }
 
     /// Retries until the response is not "busy", opening new sessions as needed.
-    async fn ask(&mut self, command: Command, data: &[u8]) -> Result<Answer, Failure> {
+    async fn send_command(
+        &mut self,
+        command: Command,
+        data: &[u8],
+    ) -> Result<IpmiResponse, DeviceFailure> {
         let mut tries = 0;
         loop {
             let mut session = match self.session.take() {
                 Some(session) => session,
-                None => Session::open(self.login, &mut self.pace, self.deadline).await?,
+                None => Session::open(self.login, &mut self.timer, self.deadline).await?,
             };
-            let deadline = match std::mem::take(&mut self.is_kept) {
-                true => self.deadline.min(Instant::now() + KEPT_WAIT),
+            let deadline = match std::mem::take(&mut self.is_session_reused) {
+                true => self.deadline.min(Instant::now() + REUSED_SESSION_TIMEOUT),
                 false => self.deadline,
             };
-            let pace = &mut self.pace;
+            let timer = &mut self.timer;
             let answer = match command {
-                CHASSIS_CONTROL => session.order(command, data, pace, deadline).await,
-                _ => session.ask(command, data, pace, deadline).await,
+                CHASSIS_CONTROL => session.send_slow_command(command, data, timer, deadline).await,
+                _ => session.send_command(command, data, timer, deadline).await,
             };
             match answer {
                 Some(answer) if answer.is_busy() => {
                     self.session = Some(session);
                     tries += 1;
-                    self.pause(tries, "the BMC is busy").await?;
+                    self.wait_before_poll(tries, "the BMC is busy").await?;
                 }
                 Some(answer) => {
                     self.session = Some(session);
@@ -203,10 +220,10 @@ impl<'a> Bmc<'a> {
     }
 }
 
-fn refused(what: &str, code: u8) -> Reply {
+fn refusal_reply(action: &str, code: u8) -> Reply {
     let why = match code {
-        CODE_PRIVILEGE => format!("{what}: the user's privilege level is too low"),
-        code => format!("{what}: the BMC refused with code {code:#04x}"),
+        CODE_PRIVILEGE => format!("{action}: the user's privilege level is too low"),
+        code => format!("{action}: the BMC refused with code {code:#04x}"),
     };
     Reply::Refused { why: why.into() }
 }

@@ -7,11 +7,11 @@ use rota_fencing::{Action, Reply};
 use tokio::net::UdpSocket;
 use tokio::time::Instant;
 
-use super::crypto::Suite;
+use super::crypto::CipherSuite;
 use super::packet::{
     self, CHASSIS_CONTROL, Command, GET_CHASSIS_STATUS, Packet, PayloadType, SET_SESSION_PRIVILEGE,
 };
-use super::rakp::{self, Exchange};
+use super::rakp::{self, RakpExchange};
 use crate::Params;
 
 const PASSWORD: &[u8] = b"secret";
@@ -43,45 +43,49 @@ const TOLERATED: [(Quirk, &str); 9] = [
     (Quirk::Fails(GET_CHASSIS_STATUS, 0xff, 1), "OpenBMC's generic error"),
 ];
 
-struct Bmc {
+struct QuirkyBmc {
     quirk: Quirk,
     is_on: bool,
     privilege: u8,
-    session: Exchange,
+    session: RakpExchange,
 }
 
-impl Bmc {
-    fn answer(&mut self, datagram: &[u8]) -> Option<Vec<u8>> {
+impl QuirkyBmc {
+    fn handle_datagram(&mut self, datagram: &[u8]) -> Option<Vec<u8>> {
         let Some(packet) = Packet::parse(datagram, 12) else { return Some(datagram.to_vec()) };
         if packet.kind == PayloadType::Ipmi {
-            let keys = self.session.keys(&self.session.session_key(PASSWORD));
-            let reply = self.command(&packet.open_sealed(&keys)?)?;
-            return packet::sealed(
+            let keys = self.session.derive_keys(&self.session.session_key(PASSWORD));
+            let reply = self.handle_command(&packet.verify_and_decrypt(&keys)?)?;
+            return packet::encode_encrypted(
                 &keys,
                 [7; 16],
-                u32::from_le_bytes(self.session.console),
+                u32::from_le_bytes(self.session.console_session_id),
                 1,
                 &reply,
             );
         }
-        let (request, session) = (packet.open_plain()?, &mut self.session);
+        let (request, session) = (packet.plain_payload()?, &mut self.session);
         let (kind, status, mut rest) = match (packet.kind, self.quirk) {
             (PayloadType::OpenSessionRequest, quirk) => {
-                session.console = request[4..8].try_into().ok()?;
+                session.console_session_id = request[4..8].try_into().ok()?;
                 self.privilege = if request[1] == 0 { 4 } else { request[1] };
                 let status = match quirk {
-                    _ if request[8..] == rakp::proposal(Suite::Three) => 0,
+                    _ if request[8..] == rakp::suite_proposal(CipherSuite::Three) => 0,
                     Quirk::Suite17(status) => status,
                     _ => 0x11,
                 };
                 (
                     PayloadType::OpenSessionResponse,
                     status,
-                    [&session.bmc[..], &rakp::proposal(Suite::Three)].concat(),
+                    [&session.bmc_session_id[..], &rakp::suite_proposal(CipherSuite::Three)]
+                        .concat(),
                 )
             }
             (_, Quirk::AnonymousUnknownUser) => {
-                return Some(packet::plain(PayloadType::Rakp2, &[0, 0x0d, 0, 0, 0, 0, 0, 0]));
+                return Some(packet::encode_plain(
+                    PayloadType::Rakp2,
+                    &[0, 0x0d, 0, 0, 0, 0, 0, 0],
+                ));
             }
             (PayloadType::Rakp1, quirk) => {
                 let role = if quirk == Quirk::MacWithOpenSessionPrivilege {
@@ -90,11 +94,11 @@ impl Bmc {
                     request[24]
                 };
                 session.console_random = request[8..24].try_into().ok()?;
-                session.role_and_user = rakp::role_and_user(role, "u");
-                (PayloadType::Rakp2, 0, [&[0; 32][..], &session.rakp2_code(PASSWORD)].concat())
+                session.role_and_user = rakp::encode_role_and_user(role, "u");
+                (PayloadType::Rakp2, 0, [&[0; 32][..], &session.rakp2_mac(PASSWORD)].concat())
             }
             _ => {
-                (PayloadType::Rakp4, 0, session.rakp4_code(&session.session_key(PASSWORD)).to_vec())
+                (PayloadType::Rakp4, 0, session.rakp4_mac(&session.session_key(PASSWORD)).to_vec())
             }
         };
         if let (Quirk::RakpLength(more), PayloadType::Rakp2 | PayloadType::Rakp4) =
@@ -102,24 +106,24 @@ impl Bmc {
         {
             rest.resize(rest.len().saturating_add_signed(more), 0);
         }
-        Some(packet::plain(
+        Some(packet::encode_plain(
             kind,
-            &[&[request[0], status, 0, 0][..], &session.console, &rest].concat(),
+            &[&[request[0], status, 0, 0][..], &session.console_session_id, &rest].concat(),
         ))
     }
 
-    fn command(&mut self, message: &[u8]) -> Option<Vec<u8>> {
-        let (command, sequence, data) = packet::read_request(message)?;
+    fn handle_command(&mut self, message: &[u8]) -> Option<Vec<u8>> {
+        let (command, sequence, data) = packet::parse_request(message)?;
         if let Quirk::Fails(failing, code, times @ 1..) = self.quirk
             && failing == command
         {
             self.quirk = Quirk::Fails(failing, code, times - 1);
-            return Some(packet::response(command, sequence, code, &[0]));
+            return Some(packet::encode_response(command, sequence, code, &[0]));
         }
         if command == CHASSIS_CONTROL {
             self.is_on = data == [1];
         }
-        let mut reply = packet::response(command, sequence, 0, &[self.is_on.into()]);
+        let mut reply = packet::encode_response(command, sequence, 0, &[self.is_on.into()]);
         *reply.last_mut()? ^= u8::from(self.quirk == Quirk::BadChecksum);
         Some(reply)
     }
@@ -128,19 +132,19 @@ impl Bmc {
 async fn serve(quirk: Quirk, is_on: bool) -> (Params, SocketAddr) {
     let socket = UdpSocket::bind("127.0.0.1:0").await.unwrap();
     let address = socket.local_addr().unwrap();
-    let session = Exchange {
-        suite: Suite::Three,
-        console: [0; 4],
-        bmc: [1; 4],
+    let session = RakpExchange {
+        suite: CipherSuite::Three,
+        console_session_id: [0; 4],
+        bmc_session_id: [1; 4],
         console_random: [0; 16],
         bmc_random: [0; 16],
         guid: [0; 16],
         role_and_user: Vec::new(),
     };
-    let (mut bmc, mut buffer) = (Bmc { quirk, is_on, privilege: 0, session }, [0; 1024]);
+    let (mut bmc, mut buffer) = (QuirkyBmc { quirk, is_on, privilege: 0, session }, [0; 1024]);
     tokio::spawn(async move {
         while let Ok((length, from)) = socket.recv_from(&mut buffer).await {
-            if let Some(reply) = bmc.answer(&buffer[..length]) {
+            if let Some(reply) = bmc.handle_datagram(&buffer[..length]) {
                 socket.send_to(&reply, from).await.unwrap();
             }
         }
@@ -204,8 +208,8 @@ async fn parameters_mean_what_they_do_in_fence_ipmilan() {
 async fn a_silent_address_of_the_name_is_skipped() {
     let (params, address) = serve(Quirk::None, true).await;
     let silent = UdpSocket::bind("127.0.0.1:0").await.unwrap();
-    let options = super::Options::read(&params).unwrap();
-    let logins = [silent.local_addr().unwrap(), address].map(|at| options.login(at));
+    let options = super::Options::from_params(&params).unwrap();
+    let logins = [silent.local_addr().unwrap(), address].map(|at| options.login_for(at));
     assert_eq!(
         super::first_reachable(logins.into(), Instant::now() + TIMEOUT).await.address,
         address

@@ -3,16 +3,16 @@
 //! IPMI v2.0 rev 1.1: Open Session 13.17 and 13.18, RAKP 1 to 4 13.20 to 13.23, status codes
 //! 13.24, session integrity key 13.31.
 
-use super::crypto::{Secret, SessionKeys, Suite, same};
+use super::crypto::{CipherSuite, Secret, SessionKeys, macs_equal};
 
 /// What both sides know after RAKP 2; every MAC of the handshake is over parts of it.
 #[derive(Clone)]
-pub(crate) struct Exchange {
-    pub suite: Suite,
+pub(crate) struct RakpExchange {
+    pub suite: CipherSuite,
     /// The console's session id (SIDm), as it stands in packets.
-    pub console: [u8; 4],
+    pub console_session_id: [u8; 4],
     /// The BMC's session id (SIDc).
-    pub bmc: [u8; 4],
+    pub bmc_session_id: [u8; 4],
     /// The console's random number (Rm).
     pub console_random: [u8; 16],
     /// The BMC's random number (Rc).
@@ -23,12 +23,12 @@ pub(crate) struct Exchange {
     pub role_and_user: Vec<u8>,
 }
 
-impl Exchange {
+impl RakpExchange {
     /// The BMC's proof in RAKP 2 that it knows the password.
-    pub(crate) fn rakp2_code(&self, password: &[u8]) -> Secret {
+    pub(crate) fn rakp2_mac(&self, password: &[u8]) -> Secret {
         let parts: [&[u8]; 6] = [
-            &self.console,
-            &self.bmc,
+            &self.console_session_id,
+            &self.bmc_session_id,
             &self.console_random,
             &self.bmc_random,
             &self.guid,
@@ -38,8 +38,8 @@ impl Exchange {
     }
 
     /// The console's proof in RAKP 3.
-    pub(crate) fn rakp3_code(&self, password: &[u8]) -> Secret {
-        let parts: [&[u8]; 3] = [&self.bmc_random, &self.console, &self.role_and_user];
+    pub(crate) fn rakp3_mac(&self, password: &[u8]) -> Secret {
+        let parts: [&[u8]; 3] = [&self.bmc_random, &self.console_session_id, &self.role_and_user];
         self.suite.hmac(password, &parts)
     }
 
@@ -50,31 +50,31 @@ impl Exchange {
     }
 
     /// The BMC's proof in RAKP 4 that it has the same session key.
-    pub(crate) fn rakp4_code(&self, session_key: &[u8]) -> Secret {
-        let parts: [&[u8]; 3] = [&self.console_random, &self.bmc, &self.guid];
+    pub(crate) fn rakp4_mac(&self, session_key: &[u8]) -> Secret {
+        let parts: [&[u8]; 3] = [&self.console_random, &self.bmc_session_id, &self.guid];
         self.suite.sign(session_key, &parts)
     }
 
     /// Verifies a RAKP 2 and returns the completed exchange. This check precedes sending anything derived from the
     /// password.
-    pub(crate) fn with(&self, rakp2: &[u8], password: &[u8]) -> Option<Self> {
-        let (bmc_random, guid, code) = rakp2_parts(rakp2)?;
+    pub(crate) fn verify_rakp2(&self, rakp2: &[u8], password: &[u8]) -> Option<Self> {
+        let (bmc_random, guid, code) = parse_rakp2(rakp2)?;
         let complete = Self { bmc_random, guid, ..self.clone() };
-        begins_with(code, &complete.rakp2_code(password)).then_some(complete)
+        starts_with_mac(code, &complete.rakp2_mac(password)).then_some(complete)
     }
 
-    pub(crate) fn keys(&self, session_key: &[u8]) -> SessionKeys {
+    pub(crate) fn derive_keys(&self, session_key: &[u8]) -> SessionKeys {
         SessionKeys::derive(self.suite, session_key)
     }
 }
 
 /// Whether a field begins with the whole of this MAC. Some BMCs append bytes, or do not truncate the MAC.
-pub(crate) fn begins_with(field: &[u8], mac: &[u8]) -> bool {
-    field.get(..mac.len()).is_some_and(|start| same(mac, start))
+pub(crate) fn starts_with_mac(field: &[u8], mac: &[u8]) -> bool {
+    field.get(..mac.len()).is_some_and(|start| macs_equal(mac, start))
 }
 
 /// The role byte: look the user up by name alone (bit 4), at this privilege level.
-pub(crate) fn role_and_user(privilege: u8, user: &str) -> Vec<u8> {
+pub(crate) fn encode_role_and_user(privilege: u8, user: &str) -> Vec<u8> {
     let mut out = vec![0x10 | privilege, u8::try_from(user.len()).unwrap_or(u8::MAX)];
     out.extend_from_slice(user.as_bytes());
     out
@@ -83,11 +83,11 @@ pub(crate) fn role_and_user(privilege: u8, user: &str) -> Vec<u8> {
 pub(crate) fn open_session_request(
     tag: u8,
     console: [u8; 4],
-    suite: Suite,
+    suite: CipherSuite,
     privilege: u8,
 ) -> Vec<u8> {
     const ADMINISTRATOR: u8 = 4;
-    let mut request = open_request(tag, console, suite.algorithms());
+    let mut request = encode_open_session(tag, console, suite.algorithms());
     // Some BMCs compute their MACs with this level instead of the one in RAKP 1, so the two must agree.
     if privilege < ADMINISTRATOR {
         request[1] = privilege;
@@ -96,21 +96,21 @@ pub(crate) fn open_session_request(
 }
 
 /// An Open Session request with arbitrary algorithm numbers.
-pub(crate) fn open_request(tag: u8, console: [u8; 4], algorithms: [u8; 3]) -> Vec<u8> {
+pub(crate) fn encode_open_session(tag: u8, console: [u8; 4], algorithms: [u8; 3]) -> Vec<u8> {
     // Privilege 0: the highest the suite allows; RAKP 1 names the one we want.
     let mut out = vec![tag, 0, 0, 0];
     out.extend(console);
-    out.extend(records(algorithms));
+    out.extend(algorithm_records(algorithms));
     out
 }
 
 /// The three algorithm records that a request proposes and a response repeats.
-pub(crate) fn proposal(suite: Suite) -> Vec<u8> {
-    records(suite.algorithms())
+pub(crate) fn suite_proposal(suite: CipherSuite) -> Vec<u8> {
+    algorithm_records(suite.algorithms())
 }
 
 /// Algorithm records with these numbers.
-pub(crate) fn records(algorithms: [u8; 3]) -> Vec<u8> {
+pub(crate) fn algorithm_records(algorithms: [u8; 3]) -> Vec<u8> {
     let mut out = Vec::with_capacity(24);
     for (i, algorithm) in (0u8..).zip(algorithms) {
         out.extend([i, 0, 0, 8, algorithm, 0, 0, 0]);
@@ -118,7 +118,12 @@ pub(crate) fn records(algorithms: [u8; 3]) -> Vec<u8> {
     out
 }
 
-pub(crate) fn rakp1(tag: u8, bmc: [u8; 4], random: [u8; 16], role_and_user: &[u8]) -> Vec<u8> {
+pub(crate) fn encode_rakp1(
+    tag: u8,
+    bmc: [u8; 4],
+    random: [u8; 16],
+    role_and_user: &[u8],
+) -> Vec<u8> {
     let mut out = vec![tag, 0, 0, 0];
     out.extend(bmc);
     out.extend(random);
@@ -129,7 +134,7 @@ pub(crate) fn rakp1(tag: u8, bmc: [u8; 4], random: [u8; 16], role_and_user: &[u8
     out
 }
 
-pub(crate) fn rakp3(tag: u8, status: u8, bmc: [u8; 4], code: &[u8]) -> Vec<u8> {
+pub(crate) fn encode_rakp3(tag: u8, status: u8, bmc: [u8; 4], code: &[u8]) -> Vec<u8> {
     let mut out = vec![tag, status, 0, 0];
     out.extend(bmc);
     out.extend_from_slice(code);
@@ -139,32 +144,40 @@ pub(crate) fn rakp3(tag: u8, status: u8, bmc: [u8; 4], code: &[u8]) -> Vec<u8> {
 /// The common header of the three responses. An error response may be only two bytes long: ipmi_sim omits the session
 /// ID, and other BMCs pad.
 #[derive(Debug)]
-pub(crate) struct Preamble<'a> {
+pub(crate) struct ResponseHeader<'a> {
     pub tag: u8,
     pub status: u8,
     /// The console's session id; absent in short error answers.
-    pub console: Option<[u8; 4]>,
-    pub rest: &'a [u8],
+    pub console_session_id: Option<[u8; 4]>,
+    pub body: &'a [u8],
 }
 
-pub(crate) fn preamble(payload: &[u8]) -> Option<Preamble<'_>> {
+pub(crate) fn parse_header(payload: &[u8]) -> Option<ResponseHeader<'_>> {
     let (&tag, &status) = (payload.first()?, payload.get(1)?);
-    let console = payload.get(4..8).and_then(|id| id.try_into().ok());
-    Some(Preamble { tag, status, console, rest: payload.get(8..).unwrap_or_default() })
+    let console_session_id = payload.get(4..8).and_then(|id| id.try_into().ok());
+    Some(ResponseHeader {
+        tag,
+        status,
+        console_session_id,
+        body: payload.get(8..).unwrap_or_default(),
+    })
 }
 
 /// An open session response: the BMC's session id, if it chose the algorithms we proposed.
-pub(crate) fn open_session_answer(rest: &[u8], suite: Suite) -> Result<[u8; 4], WrongSuite> {
+pub(crate) fn check_open_session_response(
+    body: &[u8],
+    suite: CipherSuite,
+) -> Result<[u8; 4], WrongSuite> {
     // Never fall back: a BMC that picks other algorithms is refused, whatever they are.
-    match opened(rest) {
+    match parse_open_session_response(body) {
         Some((id, chosen)) if chosen == suite.algorithms() => Ok(id),
         Some(_) | None => Err(WrongSuite),
     }
 }
 
 /// The BMC's session id and the numbers of the algorithms that it chose.
-pub(crate) fn opened(rest: &[u8]) -> Option<([u8; 4], [u8; 3])> {
-    let (id, records) = rest.split_at_checked(4)?;
+pub(crate) fn parse_open_session_response(body: &[u8]) -> Option<([u8; 4], [u8; 3])> {
+    let (id, records) = body.split_at_checked(4)?;
     let chosen = |i: usize| records.get(i * 8 + 4).copied();
     Some((id.try_into().ok()?, [chosen(0)?, chosen(1)?, chosen(2)?]))
 }
@@ -174,10 +187,10 @@ pub(crate) fn opened(rest: &[u8]) -> Option<([u8; 4], [u8; 3])> {
 pub(crate) struct WrongSuite;
 
 /// RAKP 2 without its preamble: random number, identity, MAC.
-pub(crate) fn rakp2_parts(rest: &[u8]) -> Option<([u8; 16], [u8; 16], &[u8])> {
-    let random = rest.get(..16)?.try_into().ok()?;
-    let guid = rest.get(16..32)?.try_into().ok()?;
-    Some((random, guid, rest.get(32..)?))
+pub(crate) fn parse_rakp2(body: &[u8]) -> Option<([u8; 16], [u8; 16], &[u8])> {
+    let random = body.get(..16)?.try_into().ok()?;
+    let guid = body.get(16..32)?.try_into().ok()?;
+    Some((random, guid, body.get(32..)?))
 }
 
 /// The classification of a handshake status code (table 13-15).
@@ -187,15 +200,15 @@ pub(crate) enum Status {
     /// The suite is not offered: another may be.
     SuiteRefused,
     /// The session is unknown or the BMC is out of resources. Restart the handshake.
-    Again,
+    Retryable,
     /// A permanent failure.
     Refused(&'static str),
 }
 
-pub(crate) fn status(code: u8) -> Status {
+pub(crate) fn classify_status(code: u8) -> Status {
     match code {
         0x00 => Status::Ok,
-        0x01 | 0x02 | 0x08 => Status::Again,
+        0x01 | 0x02 | 0x08 => Status::Retryable,
         0x04 | 0x05 | 0x10 | 0x11 => Status::SuiteRefused,
         0x09 | 0x0a => Status::Refused("the user may not have this privilege level"),
         0x0b => Status::Refused("the BMC has no free login for this privilege level"),
@@ -213,41 +226,55 @@ mod tests {
 
     #[test]
     fn a_bmc_that_picks_other_algorithms_is_refused() {
-        let rest = |suite| [&[1, 2, 3, 4][..], &proposal(suite)].concat();
-        assert_eq!(open_session_answer(&rest(Suite::Three), Suite::Three), Ok([1, 2, 3, 4]));
-        assert_eq!(open_session_answer(&rest(Suite::Three), Suite::Seventeen), Err(WrongSuite));
-        let mut none = rest(Suite::Three);
+        let body = |suite| [&[1, 2, 3, 4][..], &suite_proposal(suite)].concat();
+        assert_eq!(
+            check_open_session_response(&body(CipherSuite::Three), CipherSuite::Three),
+            Ok([1, 2, 3, 4])
+        );
+        assert_eq!(
+            check_open_session_response(&body(CipherSuite::Three), CipherSuite::Seventeen),
+            Err(WrongSuite)
+        );
+        let mut none = body(CipherSuite::Three);
         for algorithm in 0..3 {
             none[4 + algorithm * 8 + 4] = 0;
         }
-        assert_eq!(open_session_answer(&none, Suite::Three), Err(WrongSuite), "suite 0");
-        assert_eq!(open_session_answer(&none[..20], Suite::Three), Err(WrongSuite), "short");
+        assert_eq!(
+            check_open_session_response(&none, CipherSuite::Three),
+            Err(WrongSuite),
+            "suite 0"
+        );
+        assert_eq!(
+            check_open_session_response(&none[..20], CipherSuite::Three),
+            Err(WrongSuite),
+            "short"
+        );
     }
 
     #[test]
     fn short_error_answers_are_understood() {
-        let short = preamble(&[9, 0x0d]).unwrap();
-        assert_eq!((short.tag, short.status, short.console), (9, 0x0d, None));
-        assert!(preamble(&[9]).is_none());
-        assert!(rakp2_parts(&[0; 18]).is_none(), "an 18-byte RAKP 2 is not read past its end");
+        let short = parse_header(&[9, 0x0d]).unwrap();
+        assert_eq!((short.tag, short.status, short.console_session_id), (9, 0x0d, None));
+        assert!(parse_header(&[9]).is_none());
+        assert!(parse_rakp2(&[0; 18]).is_none(), "an 18-byte RAKP 2 is not read past its end");
     }
 
     proptest! {
         #[test]
         fn random_handshakes_never_panic(bytes in proptest::collection::vec(any::<u8>(), 0..120)) {
-            let exchange = Exchange {
-                suite: Suite::Seventeen,
-                console: [1; 4],
-                bmc: [2; 4],
+            let exchange = RakpExchange {
+                suite: CipherSuite::Seventeen,
+                console_session_id: [1; 4],
+                bmc_session_id: [2; 4],
                 console_random: [3; 16],
                 bmc_random: [0; 16],
                 guid: [0; 16],
-                role_and_user: role_and_user(3, "user"),
+                role_and_user: encode_role_and_user(3, "user"),
             };
-            if let Some(answer) = preamble(&bytes) {
-                let _ = status(answer.status);
-                prop_assert!(open_session_answer(answer.rest, Suite::Three).is_err());
-                prop_assert!(exchange.with(answer.rest, b"password").is_none());
+            if let Some(answer) = parse_header(&bytes) {
+                let _ = classify_status(answer.status);
+                prop_assert!(check_open_session_response(answer.body, CipherSuite::Three).is_err());
+                prop_assert!(exchange.verify_rakp2(answer.body, b"password").is_none());
             }
         }
     }

@@ -4,7 +4,7 @@
 //! It shares the encoding and cryptography with the client, so both are tested against independent implementations:
 //! ipmitool against this server, and the client against ipmi_sim.
 
-mod desk;
+mod handler;
 
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -12,15 +12,16 @@ use std::time::Duration;
 
 use tokio::net::UdpSocket;
 
-use super::crypto::{Suite, random};
+use super::crypto::{CipherSuite, random_bytes};
 use super::packet::RMCP;
-use crate::simulated::Switch;
-pub use crate::simulated::{Account, Power};
-use desk::Desk;
+pub use crate::compat::ipmi_server_aliases::*;
+use crate::simulated_bmc::PowerSwitch;
+pub use crate::simulated_bmc::{Account, PowerBackend};
+use handler::SessionHandler;
 
 /// The network fault applied to a datagram.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Fate {
+pub enum PacketFault {
     /// It arrives.
     Pass,
     /// It is lost.
@@ -33,7 +34,7 @@ pub enum Fate {
 
 /// The direction of a datagram.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Way {
+pub enum Direction {
     /// From the client.
     In,
     /// To the client.
@@ -41,12 +42,12 @@ pub enum Way {
 }
 
 /// Chooses the fault for each datagram from its direction and payload type (see [`payload_type`]).
-pub type Weather = Box<dyn FnMut(Way, Option<u8>) -> Fate + Send>;
+pub type FaultInjector = Box<dyn FnMut(Direction, Option<u8>) -> PacketFault + Send>;
 
 /// The BMC's behaviour. The default has no faults.
 pub struct Behaviour {
     /// Suites on offer.
-    pub suites: Vec<Suite>,
+    pub suites: Vec<CipherSuite>,
     /// "Off" and "on" are accepted without effect.
     pub stuck: bool,
     /// Chassis Control answers with this code and does nothing.
@@ -60,27 +61,27 @@ pub struct Behaviour {
     /// Error answers of the handshake end after this many bytes.
     pub errors_cut_to: usize,
     /// Network faults.
-    pub weather: Weather,
+    pub weather: FaultInjector,
 }
 
 impl Default for Behaviour {
     fn default() -> Self {
         Self {
-            suites: vec![Suite::Three, Suite::Seventeen],
+            suites: vec![CipherSuite::Three, CipherSuite::Seventeen],
             stuck: false,
             control_code: None,
             looks_before_off: 0,
             chosen: None,
             zero: false,
             errors_cut_to: 8,
-            weather: Box::new(|_, _| Fate::Pass),
+            weather: Box::new(|_, _| PacketFault::Pass),
         }
     }
 }
 
 /// The requests that the BMC has handled, for test assertions.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Log {
+pub struct RequestLog {
     /// The Chassis Control commands executed, by number.
     pub controls: Vec<u8>,
     /// The number of power status queries.
@@ -95,9 +96,9 @@ pub struct Log {
 pub struct Bmc {
     accounts: Vec<Account>,
     guid: [u8; 16],
-    power: Switch,
+    power: PowerSwitch,
     behaviour: Mutex<Behaviour>,
-    log: Mutex<Log>,
+    log: Mutex<RequestLog>,
 }
 
 /// The payload type of an RMCP+ datagram without its flags: 0x10 to 0x15 are the handshake's
@@ -109,27 +110,27 @@ pub fn payload_type(datagram: &[u8]) -> Option<u8> {
 
 impl Bmc {
     /// A BMC with these users.
-    pub fn new(accounts: Vec<Account>, power: Power, behaviour: Behaviour) -> Arc<Self> {
+    pub fn new(accounts: Vec<Account>, power: PowerBackend, behaviour: Behaviour) -> Arc<Self> {
         Arc::new(Self {
             accounts,
-            guid: random().unwrap_or([7; 16]),
-            power: Switch::new(power),
+            guid: random_bytes().unwrap_or([7; 16]),
+            power: PowerSwitch::new(power),
             behaviour: Mutex::new(behaviour),
             log: Mutex::default(),
         })
     }
 
     /// Changes the behaviour from now on.
-    pub fn behave(&self, change: impl FnOnce(&mut Behaviour)) {
+    pub fn with_behaviour(&self, change: impl FnOnce(&mut Behaviour)) {
         change(&mut self.behaviour.lock().unwrap_or_else(PoisonError::into_inner));
     }
 
     /// The requests handled so far.
-    pub fn log(&self) -> Log {
-        self.noted().clone()
+    pub fn log(&self) -> RequestLog {
+        self.lock_log().clone()
     }
 
-    fn noted(&self) -> std::sync::MutexGuard<'_, Log> {
+    fn lock_log(&self) -> std::sync::MutexGuard<'_, RequestLog> {
         self.log.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -139,7 +140,7 @@ impl Bmc {
     /// If the socket fails.
     pub async fn serve(self: Arc<Self>, socket: UdpSocket) -> std::io::Result<()> {
         let socket = Arc::new(socket);
-        let mut desk = Desk::new(self);
+        let mut handler = SessionHandler::new(self);
         let mut buffer = [0; 1024];
         let (late, mut due) = tokio::sync::mpsc::unbounded_channel();
         loop {
@@ -147,13 +148,13 @@ impl Bmc {
                 received = socket.recv_from(&mut buffer) => match received {
                     Ok((length, peer)) => {
                         let datagram = buffer[..length].to_vec();
-                        match desk.fate(Way::In, &datagram) {
-                            Fate::Pass | Fate::Twice => (datagram, peer),
-                            Fate::Lost => continue,
-                            Fate::Late(by) => {
+                        match handler.choose_fault(Direction::In, &datagram) {
+                            PacketFault::Pass | PacketFault::Twice => (datagram, peer),
+                            PacketFault::Lost => continue,
+                            PacketFault::Late(delay) => {
                                 let late = late.clone();
                                 tokio::spawn(async move {
-                                    tokio::time::sleep(by).await;
+                                    tokio::time::sleep(delay).await;
                                     let _ = late.send((datagram, peer));
                                 });
                                 continue;
@@ -166,26 +167,26 @@ impl Bmc {
                 },
                 Some(arrived) = due.recv() => arrived,
             };
-            if let Some(answer) = desk.answer(&datagram, peer).await {
-                let fate = desk.fate(Way::Out, &answer);
-                send(&socket, answer, peer, fate).await;
+            if let Some(answer) = handler.handle_datagram(&datagram, peer).await {
+                let fault = handler.choose_fault(Direction::Out, &answer);
+                send(&socket, answer, peer, fault).await;
             }
         }
     }
 }
 
-async fn send(socket: &Arc<UdpSocket>, answer: Vec<u8>, peer: SocketAddr, fate: Fate) {
-    match fate {
-        Fate::Lost => {}
-        Fate::Pass => drop(socket.send_to(&answer, peer).await),
-        Fate::Twice => {
+async fn send(socket: &Arc<UdpSocket>, answer: Vec<u8>, peer: SocketAddr, fault: PacketFault) {
+    match fault {
+        PacketFault::Lost => {}
+        PacketFault::Pass => drop(socket.send_to(&answer, peer).await),
+        PacketFault::Twice => {
             let _ = socket.send_to(&answer, peer).await;
             let _ = socket.send_to(&answer, peer).await;
         }
-        Fate::Late(by) => {
+        PacketFault::Late(delay) => {
             let socket = Arc::clone(socket);
             tokio::spawn(async move {
-                tokio::time::sleep(by).await;
+                tokio::time::sleep(delay).await;
                 let _ = socket.send_to(&answer, peer).await;
             });
         }

@@ -11,60 +11,60 @@ use std::time::Duration;
 use tokio::net::UdpSocket;
 use tokio::time::{Instant, sleep};
 
-use super::crypto::{Secret, SessionKeys, Suite, random};
-use super::handshake::{Hand, Manner, Setback};
-use super::net::{Pace, connect, receive};
-use super::packet::{self, Answer, Command, Packet, PayloadType};
-use super::rakp::{self, Exchange};
-use crate::failure::Failure;
+use super::crypto::{CipherSuite, Secret, SessionKeys, random_bytes};
+use super::handshake::{Handshake, HandshakeError, RetryTuning};
+use super::net::{RetransmitTimer, connect, receive};
+use super::packet::{self, Command, IpmiResponse, Packet, PayloadType};
+use super::rakp::{self, RakpExchange};
+use crate::failure::DeviceFailure;
 use crate::limits::{
-    AGAIN_PAUSE, COMMAND_SENDS, COMMANDS_MAX, CROSSED_MAX, LATER_WAIT, MISTRUST_MAX, ORDER_WAIT,
-    REMEMBERED_MAX, RETRY_MAX,
+    CACHED_SUITES_MAX, COMMAND_SENDS, COMMANDS_MAX, MAC_MISMATCHES_MAX, POWER_COMMAND_TIMEOUT,
+    RAKP_RACES_MAX, RAKP2_WAIT_STEP, RETRY_DELAY, RETRY_MAX,
 };
 
 /// A BMC's address and credentials.
 #[derive(Clone, PartialEq)]
-pub(crate) struct Login {
+pub(crate) struct LoginConfig {
     pub address: SocketAddr,
     pub user: String,
     pub password: Secret,
     /// The BMC's own key, where one is set.
-    pub kg: Option<Secret>,
+    pub bmc_key: Option<Secret>,
     /// Allowed suites, best first.
-    pub suites: Vec<Suite>,
+    pub suites: Vec<CipherSuite>,
     pub privilege: u8,
     /// Silence for this long means unreachable.
-    pub patience: Duration,
+    pub silence_timeout: Duration,
 }
 
 /// An open session at the wanted privilege level.
 pub(crate) struct Session {
     socket: UdpSocket,
     keys: SessionKeys,
-    suite: Suite,
-    console: u32,
-    bmc: u32,
+    suite: CipherSuite,
+    console_session_id: u32,
+    bmc_session_id: u32,
     sequence: u32,
-    asked: u8,
+    request_sequence: u8,
 }
 
 /// The suite each BMC accepted last, so that `auto` asks for the right one at once.
-static ACCEPTED: Mutex<BTreeMap<SocketAddr, Suite>> = Mutex::new(BTreeMap::new());
+static ACCEPTED_SUITES: Mutex<BTreeMap<SocketAddr, CipherSuite>> = Mutex::new(BTreeMap::new());
 
-fn accepted() -> MutexGuard<'static, BTreeMap<SocketAddr, Suite>> {
-    ACCEPTED.lock().unwrap_or_else(PoisonError::into_inner)
+fn accepted_suites() -> MutexGuard<'static, BTreeMap<SocketAddr, CipherSuite>> {
+    ACCEPTED_SUITES.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-fn suites_to_try(login: &Login) -> Vec<Suite> {
+fn suites_to_try(login: &LoginConfig) -> Vec<CipherSuite> {
     let mut suites = login.suites.clone();
-    let known = accepted().get(&login.address).copied();
+    let known = accepted_suites().get(&login.address).copied();
     suites.sort_by_key(|suite| Some(*suite) != known);
     suites
 }
 
-fn remember(address: SocketAddr, suite: Suite) {
-    let mut known = accepted();
-    if known.len() >= REMEMBERED_MAX {
+fn cache_suite(address: SocketAddr, suite: CipherSuite) {
+    let mut known = accepted_suites();
+    if known.len() >= CACHED_SUITES_MAX {
         known.clear();
     }
     known.insert(address, suite);
@@ -73,130 +73,139 @@ fn remember(address: SocketAddr, suite: Suite) {
 impl Session {
     /// Opens a session, retrying until the deadline or a permanent failure.
     pub(crate) async fn open(
-        login: &Login,
-        pace: &mut Pace,
+        login: &LoginConfig,
+        timer: &mut RetransmitTimer,
         deadline: Instant,
-    ) -> Result<Self, Failure> {
+    ) -> Result<Self, DeviceFailure> {
         let mut suites = suites_to_try(login);
         let mut last = "no answer";
-        let (mut mistrusted, mut crossed) = (0, 0);
-        let (mut refusals, mut pause) = (Vec::new(), AGAIN_PAUSE);
-        let mut manner = Manner::default();
+        let (mut mac_mismatches, mut rakp_races) = (0, 0);
+        let (mut refusals, mut pause) = (Vec::new(), RETRY_DELAY);
+        let mut tuning = RetryTuning::default();
         loop {
             let address = login.address;
             let Some(&suite) = suites.first() else {
-                return Err(Failure::Refused(format!(
+                return Err(DeviceFailure::Refused(format!(
                     "{address} refused {}",
                     refusals.join(", and ")
                 )));
             };
-            if pace.is_silent() {
-                return Err(Failure::Silent(format!("{address}: {last}")));
+            if timer.has_timed_out() {
+                return Err(DeviceFailure::Unreachable(format!("{address}: {last}")));
             }
             if Instant::now() >= deadline {
-                return Err(Failure::TimeUp(format!("no session with {address}: {last}")));
+                return Err(DeviceFailure::TimedOut(format!("no session with {address}: {last}")));
             }
-            let setback = match Self::handshake(login, suite, pace, deadline, manner).await {
+            let error = match Self::handshake(login, suite, timer, deadline, tuning).await {
                 Ok(session) => {
-                    remember(login.address, suite);
-                    return session.raise_privilege(login, pace, deadline).await;
+                    cache_suite(login.address, suite);
+                    return session.raise_privilege(login, timer, deadline).await;
                 }
-                Err(setback) => setback,
+                Err(error) => error,
             };
-            manner.is_longer = !manner.is_longer;
-            match setback {
-                Setback::SuiteRefused(why) => {
+            tuning.ping_first = !tuning.ping_first;
+            match error {
+                HandshakeError::SuiteRefused(why) => {
                     refusals.push(format!("cipher suite {}: {why}", suites.remove(0).number()));
                 }
-                Setback::NoResources => {
+                HandshakeError::NoResources => {
                     last = "the BMC has no free session";
                     suites.rotate_left(1);
                     sleep(pause.min(deadline - Instant::now())).await;
-                    pause = (pause * 2).min(RETRY_MAX).min(login.patience / 4);
+                    pause = (pause * 2).min(RETRY_MAX).min(login.silence_timeout / 4);
                 }
                 // A BMC may ignore an unsupported suite, so try the next one.
-                Setback::Silent => suites.rotate_left(1),
-                Setback::Again(why) => {
+                HandshakeError::NoResponse => suites.rotate_left(1),
+                HandshakeError::Retryable(why) => {
                     last = why;
-                    sleep(AGAIN_PAUSE).await;
+                    sleep(RETRY_DELAY).await;
                 }
-                Setback::Mistrusted => {
-                    mistrusted += 1;
-                    if mistrusted >= MISTRUST_MAX {
-                        let kg = if login.kg.is_some() { " or key (hexadecimal_kg)" } else { "" };
-                        return Err(Failure::Refused(format!("wrong password{kg}")));
+                HandshakeError::MacMismatch => {
+                    mac_mismatches += 1;
+                    if mac_mismatches >= MAC_MISMATCHES_MAX {
+                        let kg =
+                            if login.bmc_key.is_some() { " or key (hexadecimal_kg)" } else { "" };
+                        return Err(DeviceFailure::Refused(format!("wrong password{kg}")));
                     }
                 }
-                Setback::Crossed => {
-                    crossed += 1;
-                    manner.later = LATER_WAIT * crossed;
-                    if crossed > CROSSED_MAX {
+                HandshakeError::DuplicateRakp1 => {
+                    rakp_races += 1;
+                    tuning.extra_rakp2_wait = RAKP2_WAIT_STEP * rakp_races;
+                    if rakp_races > RAKP_RACES_MAX {
                         // A network problem, so not a permanent refusal.
-                        return Err(Failure::TimeUp(format!(
+                        return Err(DeviceFailure::TimedOut(format!(
                             "the login to the BMC at {address} failed although the password is correct; the \
                              likely cause is delayed or duplicated network packets"
                         )));
                     }
                 }
-                Setback::Refused(why) => return Err(Failure::Refused(why.into())),
-                Setback::Local(why) => return Err(Failure::Silent(why)),
+                HandshakeError::Refused(why) => return Err(DeviceFailure::Refused(why.into())),
+                HandshakeError::Local(why) => return Err(DeviceFailure::Unreachable(why)),
             }
         }
     }
 
-    pub(crate) fn suite(&self) -> Suite {
+    pub(crate) fn suite(&self) -> CipherSuite {
         self.suite
     }
 
     /// Whether most of the request sequence numbers are unused.
-    pub(crate) fn is_young(&self) -> bool {
-        self.asked < COMMANDS_MAX / 3
+    pub(crate) fn has_spare_sequences(&self) -> bool {
+        self.request_sequence < COMMANDS_MAX / 3
     }
 
     /// Runs one handshake from a new source port, because the BMC may hold state for the old port.
     async fn handshake(
-        login: &Login,
-        suite: Suite,
-        pace: &mut Pace,
+        login: &LoginConfig,
+        suite: CipherSuite,
+        timer: &mut RetransmitTimer,
         deadline: Instant,
-        manner: Manner,
-    ) -> Result<Self, Setback> {
-        let socket = connect(login.address).await.map_err(|e| Setback::Local(e.to_string()))?;
-        let no_random = || Setback::Local("no random numbers are available".into());
-        let console: [u8; 4] = random().ok_or_else(no_random)?;
-        let console_random: [u8; 16] = random().ok_or_else(no_random)?;
-        let role_and_user = rakp::role_and_user(login.privilege, &login.user);
+        tuning: RetryTuning,
+    ) -> Result<Self, HandshakeError> {
+        let socket =
+            connect(login.address).await.map_err(|e| HandshakeError::Local(e.to_string()))?;
+        let no_random = || HandshakeError::Local("no random numbers are available".into());
+        let console_session_id: [u8; 4] = random_bytes().ok_or_else(no_random)?;
+        let console_random: [u8; 16] = random_bytes().ok_or_else(no_random)?;
+        let role_and_user = rakp::encode_role_and_user(login.privilege, &login.user);
 
-        let mut hand = Hand { socket: &socket, console, tag: console[0], pace, deadline, manner };
-        let bmc = hand.open_session(suite, login.privilege).await?;
-        let mut exchange = Exchange {
+        let mut handshake = Handshake {
+            socket: &socket,
+            console_session_id,
+            tag: console_session_id[0],
+            timer,
+            deadline,
+            tuning,
+        };
+        let bmc_session_id = handshake.open_session(suite, login.privilege).await?;
+        let mut exchange = RakpExchange {
             suite,
-            console,
-            bmc,
+            console_session_id,
+            bmc_session_id,
             console_random,
             bmc_random: [0; 16],
             guid: [0; 16],
             role_and_user,
         };
         // Authenticate the BMC before sending anything derived from the password.
-        hand.rakp1(&mut exchange, &login.password).await?;
-        let session_key = exchange.session_key(login.kg.as_ref().unwrap_or(&login.password));
-        let done = hand.rakp3(&exchange, &login.password, &session_key).await;
+        handshake.exchange_rakp1(&mut exchange, &login.password).await?;
+        let session_key = exchange.session_key(login.bmc_key.as_ref().unwrap_or(&login.password));
+        let done = handshake.exchange_rakp3(&exchange, &login.password, &session_key).await;
         let session = Self {
-            keys: exchange.keys(&session_key),
+            keys: exchange.derive_keys(&session_key),
             suite,
-            console: u32::from_le_bytes(console),
-            bmc: u32::from_le_bytes(bmc),
+            console_session_id: u32::from_le_bytes(console_session_id),
+            bmc_session_id: u32::from_le_bytes(bmc_session_id),
             sequence: 0,
-            asked: 0,
+            request_sequence: 0,
             socket,
         };
         match done {
             Ok(()) => Ok(session),
-            Err(setback) => {
+            Err(error) => {
                 // The session may be open if only the response was lost, and BMCs have few sessions.
                 session.close().await;
-                Err(setback)
+                Err(error)
             }
         }
     }
@@ -204,135 +213,152 @@ impl Session {
     /// Sessions start at USER (22.18).
     async fn raise_privilege(
         mut self,
-        login: &Login,
-        pace: &mut Pace,
+        login: &LoginConfig,
+        timer: &mut RetransmitTimer,
         deadline: Instant,
-    ) -> Result<Self, Failure> {
+    ) -> Result<Self, DeviceFailure> {
         let level = [login.privilege];
         let mut why = "the BMC session was lost during the login";
         let failure = loop {
-            match self.ask(packet::SET_SESSION_PRIVILEGE, &level, pace, deadline).await {
-                Some(Answer { code: 0, .. }) => return Ok(self),
+            match self.send_command(packet::SET_SESSION_PRIVILEGE, &level, timer, deadline).await {
+                Some(IpmiResponse { completion_code: 0, .. }) => return Ok(self),
                 Some(answer) if answer.is_busy() => why = "the BMC is busy",
-                Some(Answer { code, .. }) => {
-                    break Failure::Refused(format!(
+                Some(IpmiResponse { completion_code, .. }) => {
+                    break DeviceFailure::Refused(format!(
                         "the BMC refused the requested privilege level for this user (IPMI code \
-                         {code:#04x}); check the parameter privlvl and the user's role on the \
+                         {completion_code:#04x}); check the parameter privlvl and the user's role on the \
                          BMC"
                     ));
                 }
-                None => break Failure::TimeUp(why.into()),
+                None => break DeviceFailure::TimedOut(why.into()),
             }
-            sleep(AGAIN_PAUSE).await;
+            sleep(RETRY_DELAY).await;
         };
         self.close().await;
         Err(failure)
     }
 
     /// Sends a request with retransmission. Returns `None` if the session is lost or the deadline expires.
-    pub(crate) async fn ask(
+    pub(crate) async fn send_command(
         &mut self,
         command: Command,
         data: &[u8],
-        pace: &mut Pace,
+        timer: &mut RetransmitTimer,
         deadline: Instant,
-    ) -> Option<Answer> {
-        let asked = self.next_number()?;
-        let message = packet::request(command, asked, data);
+    ) -> Option<IpmiResponse> {
+        let sequence = self.next_request_sequence()?;
+        let message = packet::encode_request(command, sequence, data);
         for sends in 0..COMMAND_SENDS {
             let sent = Instant::now();
             if sent >= deadline {
                 return None;
             }
             self.send(&message).await?;
-            let fits = |message: &[u8]| packet::answer(message, command, asked);
-            if let Some(answer) = self.hear(fits, pace.until(deadline)).await {
+            let parse = |message: &[u8]| packet::parse_response(message, command, sequence);
+            if let Some(answer) = self.receive_matching(parse, timer.next_retry_at(deadline)).await
+            {
                 if sends == 0 {
-                    pace.measured(sent);
+                    timer.record_round_trip(sent);
                 } else {
-                    pace.heard();
+                    timer.record_response();
                 }
                 return Some(answer);
             }
-            pace.back_off();
+            timer.back_off();
         }
         None
     }
 
-    /// Sends a command that may take the BMC a while. Returns `None` as [`Session::ask`] does.
+    /// Sends a command that may take the BMC a while. Returns `None` as [`Session::send_command`] does.
     ///
     /// No response can mean that the command was lost or that it is still running, and a retransmission would then run
     /// it twice. A status query is therefore sent first: if only the query is answered, the command was lost. The
     /// command can still run more than once, so it must be idempotent.
-    pub(crate) async fn order(
+    pub(crate) async fn send_slow_command(
         &mut self,
         command: Command,
         data: &[u8],
-        pace: &mut Pace,
+        timer: &mut RetransmitTimer,
         deadline: Instant,
-    ) -> Option<Answer> {
-        enum Heard {
-            Answer(Answer),
+    ) -> Option<IpmiResponse> {
+        enum Received {
+            Answer(IpmiResponse),
             Alive,
         }
-        let ordered = self.next_number()?;
-        let message = packet::request(command, ordered, data);
+        let command_sequence = self.next_request_sequence()?;
+        let message = packet::encode_request(command, command_sequence, data);
         for _ in 0..COMMAND_SENDS {
             if Instant::now() >= deadline {
                 return None;
             }
             self.send(&message).await?;
-            let done = |message: &[u8]| packet::answer(message, command, ordered);
-            if let Some(answer) = self.hear(done, pace.until(deadline)).await {
-                pace.heard();
+            let done = |message: &[u8]| packet::parse_response(message, command, command_sequence);
+            if let Some(answer) = self.receive_matching(done, timer.next_retry_at(deadline)).await {
+                timer.record_response();
                 return Some(answer);
             }
-            let asked = self.next_number()?;
-            self.send(&packet::request(packet::GET_CHASSIS_STATUS, asked, &[])).await?;
+            let sequence = self.next_request_sequence()?;
+            self.send(&packet::encode_request(packet::GET_CHASSIS_STATUS, sequence, &[])).await?;
             let either = |message: &[u8]| {
-                let alive = || packet::answer(message, packet::GET_CHASSIS_STATUS, asked);
-                done(message).map(Heard::Answer).or_else(|| alive().map(|_| Heard::Alive))
+                let alive =
+                    || packet::parse_response(message, packet::GET_CHASSIS_STATUS, sequence);
+                done(message).map(Received::Answer).or_else(|| alive().map(|_| Received::Alive))
             };
-            match self.hear(either, (Instant::now() + ORDER_WAIT).min(deadline)).await {
-                Some(Heard::Answer(answer)) => {
-                    pace.heard();
+            match self
+                .receive_matching(either, (Instant::now() + POWER_COMMAND_TIMEOUT).min(deadline))
+                .await
+            {
+                Some(Received::Answer(answer)) => {
+                    timer.record_response();
                     return Some(answer);
                 }
-                Some(Heard::Alive) => pace.heard(),
-                None => pace.back_off(),
+                Some(Received::Alive) => timer.record_response(),
+                None => timer.back_off(),
             }
         }
         None
     }
 
     /// The next rqSeq, or `None` if they are exhausted.
-    fn next_number(&mut self) -> Option<u8> {
-        self.asked = self.asked.checked_add(1).filter(|number| *number <= COMMANDS_MAX)?;
-        Some(self.asked)
+    fn next_request_sequence(&mut self) -> Option<u8> {
+        self.request_sequence =
+            self.request_sequence.checked_add(1).filter(|number| *number <= COMMANDS_MAX)?;
+        Some(self.request_sequence)
     }
 
-    /// Receives the first message of this session that `fits` accepts.
-    async fn hear<T>(&self, fits: impl Fn(&[u8]) -> Option<T>, until: Instant) -> Option<T> {
+    /// Receives the first message of this session that `parse` accepts.
+    async fn receive_matching<T>(
+        &self,
+        parse: impl Fn(&[u8]) -> Option<T>,
+        until: Instant,
+    ) -> Option<T> {
         let accept = |datagram: &[u8]| {
             let packet = Packet::parse(datagram, self.keys.signature_length())?;
-            if packet.kind != PayloadType::Ipmi || packet.session != self.console {
+            if packet.kind != PayloadType::Ipmi || packet.session_id != self.console_session_id {
                 return None;
             }
-            fits(&packet.open_sealed(&self.keys)?)
+            parse(&packet.verify_and_decrypt(&self.keys)?)
         };
         receive(&self.socket, until, accept).await
     }
 
     /// Tells the BMC that the session is over, and does not wait for its answer.
     pub(crate) async fn close(mut self) {
-        let message = packet::request(packet::CLOSE_SESSION, 0, &self.bmc.to_le_bytes());
+        let message =
+            packet::encode_request(packet::CLOSE_SESSION, 0, &self.bmc_session_id.to_le_bytes());
         let _ = self.send(&message).await;
     }
 
     /// Sends with a new session sequence number, because BMCs drop duplicates.
     async fn send(&mut self, message: &[u8]) -> Option<()> {
         self.sequence += 1;
-        let datagram = packet::sealed(&self.keys, random()?, self.bmc, self.sequence, message)?;
+        let datagram = packet::encode_encrypted(
+            &self.keys,
+            random_bytes()?,
+            self.bmc_session_id,
+            self.sequence,
+            message,
+        )?;
         // A send error is treated as packet loss.
         let _ = self.socket.send(&datagram).await;
         Some(())

@@ -20,7 +20,7 @@ use tokio::task::JoinSet;
 use tokio_rustls::TlsConnector;
 use zeroize::Zeroizing;
 
-use super::trust::{Fingerprint, Judge};
+use super::trust::{CertificateVerifier, Fingerprint};
 use crate::limits::BODY_BYTES_MAX;
 
 /// The session token header (DSP0266 13.3.4).
@@ -31,14 +31,14 @@ const ALTERNATIVE: &str = "or use fence_redfish or fence_rota_ipmi";
 
 /// An authentication header. Its value is never printed, and is wiped on drop.
 #[derive(Clone)]
-pub(crate) enum Key {
+pub(crate) enum AuthHeader {
     /// Name and password.
     Password(HeaderValue),
     /// A session's token.
     Token(HeaderValue),
 }
 
-impl Key {
+impl AuthHeader {
     /// The part to redact from messages.
     pub(crate) fn secret(&self) -> &str {
         let (Self::Password(value) | Self::Token(value)) = self;
@@ -49,14 +49,14 @@ impl Key {
 
 /// A request. It may be sent again, so it must be idempotent.
 #[derive(Clone)]
-pub(crate) struct Ask {
+pub(crate) struct HttpRequest {
     pub method: Method,
     pub path: String,
     /// JSON; wiped when it is dropped, since a login has the password in it.
     pub body: Bytes,
 }
 
-impl Ask {
+impl HttpRequest {
     pub(crate) fn get(path: &str) -> Self {
         Self { method: Method::GET, path: path.into(), body: Bytes::new() }
     }
@@ -71,7 +71,7 @@ impl Ask {
 }
 
 /// A complete response.
-pub(crate) struct Answer {
+pub(crate) struct HttpResponse {
     pub status: StatusCode,
     pub location: Option<String>,
     pub token: Option<HeaderValue>,
@@ -81,21 +81,21 @@ pub(crate) struct Answer {
 
 /// Why there is no answer, as the end of a sentence that begins with the BMC's address.
 #[derive(Debug)]
-pub(crate) enum Setback {
+pub(crate) enum TransportError {
     /// A transient failure.
-    Passing(String),
+    Transient(String),
     /// A permanent failure.
-    Lasting(String),
+    Permanent(String),
 }
 
 /// The connection to a BMC.
-pub(crate) struct Door {
+pub(crate) struct HttpTransport {
     host: String,
     port: u16,
-    tls: Option<(TlsConnector, Arc<Judge>)>,
-    open: Option<Connection>,
+    tls: Option<(TlsConnector, Arc<CertificateVerifier>)>,
+    connection: Option<Connection>,
     /// The current step, for the timeout message.
-    pub waits_for: &'static str,
+    pub current_step: &'static str,
 }
 
 struct Connection {
@@ -104,19 +104,19 @@ struct Connection {
     _driver: JoinSet<()>,
 }
 
-impl Door {
+impl HttpTransport {
     /// Uses TLS if a certificate verifier is given.
     pub(crate) fn new(
         host: &str,
         port: u16,
-        judge: Option<Arc<Judge>>,
+        verifier: Option<Arc<CertificateVerifier>>,
     ) -> Result<Self, rustls::Error> {
-        let secure = |judge: Arc<Judge>| {
-            let config = judge.config()?;
-            Ok::<_, rustls::Error>((TlsConnector::from(Arc::new(config)), judge))
+        let secure = |verifier: Arc<CertificateVerifier>| {
+            let config = verifier.config()?;
+            Ok::<_, rustls::Error>((TlsConnector::from(Arc::new(config)), verifier))
         };
-        let tls = judge.map(secure).transpose()?;
-        Ok(Self { host: host.into(), port, tls, open: None, waits_for: "a connection" })
+        let tls = verifier.map(secure).transpose()?;
+        Ok(Self { host: host.into(), port, tls, connection: None, current_step: "a connection" })
     }
 
     /// The BMC's address, for messages and the Host header.
@@ -127,81 +127,93 @@ impl Door {
 
     /// The certificate that was shown last.
     pub(crate) fn certificate(&self) -> Option<Fingerprint> {
-        self.tls.as_ref().and_then(|(_, judge)| judge.seen())
+        self.tls.as_ref().and_then(|(_, verifier)| verifier.last_fingerprint())
     }
 
     /// Sends the request once. The connection is reused only after a complete response.
-    pub(crate) async fn ask(&mut self, ask: &Ask, key: Option<&Key>) -> Result<Answer, Setback> {
-        let request = self.request(ask, key)?;
-        let mut connection = match self.still_open().await {
+    pub(crate) async fn send(
+        &mut self,
+        outgoing: &HttpRequest,
+        auth: Option<&AuthHeader>,
+    ) -> Result<HttpResponse, TransportError> {
+        let request = self.build_request(outgoing, auth)?;
+        let mut connection = match self.take_open_connection().await {
             Some(open) => open,
             None => self.connect().await?,
         };
-        self.waits_for = "an answer";
-        let response = connection.sender.send_request(request).await.map_err(|e| broken(&e))?;
-        self.waits_for = "the end of an answer";
-        let answer = read(response).await?;
-        self.open = Some(connection);
+        self.current_step = "an answer";
+        let response =
+            connection.sender.send_request(request).await.map_err(|e| classify_http_error(&e))?;
+        self.current_step = "the end of an answer";
+        let answer = read_response(response).await?;
+        self.connection = Some(connection);
         // 204 and errors may have an empty body, but a resource must be a JSON object.
-        if ask.method == Method::GET && answer.status == StatusCode::OK && !answer.body.is_object()
+        if outgoing.method == Method::GET
+            && answer.status == StatusCode::OK
+            && !answer.body.is_object()
         {
-            return Err(Setback::Passing("sent a response that is not JSON".into()));
+            return Err(TransportError::Transient("sent a response that is not JSON".into()));
         }
         Ok(answer)
     }
 
     /// The last connection, unless the BMC has closed it.
-    async fn still_open(&mut self) -> Option<Connection> {
-        let mut open = self.open.take()?;
+    async fn take_open_connection(&mut self) -> Option<Connection> {
+        let mut open = self.connection.take()?;
         open.sender.ready().await.ok()?;
         Some(open)
     }
 
-    fn request(&self, ask: &Ask, key: Option<&Key>) -> Result<Request<Full<Bytes>>, Setback> {
+    fn build_request(
+        &self,
+        outgoing: &HttpRequest,
+        auth: Option<&AuthHeader>,
+    ) -> Result<Request<Full<Bytes>>, TransportError> {
         let mut request = Request::builder()
-            .method(&ask.method)
-            .uri(&ask.path)
+            .method(&outgoing.method)
+            .uri(&outgoing.path)
             .header(HOST, self.address())
             .header(ACCEPT, "application/json")
             .header(ACCEPT_ENCODING, "identity")
             .header("odata-version", "4.0");
-        if !ask.body.is_empty() {
+        if !outgoing.body.is_empty() {
             request = request.header(CONTENT_TYPE, "application/json");
         }
-        request = match key {
+        request = match auth {
             None => request,
-            Some(Key::Password(value)) => request.header(AUTHORIZATION, value),
-            Some(Key::Token(value)) => request.header(TOKEN, value),
+            Some(AuthHeader::Password(value)) => request.header(AUTHORIZATION, value),
+            Some(AuthHeader::Token(value)) => request.header(TOKEN, value),
         };
-        request
-            .body(Full::new(ask.body.clone()))
-            .map_err(|_| Setback::Lasting("named a resource with an invalid address".into()))
+        request.body(Full::new(outgoing.body.clone())).map_err(|_| {
+            TransportError::Permanent("named a resource with an invalid address".into())
+        })
     }
 
-    async fn connect(&mut self) -> Result<Connection, Setback> {
-        self.waits_for = "a connection";
-        let tcp = TcpStream::connect((self.host.as_str(), self.port))
-            .await
-            .map_err(|error| Setback::Passing(format!("cannot be connected to: {error}")))?;
+    async fn connect(&mut self) -> Result<Connection, TransportError> {
+        self.current_step = "a connection";
+        let tcp = TcpStream::connect((self.host.as_str(), self.port)).await.map_err(|error| {
+            TransportError::Transient(format!("cannot be connected to: {error}"))
+        })?;
         // Requests are small and sequential.
         let _ = tcp.set_nodelay(true);
-        let Some((tls, judge)) = &self.tls else { return speak(tcp).await };
-        self.waits_for = "a TLS handshake";
-        let name = ServerName::try_from(self.host.clone())
-            .map_err(|_| Setback::Lasting("is not a valid name for a certificate".into()))?;
+        let Some((tls, verifier)) = &self.tls else { return http_handshake(tcp).await };
+        self.current_step = "a TLS handshake";
+        let name = ServerName::try_from(self.host.clone()).map_err(|_| {
+            TransportError::Permanent("is not a valid name for a certificate".into())
+        })?;
         match tls.connect(name, tcp).await {
-            Ok(stream) => speak(stream).await,
-            Err(error) => Err(no_tls(&error, judge)),
+            Ok(stream) => http_handshake(stream).await,
+            Err(error) => Err(classify_tls_error(&error, verifier)),
         }
     }
 }
 
-async fn speak(
+async fn http_handshake(
     stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
-) -> Result<Connection, Setback> {
+) -> Result<Connection, TransportError> {
     // Embedded servers may recognise only title-case header names.
     let http = Builder::new().title_case_headers(true).handshake(TokioIo::new(stream)).await;
-    let (sender, connection) = http.map_err(|e| broken(&e))?;
+    let (sender, connection) = http.map_err(|e| classify_http_error(&e))?;
     let mut driver = JoinSet::new();
     driver.spawn(async move {
         // The pending request receives any connection error.
@@ -210,7 +222,7 @@ async fn speak(
     Ok(Connection { sender, _driver: driver })
 }
 
-async fn read(response: Response<Incoming>) -> Result<Answer, Setback> {
+async fn read_response(response: Response<Incoming>) -> Result<HttpResponse, TransportError> {
     let (mut head, body) = response.into_parts();
     let (mut frames, mut bytes) = (Limited::new(body, BODY_BYTES_MAX), Vec::new());
     let error = loop {
@@ -219,7 +231,7 @@ async fn read(response: Response<Incoming>) -> Result<Answer, Setback> {
             end => break end.and_then(Result::err),
         }
     };
-    let body = json(&bytes);
+    let body = parse_json_lossy(&bytes);
     // An error status stands without its body: repeating a 401 can lock the account. And a JSON object that parses
     // is complete, however the connection ended.
     if let Some(error) = error.filter(|_| head.status.is_success() && !body.is_object()) {
@@ -227,10 +239,10 @@ async fn read(response: Response<Incoming>) -> Result<Answer, Setback> {
             true => "sent a response that exceeds the size limit",
             false => "closed the connection during its response",
         };
-        return Err(Setback::Passing(why.into()));
+        return Err(TransportError::Transient(why.into()));
     }
     let location = head.headers.get(LOCATION).and_then(|value| value.to_str().ok());
-    Ok(Answer {
+    Ok(HttpResponse {
         status: head.status,
         location: location.map(str::to_owned),
         token: head.headers.remove(TOKEN).map(|mut token| {
@@ -242,55 +254,57 @@ async fn read(response: Response<Incoming>) -> Result<Answer, Setback> {
 }
 
 /// Inventory strings hold whatever bytes the hardware has. They must not hide the power state.
-fn json(bytes: &[u8]) -> Value {
+fn parse_json_lossy(bytes: &[u8]) -> Value {
     let text = String::from_utf8_lossy(bytes)
         .replace(|c: char| c.is_ascii_control() || c == '\u{feff}', " ");
     serde_json::from_str(&text).unwrap_or_default()
 }
 
-fn broken(error: &hyper::Error) -> Setback {
-    let what = if error.is_parse() {
+fn classify_http_error(error: &hyper::Error) -> TransportError {
+    let reason = if error.is_parse() {
         "sent a response that is not HTTP"
     } else {
         "closed the connection without an answer"
     };
-    Setback::Passing(what.into())
+    TransportError::Transient(reason.into())
 }
 
 /// Classifies a failed TLS handshake. Certificate and protocol errors are permanent, and a broken connection is
 /// transient.
-fn no_tls(error: &std::io::Error, judge: &Judge) -> Setback {
+fn classify_tls_error(error: &std::io::Error, verifier: &CertificateVerifier) -> TransportError {
     use rustls::AlertDescription::{HandshakeFailure, InsufficientSecurity, ProtocolVersion};
     use rustls::Error::{
         AlertReceived, General, InvalidCertificate, InvalidMessage, PeerIncompatible,
     };
     let cause = error.get_ref().and_then(|inner| inner.downcast_ref::<rustls::Error>());
-    match (cause, judge.seen()) {
-        (Some(General(why)), _) => Setback::Lasting(format!("{why}, {ALTERNATIVE}")),
-        (Some(InvalidCertificate(CertificateError::BadSignature)), _) => Setback::Lasting(
+    match (cause, verifier.last_fingerprint()) {
+        (Some(General(why)), _) => TransportError::Permanent(format!("{why}, {ALTERNATIVE}")),
+        (Some(InvalidCertificate(CertificateError::BadSignature)), _) => TransportError::Permanent(
             "is not trusted: a signature in its certificate or TLS handshake is invalid".into(),
         ),
-        (Some(InvalidCertificate(why)), Some(seen)) => Setback::Lasting(format!(
+        (Some(InvalidCertificate(why)), Some(seen)) => TransportError::Permanent(format!(
             "shows a certificate that is not trusted ({}). Its SHA-256 fingerprint is {seen}: \
              compare it with the BMC's own, then set tls_fingerprint to it",
-            distrust(why)
+            describe_certificate_error(why)
         )),
-        (Some(InvalidMessage(_)), _) => Setback::Lasting("does not speak TLS on this port".into()),
+        (Some(InvalidMessage(_)), _) => {
+            TransportError::Permanent("does not speak TLS on this port".into())
+        }
         (
             Some(
                 PeerIncompatible(_)
                 | AlertReceived(HandshakeFailure | InsufficientSecurity | ProtocolVersion),
             ),
             _,
-        ) => Setback::Lasting(format!(
+        ) => TransportError::Permanent(format!(
             "offers no TLS setup that this agent supports. It needs TLS 1.2 or later, ECDHE with AES-GCM or \
                  ChaCha20, and an RSA, P-256, P-384 or Ed25519 key. Change the BMC's TLS settings, {ALTERNATIVE}"
         )),
-        _ => Setback::Passing(format!("aborted the TLS handshake: {error}")),
+        _ => TransportError::Transient(format!("aborted the TLS handshake: {error}")),
     }
 }
 
-fn distrust(why: &CertificateError) -> String {
+fn describe_certificate_error(why: &CertificateError) -> String {
     match why {
         CertificateError::ApplicationVerificationFailure => {
             "its fingerprint differs from tls_fingerprint".into()

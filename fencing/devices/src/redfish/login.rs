@@ -12,10 +12,10 @@ use tokio::time::Instant;
 use zeroize::Zeroizing;
 
 use super::client::{Client, Session};
-use super::http::{Answer, Ask, Key};
+use super::http::{AuthHeader, HttpRequest, HttpResponse};
 use super::options::Options;
-use super::reason::{Sense, sense};
-use crate::failure::Failure;
+use super::response::{ResponseClass, classify};
+use crate::failure::DeviceFailure;
 
 /// DSP0266 13.3.4.2.
 #[derive(Serialize)]
@@ -27,26 +27,32 @@ struct Credentials<'a> {
 
 impl Client {
     /// Opens a session, falling back to basic authentication if none is available.
-    pub(crate) async fn log_in(&mut self) -> Result<(), Failure> {
-        let root = self.carry(&Ask::get(&format!("{}/", self.options.root)), None).await?;
+    pub(crate) async fn log_in(&mut self) -> Result<(), DeviceFailure> {
+        let root = self
+            .send_with_retries(&HttpRequest::get(&format!("{}/", self.options.service_root)), None)
+            .await?;
         let Some(sessions) = root.body["Links"]["Sessions"]["@odata.id"].as_str() else {
             // Such a BMC may answer a login attempt as if the password were wrong.
-            self.note = Some("basic authentication, because the BMC offers no sessions".into());
+            self.auth_fallback_reason =
+                Some("basic authentication, because the BMC offers no sessions".into());
             return Ok(());
         };
-        let login = Ask::post(sessions, credentials(&self.options)?);
-        let answer = self.carry(&login, None).await?;
+        let login = HttpRequest::post(sessions, encode_credentials(&self.options)?);
+        let response = self.send_with_retries(&login, None).await?;
         // The URL may use another name of the BMC, because only its path is used.
-        let place = answer.location.as_deref().or(answer.body["@odata.id"].as_str());
-        let path = place.and_then(|place| place.parse::<Uri>().ok()).map(|uri| uri.path().into());
-        match (sense(&answer), &answer.token, path) {
-            (Sense::Stranger, _, _) => return Err(self.unknown_user(&answer)),
-            (Sense::Good, Some(token), Some(path)) => {
-                self.session = Some(Session { token: Key::Token(token.clone()), path });
+        let location = response.location.as_deref().or(response.body["@odata.id"].as_str());
+        let path =
+            location.and_then(|location| location.parse::<Uri>().ok()).map(|uri| uri.path().into());
+        match (classify(&response), &response.token, path) {
+            (ResponseClass::Unauthorized, _, _) => {
+                return Err(self.authentication_failure(&response));
+            }
+            (ResponseClass::Success, Some(token), Some(path)) => {
+                self.session = Some(Session { token: AuthHeader::Token(token.clone()), path });
             }
             _ => {
-                let why = self.reason(&answer);
-                self.note = Some(format!(
+                let why = self.redacted_error(&response);
+                self.auth_fallback_reason = Some(format!(
                     "basic authentication, because no session could be opened: {why}"
                 ));
             }
@@ -57,24 +63,24 @@ impl Client {
     /// Deletes the session, if there is one, within this time.
     pub(crate) async fn log_out(&mut self, time: Duration) {
         if let Some(Session { token, path }) = self.session.take() {
-            self.silent_since = None;
+            self.unresponsive_since = None;
             self.deadline = Instant::now() + time;
             // Ignore errors: an unreachable BMC has lost its sessions or will expire them.
-            let _ = self.carry(&Ask::delete(&path), Some(&token)).await;
+            let _ = self.send_with_retries(&HttpRequest::delete(&path), Some(&token)).await;
         }
     }
 
     /// The login is not retried. That could lock out the user or this host, so a typo would disable all fencing.
-    pub(super) fn unknown_user(&self, answer: &Answer) -> Failure {
-        let why = self.says(answer);
-        Failure::Refused(format!(
+    pub(super) fn authentication_failure(&self, response: &HttpResponse) -> DeviceFailure {
+        let why = self.describe_response(response);
+        DeviceFailure::Refused(format!(
             "{why}: wrong user name or password; not tried again, to avoid an account lockout"
         ))
     }
 }
 
 /// The header of RFC 7617.
-pub(super) fn basic(options: &Options) -> Result<Key, Failure> {
+pub(super) fn basic_auth_header(options: &Options) -> Result<AuthHeader, DeviceFailure> {
     const SCHEME: &[u8] = b"Basic ";
     let (user, password) = (options.user.as_bytes(), options.password.as_bytes());
     let plain = Zeroizing::new([user, b":", password].concat());
@@ -85,19 +91,21 @@ pub(super) fn basic(options: &Options) -> Result<Key, Failure> {
     match (encoded, header) {
         (Ok(_), Ok(mut header)) => {
             header.set_sensitive(true);
-            Ok(Key::Password(header))
+            Ok(AuthHeader::Password(header))
         }
-        _ => Err(Failure::Refused("the password is too long for a request to the BMC".into())),
+        _ => {
+            Err(DeviceFailure::Refused("the password is too long for a request to the BMC".into()))
+        }
     }
 }
 
-fn credentials(options: &Options) -> Result<Zeroizing<Vec<u8>>, Failure> {
+fn encode_credentials(options: &Options) -> Result<Zeroizing<Vec<u8>>, DeviceFailure> {
     let (user_name, password) = (options.user.as_str(), options.password.as_str());
     // An escaped byte takes six. A buffer that grew would leave copies behind.
-    let room = 64 + 6 * (user_name.len() + password.len());
-    let mut body = Zeroizing::new(Vec::with_capacity(room));
+    let capacity = 64 + 6 * (user_name.len() + password.len());
+    let mut body = Zeroizing::new(Vec::with_capacity(capacity));
     serde_json::to_writer(&mut *body, &Credentials { user_name, password }).map_err(|error| {
-        Failure::Refused(format!("could not encode the login request for the BMC: {error}"))
+        DeviceFailure::Refused(format!("could not encode the login request for the BMC: {error}"))
     })?;
     Ok(body)
 }

@@ -14,11 +14,11 @@ const ILO: &str = "VirtualPowerAndResetPriv";
 impl Client {
     /// Whether the account may reset; `None` if the BMC does not show it.
     pub(super) async fn may_reset(&mut self) -> Option<bool> {
-        timeout_at(self.optional_deadline(), self.read_privilege()).await.ok()?
+        timeout_at(self.optional_request_deadline(), self.read_privilege()).await.ok()?
     }
 
     async fn read_privilege(&mut self) -> Option<bool> {
-        let account = self.account().await?;
+        let account = self.find_own_account().await?;
         let of_vendor = |vendor| account["Oem"][vendor]["Privileges"][ILO].as_bool();
         if let Some(granted) = of_vendor("Hpe").or_else(|| of_vendor("Hp")) {
             return Some(granted);
@@ -28,7 +28,7 @@ impl Client {
             Some("ReadOnly" | "NoAccess") => Some(false),
             // A custom role without the standard privilege may have a vendor's own.
             _ => {
-                let role = self.follow(&account["Links"]["Role"]).await?;
+                let role = self.follow_link(&account["Links"]["Role"]).await?;
                 role["AssignedPrivileges"]
                     .as_array()?
                     .iter()
@@ -38,9 +38,9 @@ impl Client {
         }
     }
 
-    async fn account(&mut self) -> Option<Value> {
-        let root = self.read_optional(&format!("{}/", self.options.root)).await?;
-        let service = self.follow(&root["AccountService"]).await?;
+    async fn find_own_account(&mut self) -> Option<Value> {
+        let root = self.read_optional(&format!("{}/", self.options.service_root)).await?;
+        let service = self.follow_link(&root["AccountService"]).await?;
         for path in self.members(service["Accounts"]["@odata.id"].as_str()?).await.ok()? {
             // Other users' accounts may be forbidden.
             let account = self.read_optional(&path).await.unwrap_or_default();
@@ -55,7 +55,7 @@ impl Client {
         None
     }
 
-    async fn follow(&mut self, link: &Value) -> Option<Value> {
+    async fn follow_link(&mut self, link: &Value) -> Option<Value> {
         self.read_optional(link["@odata.id"].as_str()?).await
     }
 }

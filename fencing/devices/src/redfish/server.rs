@@ -3,8 +3,8 @@
 //! It shares no code with the client. Both are tested against independent implementations: `fence_redfish` against this
 //! server, and the client against `sushy-emulator`.
 
-mod content;
-mod desk;
+mod body;
+mod handler;
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
@@ -21,13 +21,14 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpListener;
 use tokio_rustls::TlsAcceptor;
 
-pub use crate::simulated::{Account, Power};
+pub use crate::compat::redfish_server_aliases::*;
+pub use crate::simulated_bmc::{Account, PowerBackend};
 
-use crate::simulated::Switch;
+use crate::simulated_bmc::PowerSwitch;
 
 /// The fault applied to a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Fate {
+pub enum RequestFault {
     /// It is answered.
     Answered,
     /// It is carried out, and the answer never comes.
@@ -45,7 +46,7 @@ pub enum Fate {
 }
 
 /// Chooses the fault for each request from its method and path.
-pub type Whims = Box<dyn FnMut(&str, &str) -> Fate + Send>;
+pub type FaultInjector = Box<dyn FnMut(&str, &str) -> RequestFault + Send>;
 
 /// The BMC's behaviour. The default has no faults.
 pub struct Behaviour {
@@ -62,7 +63,7 @@ pub struct Behaviour {
     /// Sessions that can be open at once.
     pub sessions_max: usize,
     /// Faults.
-    pub whims: Whims,
+    pub whims: FaultInjector,
 }
 
 impl Default for Behaviour {
@@ -74,14 +75,14 @@ impl Default for Behaviour {
             stuck: false,
             looks_on_the_way: 0,
             sessions_max: 8,
-            whims: Box::new(|_, _| Fate::Answered),
+            whims: Box::new(|_, _| RequestFault::Answered),
         }
     }
 }
 
 /// The requests that the BMC has handled, for test assertions.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Log {
+pub struct RequestLog {
     /// Resets that were accepted.
     pub resets: Vec<String>,
     /// Connections accepted.
@@ -97,9 +98,9 @@ pub struct Log {
 /// A simulated BMC. Share it to change its behaviour while it serves.
 pub struct Bmc {
     accounts: Vec<Account>,
-    power: Switch,
+    power: PowerSwitch,
     behaviour: Mutex<Behaviour>,
-    log: Mutex<Log>,
+    log: Mutex<RequestLog>,
     /// Open sessions: token and the user's privilege, by number.
     sessions: Mutex<BTreeMap<u32, (String, u8)>>,
 }
@@ -108,7 +109,7 @@ pub struct Bmc {
 ///
 /// # Errors
 /// If the input is not PEM or the key does not match.
-pub fn identity(certificate: &[u8], key: &[u8]) -> io::Result<TlsAcceptor> {
+pub fn tls_acceptor(certificate: &[u8], key: &[u8]) -> io::Result<TlsAcceptor> {
     let chain: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(certificate).collect();
     let key = PrivateKeyDer::from_pem_slice(key).map_err(io::Error::other)?;
     let provider = Arc::new(rustls::crypto::ring::default_provider());
@@ -123,10 +124,10 @@ pub fn identity(certificate: &[u8], key: &[u8]) -> io::Result<TlsAcceptor> {
 
 impl Bmc {
     /// A BMC with these users.
-    pub fn new(accounts: Vec<Account>, power: Power, behaviour: Behaviour) -> Arc<Self> {
+    pub fn new(accounts: Vec<Account>, power: PowerBackend, behaviour: Behaviour) -> Arc<Self> {
         Arc::new(Self {
             accounts,
-            power: Switch::new(power),
+            power: PowerSwitch::new(power),
             behaviour: Mutex::new(behaviour),
             log: Mutex::default(),
             sessions: Mutex::default(),
@@ -134,12 +135,12 @@ impl Bmc {
     }
 
     /// Changes the behaviour from now on.
-    pub fn behave<T>(&self, change: impl FnOnce(&mut Behaviour) -> T) -> T {
+    pub fn with_behaviour<T>(&self, change: impl FnOnce(&mut Behaviour) -> T) -> T {
         change(&mut locked(&self.behaviour))
     }
 
     /// The requests handled so far.
-    pub fn log(&self) -> Log {
+    pub fn log(&self) -> RequestLog {
         locked(&self.log).clone()
     }
 
@@ -149,7 +150,7 @@ impl Bmc {
     }
 
     /// Drops all sessions, as a BMC restart does.
-    pub fn forget_sessions(&self) {
+    pub fn clear_sessions(&self) {
         locked(&self.sessions).clear();
     }
 
@@ -167,19 +168,19 @@ impl Bmc {
             locked(&self.log).connections += 1;
             let (bmc, identity) = (Arc::clone(&self), identity.clone());
             tokio::spawn(async move {
-                let Some(identity) = identity else { return bmc.talk(stream).await };
+                let Some(identity) = identity else { return bmc.serve_connection(stream).await };
                 // The handshake fails if the client rejects the certificate.
                 if let Ok(stream) = identity.accept(stream).await {
-                    bmc.talk(stream).await;
+                    bmc.serve_connection(stream).await;
                 }
             });
         }
     }
 
-    async fn talk(self: Arc<Self>, stream: impl AsyncRead + AsyncWrite + Unpin) {
+    async fn serve_connection(self: Arc<Self>, stream: impl AsyncRead + AsyncWrite + Unpin) {
         let answer = service_fn(|request| {
             let bmc = Arc::clone(&self);
-            async move { Ok::<_, Infallible>(bmc.answer(request).await) }
+            async move { Ok::<_, Infallible>(bmc.handle_request(request).await) }
         });
         // A client may disconnect at any time.
         let _ = http1::Builder::new().serve_connection(TokioIo::new(stream), answer).await;

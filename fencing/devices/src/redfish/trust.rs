@@ -19,11 +19,11 @@ use rustls::{
 };
 use sha2::{Digest, Sha256};
 
-use super::key::{check_length, verify_tls12_signature, verify_tls13_signature};
+use super::tls_signature::{check_key_length, verify_tls12_signature, verify_tls13_signature};
 
 /// Which certificates to accept.
 #[derive(Clone, Debug)]
-pub(crate) enum Trust {
+pub(crate) enum TlsTrust {
     /// The host's trust store.
     System,
     /// The certificates in this PEM file, and those signed by them.
@@ -31,7 +31,7 @@ pub(crate) enum Trust {
     /// One certificate, regardless of its names and validity dates.
     Pinned(Fingerprint),
     /// Any certificate.
-    Anyone,
+    Insecure,
 }
 
 /// The SHA-256 of a certificate.
@@ -39,14 +39,14 @@ pub(crate) enum Trust {
 pub(crate) struct Fingerprint([u8; 32]);
 
 impl Fingerprint {
-    fn of(certificate: &CertificateDer<'_>) -> Self {
+    fn from_certificate(certificate: &CertificateDer<'_>) -> Self {
         Self(Sha256::digest(certificate).into())
     }
 
     /// 64 hexadecimal digits, with or without the colons that `openssl x509 -fingerprint` prints.
     pub(crate) fn parse(text: &str) -> Option<Self> {
         let text = text.trim();
-        let text = text.rsplit_once('=').map_or(text, |(_, print)| print);
+        let text = text.rsplit_once('=').map_or(text, |(_, fingerprint)| fingerprint);
         let digits: Vec<u8> = text.bytes().filter(|byte| *byte != b':').collect();
         let (pairs, []) = digits.as_chunks::<2>() else { return None };
         let digit = |byte: u8| char::from(byte).to_digit(16).and_then(|d| u8::try_from(d).ok());
@@ -67,20 +67,20 @@ impl fmt::Display for Fingerprint {
 
 /// Verifies a BMC's certificate, and records its fingerprint for error messages.
 #[derive(Debug)]
-pub(crate) struct Judge {
-    rule: Rule,
+pub(crate) struct CertificateVerifier {
+    rule: TrustRule,
     provider: Arc<CryptoProvider>,
-    seen: Mutex<Option<Fingerprint>>,
+    last_fingerprint: Mutex<Option<Fingerprint>>,
 }
 
 #[derive(Debug)]
-enum Rule {
+enum TrustRule {
     /// Signed by one of these certificates, or equal to one, as a self-signed BMC certificate is.
     Signed {
-        by: Arc<WebPkiServerVerifier>,
-        known: Vec<CertificateDer<'static>>,
+        verifier: Arc<WebPkiServerVerifier>,
+        roots: Vec<CertificateDer<'static>>,
     },
-    Is(Fingerprint),
+    Pinned(Fingerprint),
     Any,
 }
 
@@ -95,58 +95,59 @@ pub(crate) enum TrustError {
     UnusableCaFile(PathBuf, VerifierBuilderError),
 }
 
-impl Judge {
+impl CertificateVerifier {
     /// Loads the trusted certificates.
-    pub(crate) fn new(trust: &Trust) -> Result<Arc<Self>, TrustError> {
+    pub(crate) fn new(trust: &TlsTrust) -> Result<Arc<Self>, TrustError> {
         let provider = Arc::new(rustls::crypto::ring::default_provider());
         let rule = match trust {
-            Trust::Anyone => Rule::Any,
-            Trust::Pinned(print) => Rule::Is(*print),
-            Trust::System => {
+            TlsTrust::Insecure => TrustRule::Any,
+            TlsTrust::Pinned(fingerprint) => TrustRule::Pinned(*fingerprint),
+            TlsTrust::System => {
                 let found = rustls_native_certs::load_native_certs();
-                signed(found.certs, &provider).map_err(TrustError::NoSystemAuthority)?
+                ca_trust_rule(found.certs, &provider).map_err(TrustError::NoSystemAuthority)?
             }
-            Trust::File(path) => {
+            TlsTrust::File(path) => {
                 let certificates = CertificateDer::pem_file_iter(path)
                     .and_then(Iterator::collect::<Result<Vec<_>, _>>)
                     .map_err(|error| TrustError::UnreadableCaFile(path.clone(), error))?;
-                signed(certificates, &provider)
+                ca_trust_rule(certificates, &provider)
                     .map_err(|error| TrustError::UnusableCaFile(path.clone(), error))?
             }
         };
-        Ok(Arc::new(Self { rule, provider, seen: Mutex::default() }))
+        Ok(Arc::new(Self { rule, provider, last_fingerprint: Mutex::default() }))
     }
 
     /// A TLS 1.2 and 1.3 configuration with this verifier.
     pub(crate) fn config(self: &Arc<Self>) -> Result<ClientConfig, Error> {
         let builder = ClientConfig::builder_with_provider(Arc::clone(&self.provider));
-        let judge: Arc<dyn ServerCertVerifier> = Arc::<Self>::clone(self);
+        let verifier: Arc<dyn ServerCertVerifier> = Arc::<Self>::clone(self);
         Ok(builder
             .with_safe_default_protocol_versions()?
             .dangerous()
-            .with_custom_certificate_verifier(judge)
+            .with_custom_certificate_verifier(verifier)
             .with_no_client_auth())
     }
 
     /// The certificate that the BMC showed last.
-    pub(crate) fn seen(&self) -> Option<Fingerprint> {
-        *self.seen.lock().unwrap_or_else(PoisonError::into_inner)
+    pub(crate) fn last_fingerprint(&self) -> Option<Fingerprint> {
+        *self.last_fingerprint.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-fn signed(
-    known: Vec<CertificateDer<'static>>,
+fn ca_trust_rule(
+    trusted: Vec<CertificateDer<'static>>,
     provider: &Arc<CryptoProvider>,
-) -> Result<Rule, VerifierBuilderError> {
+) -> Result<TrustRule, VerifierBuilderError> {
     let mut roots = RootCertStore::empty();
     // A system trust store usually has some certificates that are too old to parse.
-    roots.add_parsable_certificates(known.iter().cloned());
-    let by = WebPkiServerVerifier::builder_with_provider(Arc::new(roots), Arc::clone(provider))
-        .build()?;
-    Ok(Rule::Signed { by, known })
+    roots.add_parsable_certificates(trusted.iter().cloned());
+    let verifier =
+        WebPkiServerVerifier::builder_with_provider(Arc::new(roots), Arc::clone(provider))
+            .build()?;
+    Ok(TrustRule::Signed { verifier, roots: trusted })
 }
 
-impl ServerCertVerifier for Judge {
+impl ServerCertVerifier for CertificateVerifier {
     fn verify_server_cert(
         &self,
         end_entity: &CertificateDer<'_>,
@@ -155,19 +156,21 @@ impl ServerCertVerifier for Judge {
         ocsp: &[u8],
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
-        let print = Fingerprint::of(end_entity);
-        *self.seen.lock().unwrap_or_else(PoisonError::into_inner) = Some(print);
-        check_length(end_entity)?;
+        let fingerprint = Fingerprint::from_certificate(end_entity);
+        *self.last_fingerprint.lock().unwrap_or_else(PoisonError::into_inner) = Some(fingerprint);
+        check_key_length(end_entity)?;
         match &self.rule {
-            Rule::Any => Ok(ServerCertVerified::assertion()),
-            Rule::Is(wanted) if *wanted == print => Ok(ServerCertVerified::assertion()),
-            Rule::Is(_) => Err(CertificateError::ApplicationVerificationFailure.into()),
-            Rule::Signed { known, .. } if known.contains(end_entity) => {
+            TrustRule::Any => Ok(ServerCertVerified::assertion()),
+            TrustRule::Pinned(wanted) if *wanted == fingerprint => {
+                Ok(ServerCertVerified::assertion())
+            }
+            TrustRule::Pinned(_) => Err(CertificateError::ApplicationVerificationFailure.into()),
+            TrustRule::Signed { roots, .. } if roots.contains(end_entity) => {
                 verify_server_name(&ParsedCertificate::try_from(end_entity)?, name)?;
                 Ok(ServerCertVerified::assertion())
             }
-            Rule::Signed { by, .. } => {
-                by.verify_server_cert(end_entity, intermediates, name, ocsp, now)
+            TrustRule::Signed { verifier, .. } => {
+                verifier.verify_server_cert(end_entity, intermediates, name, ocsp, now)
             }
         }
     }

@@ -2,22 +2,22 @@
 
 pub mod redfish;
 
-pub use rota_test_programs::own_port as free_port;
+pub use rota_test_programs::reserve_port as free_port;
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use rota_fencing_devices::ipmi::server::{Account, Behaviour, Bmc, Power};
+use rota_fencing_devices::ipmi::server::{Account, Behaviour, Bmc, PowerBackend};
 use rota_fencing_devices::{Action, DeviceCall, Params, Registry, Reply};
 use rota_test_programs::skip;
 use rota_test_programs::write_program;
 use tokio::net::UdpSocket;
 
-pub const LONG: Duration = Duration::from_secs(20);
+pub const LONG_TIMEOUT: Duration = Duration::from_secs(20);
 
-pub async fn bmc_with(power: Power, behaviour: Behaviour) -> (Arc<Bmc>, SocketAddr) {
+pub async fn spawn_bmc_with(power: PowerBackend, behaviour: Behaviour) -> (Arc<Bmc>, SocketAddr) {
     let socket = UdpSocket::bind("127.0.0.1:0").await.unwrap();
     let address = socket.local_addr().unwrap();
     let bmc = Bmc::new(accounts(), power, behaviour);
@@ -25,8 +25,8 @@ pub async fn bmc_with(power: Power, behaviour: Behaviour) -> (Arc<Bmc>, SocketAd
     (bmc, address)
 }
 
-pub async fn bmc(behaviour: Behaviour) -> (Arc<Bmc>, SocketAddr) {
-    bmc_with(Power::Memory(true), behaviour).await
+pub async fn spawn_bmc(behaviour: Behaviour) -> (Arc<Bmc>, SocketAddr) {
+    spawn_bmc_with(PowerBackend::Memory(true), behaviour).await
 }
 
 pub fn accounts() -> Vec<Account> {
@@ -37,14 +37,14 @@ pub fn accounts() -> Vec<Account> {
     ]
 }
 
-pub fn login(address: SocketAddr) -> Params {
+pub fn login_params(address: SocketAddr) -> Params {
     let mut params = Params::from([("username", "oper"), ("password", "operpass")]);
     params.set("ip", &address.ip().to_string());
     params.set("ipport", &address.port().to_string());
     params
 }
 
-pub fn with(mut params: Params, pairs: &[(&str, &str)]) -> Params {
+pub fn with_params(mut params: Params, pairs: &[(&str, &str)]) -> Params {
     for (name, value) in pairs {
         params.set(name, value);
     }
@@ -52,11 +52,11 @@ pub fn with(mut params: Params, pairs: &[(&str, &str)]) -> Params {
 }
 
 pub async fn run(params: &Params, action: Action) -> Reply {
-    rota_fencing_devices::ipmi::run(params, action, LONG).await
+    rota_fencing_devices::ipmi::run(params, action, LONG_TIMEOUT).await
 }
 
 #[track_caller]
-pub fn proven(reply: &Reply) -> &str {
+pub fn expect_verified_off(reply: &Reply) -> &str {
     match reply {
         Reply::ProvenOff { how } => how,
         other => panic!("not proven off: {other}"),
@@ -64,7 +64,7 @@ pub fn proven(reply: &Reply) -> &str {
 }
 
 #[track_caller]
-pub fn refused(reply: &Reply) -> &str {
+pub fn expect_refused(reply: &Reply) -> &str {
     match reply {
         Reply::Refused { why } => why,
         other => panic!("not refused: {other}"),
@@ -72,7 +72,7 @@ pub fn refused(reply: &Reply) -> &str {
 }
 
 /// Writes an executable shell script.
-pub fn script(path: &Path, body: &str) -> PathBuf {
+pub fn write_script(path: &Path, body: &str) -> PathBuf {
     write_program(path, &format!("#!/bin/sh\n{body}\n"));
     path.to_owned()
 }
@@ -85,21 +85,21 @@ pub fn power_program(directory: &Path) -> PathBuf {
         "case $1 in get) echo power:$(cat {s});; set) echo $3 > {s};; esac",
         s = state.display()
     );
-    script(&directory.join("power.sh"), &body)
+    write_script(&directory.join("power.sh"), &body)
 }
 
-pub fn call(agent: &str, params: Params) -> DeviceCall {
+pub fn device_call(agent: &str, params: Params) -> DeviceCall {
     DeviceCall { agent: agent.into(), params, target: Some("n3".into()), plug: "3".into() }
 }
 
-pub fn agents_in(directory: &Path) -> Registry {
+pub fn registry_in(directory: &Path) -> Registry {
     Registry::with_directory(directory)
 }
 
 /// A program that ends with the test.
-pub struct Running(pub std::process::Child);
+pub struct ChildGuard(pub std::process::Child);
 
-impl Drop for Running {
+impl Drop for ChildGuard {
     fn drop(&mut self) {
         let _ = self.0.kill();
         let _ = self.0.wait();
@@ -107,7 +107,7 @@ impl Drop for Running {
 }
 
 /// Whether the program is installed. Reports a skip if it is not.
-pub fn installed(program: &str) -> bool {
+pub fn is_installed(program: &str) -> bool {
     let found = Path::new(program).is_file();
     if !found {
         skip::missing(&format!("{program} is not installed"));
@@ -116,7 +116,7 @@ pub fn installed(program: &str) -> bool {
 }
 
 /// ipmi_sim on loopback, with its power in a file.
-pub fn ipmi_sim(directory: &Path) -> (Running, u16) {
+pub fn ipmi_sim(directory: &Path) -> (ChildGuard, u16) {
     let port = free_port();
     let program = power_program(directory);
     let conf = format!(
@@ -141,5 +141,5 @@ pub fn ipmi_sim(directory: &Path) -> (Running, u16) {
         .stderr(std::process::Stdio::null())
         .spawn()
         .unwrap();
-    (Running(child), port)
+    (ChildGuard(child), port)
 }

@@ -4,15 +4,17 @@ use std::net::UdpSocket;
 use std::time::{Duration, Instant};
 
 use rota_ids::{LinkId, NodeId};
-use rota_membership::{Birth, LinkState, LostReason, Report, Standing};
+use rota_membership::{JoinKind, LinkState, LostReason, PeerLiveness, Report};
 use rota_membership_net::{Key, Keys};
 use rota_test_programs::skip;
 
-use super::support::{PATIENCE, address, config, key, life, peers_of, run, three};
+use super::support::{
+    WAIT_TIMEOUT, address, config, key, make_incarnation, peers_of, start_node, start_three_nodes,
+};
 
 #[test]
 fn only_the_killed_node_is_reported_lost() {
-    let mut nodes = three(1);
+    let mut nodes = start_three_nodes(1);
     nodes.pop().unwrap().handle.stop();
     for node in &nodes {
         let (silent_for, before) = node.wait_for("PeerLost of 3", |report| match report {
@@ -29,7 +31,7 @@ fn only_the_killed_node_is_reported_lost() {
 
 #[test]
 fn graceful_leave_is_not_reported_as_a_loss() {
-    let mut nodes = three(2);
+    let mut nodes = start_three_nodes(2);
     let leaver = nodes.pop().unwrap();
     leaver.handle.leave().unwrap();
     leaver.wait_for("Departed", |report| matches!(report, Report::Departed).then_some(()));
@@ -39,47 +41,47 @@ fn graceful_leave_is_not_reported_as_a_loss() {
             _ => None,
         };
         let (who, before) = node.wait_for("PeerLeft", left);
-        assert_eq!(who, (NodeId(3), life(3, 1)));
+        assert_eq!(who, (NodeId(3), make_incarnation(3, 1)));
         assert!(!before.iter().any(|report| matches!(report, Report::PeerLost { .. })));
         let table = node.handle.status().unwrap().table;
-        assert_eq!(table.peers[1].standing, Standing::Left);
+        assert_eq!(table.peers[1].standing, PeerLiveness::Left);
     }
 }
 
 #[test]
 fn daemon_restart_within_the_detection_time_is_not_a_loss() {
-    let mut nodes = three(3);
+    let mut nodes = start_three_nodes(3);
     nodes.pop().unwrap().handle.stop();
     let mut again = config(3, 3, 3);
-    again.incarnation = life(3, 2);
-    let _reborn = run(again);
+    again.incarnation = make_incarnation(3, 2);
+    let _reborn = start_node(again);
     for node in &nodes {
         let (birth, before) = node.wait_for("PeerHeard", |report| match report {
             Report::PeerHeard { peer: NodeId(3), incarnation, birth } => {
-                assert_eq!(*incarnation, life(3, 2));
+                assert_eq!(*incarnation, make_incarnation(3, 2));
                 Some(*birth)
             }
             _ => None,
         });
-        assert_eq!(birth, Birth::DaemonRestarted);
+        assert_eq!(birth, JoinKind::DaemonRestarted);
         assert!(!before.iter().any(|report| matches!(report, Report::PeerLost { .. })));
     }
 }
 
 #[test]
 fn node_with_a_stalled_main_loop_is_lost() {
-    let nodes = three(4);
+    let nodes = start_three_nodes(4);
     // All main loops begin; then only those of 1 and 2 go on.
-    nodes[2].handle.progress();
+    nodes[2].handle.report_progress();
     let lost = |report: &Report| match report {
         Report::PeerLost { peer, reason, .. } => Some((*peer, *reason)),
         _ => None,
     };
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + WAIT_TIMEOUT;
     let found = loop {
         assert!(Instant::now() < deadline, "never lost");
-        nodes[0].handle.progress();
-        nodes[1].handle.progress();
+        nodes[0].handle.report_progress();
+        nodes[1].handle.report_progress();
         match nodes[0].reports.recv_timeout(Duration::from_millis(50)) {
             Ok(report) => {
                 if let Some(found) = lost(&report) {
@@ -94,7 +96,7 @@ fn node_with_a_stalled_main_loop_is_lost() {
 
 #[test]
 fn node_with_a_wrong_key_is_rejected_and_counted() {
-    let mut nodes = three(5);
+    let mut nodes = start_three_nodes(5);
     let leaver = nodes.pop().unwrap();
     leaver.handle.leave().unwrap();
     for node in &nodes {
@@ -103,19 +105,19 @@ fn node_with_a_wrong_key_is_rejected_and_counted() {
     drop(leaver);
     drop(nodes.pop());
     let mut stranger = config(5, 3, 3);
-    stranger.incarnation = life(33, 1);
+    stranger.incarnation = make_incarnation(33, 1);
     stranger.keys = key(8);
-    let stranger = run(stranger);
+    let stranger = start_node(stranger);
     stranger.wait_for("PeerAbsent", |r| matches!(r, Report::PeerAbsent { .. }).then_some(()));
     let here = nodes[0].handle.status().unwrap();
     assert!(here.counters.rejected_key > 0);
-    assert_eq!(here.table.peers[1].standing, Standing::Left);
+    assert_eq!(here.table.peers[1].standing, PeerLiveness::Left);
     assert!(stranger.handle.status().unwrap().counters.rejected_key > 0);
 }
 
 #[test]
 fn key_rotation_loses_no_heartbeat() {
-    let nodes = three(6);
+    let nodes = start_three_nodes(6);
     let both = |current: u8, older: u8| Keys {
         current: Key::new([current; 32]),
         older: vec![Key::new([older; 32])],
@@ -129,7 +131,7 @@ fn key_rotation_loses_no_heartbeat() {
     let before: Vec<u64> =
         nodes.iter().map(|node| node.handle.status().unwrap().counters.received).collect();
     for (node, before) in nodes.iter().zip(before) {
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + WAIT_TIMEOUT;
         while node.handle.status().unwrap().counters.received < before + 100 {
             assert!(Instant::now() < deadline);
             std::thread::yield_now();
@@ -141,16 +143,16 @@ fn key_rotation_loses_no_heartbeat() {
 
 #[test]
 fn peers_join_and_leave_at_run_time() {
-    let first = run(config(7, 1, 1));
-    let second = run(config(7, 2, 2));
+    let first = start_node(config(7, 1, 1));
+    let second = start_node(config(7, 2, 2));
     first.handle.configure(peers_of(7, 2, 1, 2)).unwrap();
-    first.wait_until_heard(2);
-    second.wait_until_heard(1);
+    first.wait_until_reachable(2);
+    second.wait_until_reachable(1);
     first.handle.configure(Vec::new()).unwrap();
     assert!(first.handle.status().unwrap().table.peers.is_empty());
     // A peer that is added again becomes reachable without a restart.
     first.handle.configure(peers_of(7, 2, 1, 2)).unwrap();
-    first.wait_until_heard(2);
+    first.wait_until_reachable(2);
 }
 
 #[test]
@@ -162,11 +164,11 @@ fn one_link_may_be_of_the_other_address_family() {
     let first = probe.local_addr().unwrap();
     let second = UdpSocket::bind("[::1]:0").unwrap().local_addr().unwrap();
     drop(probe);
-    let with_v6 = |me: u32, own, other| {
-        let mut config = config(9, me, 2);
+    let with_v6 = |local_id: u32, own, other| {
+        let mut config = config(9, local_id, 2);
         config.links.push(own);
         config.peers[0].addresses.push(Some(other));
-        run(config)
+        start_node(config)
     };
     let nodes = [with_v6(1, first, second), with_v6(2, second, first)];
     nodes[0].wait_for("link 2", |report| match report {
@@ -189,9 +191,9 @@ fn an_address_in_use_is_an_error_that_names_it() {
 #[test]
 fn unbindable_link_does_not_prevent_startup() {
     let _taken = UdpSocket::bind(address(40, 1, 1)).unwrap();
-    let first = run(config(40, 1, 2));
-    let _second = run(config(40, 2, 2));
-    first.wait_until_heard(2);
+    let first = start_node(config(40, 1, 2));
+    let _second = start_node(config(40, 2, 2));
+    first.wait_until_reachable(2);
 }
 
 /// The main loop checks this in every iteration and exits.
@@ -200,8 +202,8 @@ fn dead_heartbeat_thread_is_detected() {
     let dying =
         rota_membership_net::start(config(77, 1, 2), Box::new(|_| panic!("as if by a fault")))
             .unwrap();
-    let living = run(config(77, 2, 2));
-    let deadline = Instant::now() + PATIENCE;
+    let living = start_node(config(77, 2, 2));
+    let deadline = Instant::now() + WAIT_TIMEOUT;
     while dying.is_running() {
         assert!(Instant::now() < deadline, "it passes for running");
         std::thread::sleep(Duration::from_millis(10));

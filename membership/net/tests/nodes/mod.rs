@@ -1,7 +1,7 @@
 //! Whole nodes on loopback: real sockets, real threads, real keys.
 
 #[cfg(test)]
-mod hostile;
+mod invalid_datagrams;
 #[cfg(test)]
 mod loopback;
 #[cfg(test)]

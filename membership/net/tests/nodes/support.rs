@@ -9,7 +9,7 @@ use rota_membership::{Options, Report, Timing};
 use rota_membership_net::{Config, Handle, Key, Keys, PeerAddresses, start};
 
 /// The timeout for all waits. Only a failing test reaches it.
-pub const PATIENCE: Duration = Duration::from_secs(30);
+pub const WAIT_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A running node and what it reported.
 pub struct Node {
@@ -17,7 +17,7 @@ pub struct Node {
     pub reports: Receiver<Report>,
 }
 
-pub fn life(boot: u64, start: u32) -> Incarnation {
+pub fn make_incarnation(boot: u64, start: u32) -> Incarnation {
     Incarnation { boot: BootId(boot), start: StartId(start) }
 }
 
@@ -26,25 +26,25 @@ pub fn key(byte: u8) -> Keys {
 }
 
 /// The address of `node` on `link`: each test has a loopback network and each process a port.
-pub fn address(test: u8, link: u8, node: u32) -> SocketAddr {
+pub fn address(test_id: u8, link: u8, node: u32) -> SocketAddr {
     let port = 20_000 + u16::try_from(std::process::id() % 10_000).unwrap();
     let host = u8::try_from(node).unwrap();
-    (Ipv4Addr::new(127, 100 + test, link, host), port).into()
+    (Ipv4Addr::new(127, 100 + test_id, link, host), port).into()
 }
 
-pub fn peers_of(test: u8, links: u8, me: u32, nodes: u32) -> Vec<PeerAddresses> {
-    let on_links = |peer| (0..links).map(|link| Some(address(test, link, peer))).collect();
-    let others = (1..=nodes).filter(|&peer| peer != me);
+pub fn peers_of(test_id: u8, links: u8, local_id: u32, nodes: u32) -> Vec<PeerAddresses> {
+    let on_links = |peer| (0..links).map(|link| Some(address(test_id, link, peer))).collect();
+    let others = (1..=nodes).filter(|&peer| peer != local_id);
     others.map(|peer| PeerAddresses { peer: NodeId(peer), addresses: on_links(peer) }).collect()
 }
 
-/// Node `me` of `nodes` on two links.
-pub fn config(test: u8, me: u32, nodes: u32) -> Config {
+/// Node `local_id` of `nodes` on two links.
+pub fn config(test_id: u8, local_id: u32, nodes: u32) -> Config {
     Config {
-        me: NodeId(me),
-        incarnation: life(u64::from(me), 1),
-        links: (0..2).map(|link| address(test, link, me)).collect(),
-        peers: peers_of(test, 2, me, nodes),
+        me: NodeId(local_id),
+        incarnation: make_incarnation(u64::from(local_id), 1),
+        links: (0..2).map(|link| address(test_id, link, local_id)).collect(),
+        peers: peers_of(test_id, 2, local_id, nodes),
         keys: key(7),
         options: Options::new(Timing { stall: Duration::from_millis(1500), ..Timing::default() })
             .unwrap(),
@@ -53,36 +53,36 @@ pub fn config(test: u8, me: u32, nodes: u32) -> Config {
     }
 }
 
-pub fn run(config: Config) -> Node {
-    let (tell, reports) = mpsc::channel();
+pub fn start_node(config: Config) -> Node {
+    let (sender, reports) = mpsc::channel();
     let report = move |report| {
-        let _test_over = tell.send(report);
+        let _test_over = sender.send(report);
     };
     Node { handle: start(config, Box::new(report)).unwrap(), reports }
 }
 
 impl Node {
-    /// The first report from now on that `wanted` picks; what comes before it is returned too.
+    /// The first report from now on that `select` picks; what comes before it is returned too.
     pub fn wait_for<T>(
         &self,
-        what: &str,
-        wanted: impl Fn(&Report) -> Option<T>,
+        description: &str,
+        select: impl Fn(&Report) -> Option<T>,
     ) -> (T, Vec<Report>) {
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + WAIT_TIMEOUT;
         let mut before = Vec::new();
         loop {
             let left = deadline.saturating_duration_since(Instant::now());
             let Ok(report) = self.reports.recv_timeout(left) else {
-                panic!("no {what}; reported were {before:#?}");
+                panic!("no {description}; reported were {before:#?}");
             };
-            if let Some(found) = wanted(&report) {
+            if let Some(found) = select(&report) {
                 return (found, before);
             }
             before.push(report);
         }
     }
 
-    pub fn wait_until_heard(&self, peer: u32) -> Incarnation {
+    pub fn wait_until_reachable(&self, peer: u32) -> Incarnation {
         self.wait_for(&format!("PeerHeard of {peer}"), |report| match report {
             Report::PeerHeard { peer: who, incarnation, .. } if who.0 == peer => Some(*incarnation),
             _ => None,
@@ -91,11 +91,11 @@ impl Node {
     }
 
     /// Waits until all `nodes` reach each other.
-    pub fn wait_until_all_hear(&self, nodes: usize) {
+    pub fn wait_fully_connected(&self, nodes: usize) {
         self.wait_for("full hearing", |report| match report {
-            Report::HearingChanged(hearing) => {
-                let full = hearing.rows.len() == nodes
-                    && hearing.rows.values().all(|row| row.hears.len() == nodes - 1);
+            Report::HearingChanged(reachability) => {
+                let full = reachability.rows.len() == nodes
+                    && reachability.rows.values().all(|row| row.hears.len() == nodes - 1);
                 full.then_some(())
             }
             _ => None,
@@ -117,10 +117,11 @@ impl Node {
 }
 
 /// Starts three nodes and consumes their reports until they all reach each other.
-pub fn three(test: u8) -> Vec<Node> {
-    let nodes: Vec<Node> = (1..=3).map(|me| run(config(test, me, 3))).collect();
+pub fn start_three_nodes(test_id: u8) -> Vec<Node> {
+    let nodes: Vec<Node> =
+        (1..=3).map(|local_id| start_node(config(test_id, local_id, 3))).collect();
     for node in &nodes {
-        node.wait_until_all_hear(3);
+        node.wait_fully_connected(3);
     }
     nodes
 }
@@ -141,7 +142,7 @@ impl Relay {
 
     /// Forwards until `count` datagrams are recorded.
     pub fn record(&mut self, count: usize) {
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + WAIT_TIMEOUT;
         let mut bytes = [0; 2000];
         while self.recorded.len() < count && Instant::now() < deadline {
             if let Ok(length) = self.socket.recv(&mut bytes) {

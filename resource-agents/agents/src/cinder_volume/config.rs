@@ -5,24 +5,24 @@ use std::path::{Path, PathBuf};
 
 use rota_oslo_config::Config;
 
-use crate::ocf::{Call, Failure};
+use crate::ocf::{AgentCall, Failure};
 
 /// The service's configuration files, in oslo.config's order: later files take precedence.
 ///
 /// # Errors
 /// When `config` is not set.
-pub fn files(call: &Call) -> Result<Vec<PathBuf>, Failure> {
-    let main = Path::new(call.needed("config")?);
+pub fn config_files(call: &AgentCall) -> Result<Vec<PathBuf>, Failure> {
+    let main = Path::new(call.required_param("config")?);
     let mut files = vec![main.to_owned()];
     let mut has_directory = false;
-    let options = call.text("additional_parameters").unwrap_or_default();
-    let mut words = options.split_whitespace().flat_map(|word| word.splitn(2, '='));
-    while let Some(word) = words.next() {
-        match word {
-            "--config-file" => files.extend(words.next().map(PathBuf::from)),
+    let options = call.param("additional_parameters").unwrap_or_default();
+    let mut args = options.split_whitespace().flat_map(|arg| arg.splitn(2, '='));
+    while let Some(arg) = args.next() {
+        match arg {
+            "--config-file" => files.extend(args.next().map(PathBuf::from)),
             "--config-dir" => {
                 has_directory = true;
-                files.extend(words.next().into_iter().flat_map(|path| files_in(path.as_ref())));
+                files.extend(args.next().into_iter().flat_map(|path| conf_files_in(path.as_ref())));
             }
             _ => {}
         }
@@ -34,10 +34,10 @@ pub fn files(call: &Call) -> Result<Vec<PathBuf>, Failure> {
     let mut project = main.as_os_str().to_owned();
     project.push(".d");
     let defaults = [project.into(), main.with_file_name("cinder-volume.conf.d")];
-    Ok(defaults.iter().flat_map(|directory| files_in(directory)).chain(files).collect())
+    Ok(defaults.iter().flat_map(|directory| conf_files_in(directory)).chain(files).collect())
 }
 
-fn files_in(directory: &Path) -> Vec<PathBuf> {
+fn conf_files_in(directory: &Path) -> Vec<PathBuf> {
     let entries = fs::read_dir(directory).into_iter().flatten().flatten();
     let mut paths: Vec<PathBuf> = entries.map(|entry| entry.path()).collect();
     paths.retain(|path| path.extension().is_some_and(|end| end == "conf"));

@@ -1,9 +1,9 @@
 //! The agent's metadata.
 
-use crate::ocf::{Action, Meta, Parameter};
+use crate::ocf::{Action, AgentMetadata, Parameter};
 
 /// The agent's description.
-pub static META: Meta = Meta {
+pub static META: AgentMetadata = AgentMetadata {
     name: "cinder-volume",
     short: "OpenStack's cinder-volume, active on one node at a time",
     long: "Runs one cinder-volume for the whole cluster. Its 'host' or 'backend_host' must be the \
@@ -12,11 +12,11 @@ pub static META: Meta = Meta {
            heartbeats are checked every two minutes.",
     parameters: PARAMETERS,
     actions: &[
-        Action::once("start", 180),
-        Action::once("stop", 120),
+        Action::non_recurring("start", 180),
+        Action::non_recurring("stop", 120),
         Action::monitor(60, 20),
-        Action::once("validate-all", 5),
-        Action::once("meta-data", 5),
+        Action::non_recurring("validate-all", 5),
+        Action::non_recurring("meta-data", 5),
     ],
 };
 

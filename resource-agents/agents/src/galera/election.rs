@@ -8,7 +8,7 @@
 use std::collections::BTreeMap;
 
 use super::position::Position;
-use super::word::{Waiting, Word};
+use super::state_attribute::{PublishedState, WaitingState};
 
 /// Why no node can be elected yet.
 #[derive(Debug, thiserror::Error)]
@@ -68,77 +68,90 @@ enum ElectionError {
 
 /// What a waiting node does next.
 #[derive(Debug, PartialEq, Eq)]
-pub enum Course {
+pub enum ElectionStep {
     /// Bootstrap the cluster. All other nodes have voted for this one.
-    Found,
+    Bootstrap,
     /// Join: another node is running or has all votes.
     Join,
     /// Vote for the wait with this token.
-    Follow(String),
+    Vote(String),
     /// Take a new token, because this node is now the best candidate but has voted for another.
-    WaitAnew,
+    RenewToken,
     /// Wait for pending votes.
-    Expect,
+    AwaitVotes,
     /// Wait for a slow change or for the administrator, for this reason.
     Wait(String),
 }
 
-/// The next step of `me`, given the states that `nodes` have published.
-pub fn course(me: &str, nodes: &[String], words: &BTreeMap<String, Word>) -> Course {
-    let mut others = words.iter().filter(|(node, _)| node.as_str() != me);
-    if others.any(|(_, word)| !matches!(word, Word::Waits(_))) {
-        return Course::Join;
+/// The next step of `local_node`, given the states that `nodes` have published.
+pub fn next_step(
+    local_node: &str,
+    nodes: &[String],
+    states: &BTreeMap<String, PublishedState>,
+) -> ElectionStep {
+    let mut others = states.iter().filter(|(node, _)| node.as_str() != local_node);
+    if others.any(|(_, state)| !matches!(state, PublishedState::Waiting(_))) {
+        return ElectionStep::Join;
     }
-    let waiting: BTreeMap<&str, &Waiting> = words
+    let waiting: BTreeMap<&str, &WaitingState> = states
         .iter()
-        .filter_map(|(node, word)| match word {
-            Word::Waits(waiting) => Some((node.as_str(), waiting)),
-            Word::Founds | Word::Connects | Word::Joins | Word::Serves => None,
+        .filter_map(|(node, state)| match state {
+            PublishedState::Waiting(waiting) => Some((node.as_str(), waiting)),
+            PublishedState::Bootstrapping
+            | PublishedState::Connecting
+            | PublishedState::Joining
+            | PublishedState::Serving => None,
         })
         .collect();
-    let founder = match founder(nodes, &waiting) {
-        Ok(founder) => founder,
-        Err(reason) => return Course::Wait(reason.to_string()),
+    let bootstrap_node = match choose_bootstrap_node(nodes, &waiting) {
+        Ok(bootstrap_node) => bootstrap_node,
+        Err(reason) => return ElectionStep::Wait(reason.to_string()),
     };
-    let Some((own, first)) = waiting.get(me).zip(waiting.get(founder)) else {
-        return Course::Wait(
+    let Some((own, first)) = waiting.get(local_node).zip(waiting.get(bootstrap_node)) else {
+        return ElectionStep::Wait(
             "this node has not reported its own Galera sequence number yet".to_owned(),
         );
     };
-    let is_vote = |one: &Waiting| one.follows.as_ref() == Some(&first.token);
-    if me == founder && own.follows.is_some() {
-        return Course::WaitAnew;
+    let is_vote = |candidate: &WaitingState| candidate.voted_token.as_ref() == Some(&first.token);
+    if local_node == bootstrap_node && own.voted_token.is_some() {
+        return ElectionStep::RenewToken;
     }
-    if me != founder && !is_vote(own) {
-        return Course::Follow(first.token.clone());
+    if local_node != bootstrap_node && !is_vote(own) {
+        return ElectionStep::Vote(first.token.clone());
     }
-    if first.follows.is_some() || !others_agree(founder, &waiting, is_vote) {
-        return Course::Expect;
+    if first.voted_token.is_some() || !all_others_voted(bootstrap_node, &waiting, is_vote) {
+        return ElectionStep::AwaitVotes;
     }
-    if me == founder { Course::Found } else { Course::Join }
+    if local_node == bootstrap_node { ElectionStep::Bootstrap } else { ElectionStep::Join }
 }
 
-fn others_agree(
-    founder: &str,
-    waiting: &BTreeMap<&str, &Waiting>,
-    is_vote: impl Fn(&Waiting) -> bool,
+fn all_others_voted(
+    bootstrap_node: &str,
+    waiting: &BTreeMap<&str, &WaitingState>,
+    is_vote: impl Fn(&WaitingState) -> bool,
 ) -> bool {
-    waiting.iter().all(|(node, one)| *node == founder || is_vote(one))
+    waiting.iter().all(|(node, candidate)| *node == bootstrap_node || is_vote(candidate))
 }
 
 /// The node with the newest data, or the one that the administrator has named.
-fn founder<'a>(
+fn choose_bootstrap_node<'a>(
     nodes: &[String],
-    waiting: &BTreeMap<&'a str, &Waiting>,
+    waiting: &BTreeMap<&'a str, &WaitingState>,
 ) -> Result<&'a str, ElectionError> {
-    let told: Vec<&str> =
-        waiting.iter().filter(|(_, one)| one.is_told).map(|(node, _)| *node).collect();
-    match told[..] {
+    let forced: Vec<&str> = waiting
+        .iter()
+        .filter(|(_, candidate)| candidate.is_bootstrap_forced)
+        .map(|(node, _)| *node)
+        .collect();
+    match forced[..] {
         [] => {}
-        [one] => return check_told(one, &waiting[one].position, waiting).map(|()| one),
+        [candidate] => {
+            return check_forced_bootstrap(candidate, &waiting[candidate].position, waiting)
+                .map(|()| candidate);
+        }
         _ => {
             return Err(ElectionError::SeveralChosen(
-                told.iter().map(ToString::to_string).collect(),
+                forced.iter().map(ToString::to_string).collect(),
             ));
         }
     }
@@ -147,71 +160,79 @@ fn founder<'a>(
     if !missing.is_empty() {
         return Err(ElectionError::Unreported(missing));
     }
-    newest(waiting)
+    node_with_newest_data(waiting)
 }
 
 /// Checks the administrator's choice. It overrides missing nodes and incomparable data, but must not discard newer data
 /// on another waiting node.
-fn check_told(
-    told: &str,
+fn check_forced_bootstrap(
+    forced: &str,
     own: &Position,
-    waiting: &BTreeMap<&str, &Waiting>,
+    waiting: &BTreeMap<&str, &WaitingState>,
 ) -> Result<(), ElectionError> {
-    match waiting.iter().find(|(_, other)| has_more(&other.position, own)) {
-        Some((node, other)) if is_torn(&other.position) => {
+    match waiting.iter().find(|(_, other)| has_newer_data(&other.position, own)) {
+        Some((node, other)) if is_incomplete(&other.position) => {
             Err(ElectionError::ChosenBehindIncompleteData {
                 node: (*node).into(),
-                chosen: told.into(),
+                chosen: forced.into(),
             })
         }
         Some((node, _)) => {
-            Err(ElectionError::ChosenOutdated { node: (*node).into(), chosen: told.into() })
+            Err(ElectionError::ChosenOutdated { node: (*node).into(), chosen: forced.into() })
         }
-        None if *own == Position::Nothing => {
-            Err(ElectionError::ChosenWithoutDatabase { chosen: told.into() })
+        None if *own == Position::NoDatabase => {
+            Err(ElectionError::ChosenWithoutDatabase { chosen: forced.into() })
         }
         None => Ok(()),
     }
 }
 
 /// Whether a node at `other` would lose data in a state transfer from a node at `own`.
-fn has_more(other: &Position, own: &Position) -> bool {
-    match (other.place(), own.place()) {
-        (Some((a, change)), Some((b, has))) => {
-            a == b && (change > has || change == has && is_torn(own) && !is_torn(other))
+fn has_newer_data(other: &Position, own: &Position) -> bool {
+    match (other.uuid_and_seqno(), own.uuid_and_seqno()) {
+        (Some((a, seqno)), Some((b, base_seqno))) => {
+            a == b
+                && (seqno > base_seqno
+                    || seqno == base_seqno && is_incomplete(own) && !is_incomplete(other))
         }
         (Some(_), None) => matches!(own, Position::Damaged | Position::Empty),
-        (None, _) => matches!((other, own), (Position::Alone, Position::Empty)),
+        (None, _) => matches!((other, own), (Position::Standalone, Position::Empty)),
     }
 }
 
-fn is_torn(position: &Position) -> bool {
-    matches!(position, Position::Torn { .. })
+fn is_incomplete(position: &Position) -> bool {
+    matches!(position, Position::Incomplete { .. })
 }
 
 /// The node with the newest data. Incomplete data never replaces complete data.
-fn newest<'a>(waiting: &BTreeMap<&'a str, &Waiting>) -> Result<&'a str, ElectionError> {
-    let all = || waiting.iter().map(|(node, one)| (*node, &one.position));
-    let Some((best, whole)) = best(all().filter(|(_, position)| !is_torn(position)))? else {
-        let torn = best(all())?;
-        return torn.map(|(node, _)| node).ok_or(ElectionError::NoCandidate);
+fn node_with_newest_data<'a>(
+    waiting: &BTreeMap<&'a str, &WaitingState>,
+) -> Result<&'a str, ElectionError> {
+    let all = || waiting.iter().map(|(node, candidate)| (*node, &candidate.position));
+    let Some((best, complete)) =
+        highest_position(all().filter(|(_, position)| !is_incomplete(position)))?
+    else {
+        let incomplete = highest_position(all())?;
+        return incomplete.map(|(node, _)| node).ok_or(ElectionError::NoCandidate);
     };
     // A node with another history was in the middle of receiving this one.
-    let is_ahead = |position: &Position| match (position, whole.place()) {
-        (Position::Torn { history, change }, Some((of, has))) => history == of && *change > has,
-        (position, _) => is_torn(position),
+    let is_ahead = |position: &Position| match (position, complete.uuid_and_seqno()) {
+        (Position::Incomplete { uuid, seqno }, Some((base_uuid, base_seqno))) => {
+            uuid == base_uuid && *seqno > base_seqno
+        }
+        (position, _) => is_incomplete(position),
     };
     match all().find(|(_, position)| is_ahead(position)) {
         Some((node, _)) => {
             Err(ElectionError::NewestDataIncomplete { node: node.into(), best: best.into() })
         }
-        None if *whole == Position::Nothing => Err(ElectionError::NoDatabase),
+        None if *complete == Position::NoDatabase => Err(ElectionError::NoDatabase),
         None => Ok(best),
     }
 }
 
 /// Ties are broken by name, so that all nodes make the same choice.
-fn best<'a, 'p>(
+fn highest_position<'a, 'p>(
     nodes: impl Iterator<Item = (&'a str, &'p Position)>,
 ) -> Result<Option<(&'a str, &'p Position)>, ElectionError> {
     let mut best: Option<(&str, &Position)> = None;
@@ -227,20 +248,22 @@ fn best<'a, 'p>(
             (_, Position::Damaged) => {
                 return Err(ElectionError::Damaged { node: first.into() });
             }
-            (Position::Alone, Position::Alone) => {
+            (Position::Standalone, Position::Standalone) => {
                 return Err(ElectionError::BothStandalone {
                     first: first.into(),
                     node: node.into(),
                 });
             }
-            _ => match (position.place(), newest.place()) {
+            _ => match (position.uuid_and_seqno(), newest.uuid_and_seqno()) {
                 (Some((a, _)), Some((b, _))) if a != b => {
                     return Err(ElectionError::DifferentClusters {
                         first: first.into(),
                         node: node.into(),
                     });
                 }
-                (Some((_, change)), Some((_, has))) if change != has => change > has,
+                (Some((_, seqno)), Some((_, base_seqno))) if seqno != base_seqno => {
+                    seqno > base_seqno
+                }
                 // Otherwise use the order of `Position`, which ranks cluster data above standalone data.
                 _ => position > newest,
             },

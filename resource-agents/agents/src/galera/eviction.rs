@@ -11,10 +11,10 @@ use std::collections::BTreeSet;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
-use super::provider::{Provider, value};
+use super::provider::{ProviderOptions, row_value};
 use super::server::Server;
-use crate::ocf::{Call, Failure};
-use crate::peers;
+use crate::node_attributes;
+use crate::ocf::{AgentCall, Failure};
 
 /// Why an eviction would be unsafe.
 #[derive(Debug, thiserror::Error)]
@@ -52,12 +52,13 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 ///
 /// # Errors
 /// When the server or the cluster manager does not answer.
-pub fn introduce(call: &Call, server: &Server<'_>) -> Result<(), Failure> {
+pub fn publish_member_id(call: &AgentCall, server: &Server<'_>) -> Result<(), Failure> {
     let row = server.query("SHOW GLOBAL STATUS LIKE 'wsrep_gcomm_uuid'")?;
-    row.split_once('\t').map_or(Ok(()), |(_, id)| peers::say(&attribute(call), id))
+    row.split_once('\t')
+        .map_or(Ok(()), |(_, id)| node_attributes::set_attribute(&member_attribute_name(call), id))
 }
 
-fn attribute(call: &Call) -> String {
+fn member_attribute_name(call: &AgentCall) -> String {
     format!("{}-galera-member", call.resource())
 }
 
@@ -65,14 +66,18 @@ fn attribute(call: &Call) -> String {
 ///
 /// # Errors
 /// When a statement fails. Galera's own failure detection applies then.
-pub fn evict(call: &Call, server: &Server<'_>) -> Result<(), Failure> {
-    let provider = Provider::read(server)?;
+pub fn evict(call: &AgentCall, server: &Server<'_>) -> Result<(), Failure> {
+    let provider = ProviderOptions::read(server)?;
     let evicted = evict_stopped(call, server, &provider);
     // A stale entry delays every later view change by 5 s, and may have come from another member.
-    evicted.and(server.query(&provider.clear_evictions()).map(drop))
+    evicted.and(server.query(&provider.clear_evictions_sql()).map(drop))
 }
 
-fn evict_stopped(call: &Call, server: &Server<'_>, provider: &Provider) -> Result<(), Failure> {
+fn evict_stopped(
+    call: &AgentCall,
+    server: &Server<'_>,
+    provider: &ProviderOptions,
+) -> Result<(), Failure> {
     let members = server.query(OTHER_MEMBERS)?;
     let stopped = stopped_members(call, &members)?;
     if stopped.is_empty() {
@@ -84,27 +89,30 @@ fn evict_stopped(call: &Call, server: &Server<'_>, provider: &Provider) -> Resul
         eprintln!("not evicting {names}: {reason}");
         return Ok(());
     }
-    let evictions: String = stopped.iter().map(|id| provider.evict(id)).collect();
-    server.query(&(provider.shorten_join_period() + &evictions))?;
+    let evictions: String = stopped.iter().map(|id| provider.evict_sql(id)).collect();
+    server.query(&(provider.shorten_join_period_sql() + &evictions))?;
     eprintln!(
         "evicted {names} from the Galera cluster, because Rota has stopped the database on those \
          nodes or fenced them"
     );
-    let begun = Instant::now();
+    let started_at = Instant::now();
     let are_members = |members: String| stopped.iter().any(|id| members.contains(id));
-    while server.query(OTHER_MEMBERS).is_ok_and(are_members) && begun.elapsed() < VIEW_TIMEOUT {
+    while server.query(OTHER_MEMBERS).is_ok_and(are_members) && started_at.elapsed() < VIEW_TIMEOUT
+    {
         sleep(POLL_INTERVAL);
     }
-    provider.restore_join_period().map_or(Ok(()), |statement| server.query(&statement).map(drop))
+    provider
+        .restore_join_period_sql()
+        .map_or(Ok(()), |statement| server.query(&statement).map(drop))
 }
 
 /// The members that have a stopped node's name, unless another node has published their ID.
-fn stopped_members<'a>(call: &Call, members: &'a str) -> Result<BTreeSet<&'a str>, Failure> {
+fn stopped_members<'a>(call: &AgentCall, members: &'a str) -> Result<BTreeSet<&'a str>, Failure> {
     let nodes = call.meta_attribute("notify_stop_uname").unwrap_or_default();
     let nodes: Vec<&str> = nodes.split_whitespace().collect();
-    let mut running = peers::words(&attribute(call))?;
+    let mut running = node_attributes::query_all_nodes(&member_attribute_name(call))?;
     running.retain(|node, _| !nodes.contains(&node.as_str()));
-    let ids = nodes.iter().filter_map(|node| member_on(node, members));
+    let ids = nodes.iter().filter_map(|node| member_id_on(node, members));
     Ok(ids.filter(|id| running.values().all(|own| own != id)).collect())
 }
 
@@ -115,8 +123,8 @@ fn check_majority(
     stopped: &BTreeSet<&str>,
     has_one_vote: bool,
 ) -> Result<(), EvictionError> {
-    let number = |name| value(component, name).and_then(|text| text.parse::<usize>().ok());
-    let is_primary = value(component, "wsrep_cluster_status") == Some("Primary");
+    let number = |name| row_value(component, name).and_then(|text| text.parse::<usize>().ok());
+    let is_primary = row_value(component, "wsrep_cluster_status") == Some("Primary");
     let Some(size) = number("wsrep_cluster_size").filter(|_| is_primary) else {
         return Err(EvictionError::NotPrimary);
     };
@@ -124,8 +132,8 @@ fn check_majority(
     if !has_one_vote || number("wsrep_cluster_weight").is_some_and(|weight| weight != size) {
         return Err(EvictionError::UnequalWeights);
     }
-    let listed = value(component, "wsrep_evs_evict_list").unwrap_or_default().split(',');
-    let pending = listed.map(str::trim).filter(|id| value(members, id).is_some());
+    let listed = row_value(component, "wsrep_evs_evict_list").unwrap_or_default().split(',');
+    let pending = listed.map(str::trim).filter(|id| row_value(members, id).is_some());
     let evicted: BTreeSet<&str> = pending.chain(stopped.iter().copied()).collect();
     match size.saturating_sub(evicted.len()) {
         remaining if remaining * 2 > size => Ok(()),
@@ -134,7 +142,7 @@ fn check_majority(
 }
 
 /// The only member that has this node's name, which is the default of `wsrep_node_name`.
-fn member_on<'a>(node: &str, members: &'a str) -> Option<&'a str> {
+fn member_id_on<'a>(node: &str, members: &'a str) -> Option<&'a str> {
     let host = |name: &str| name.split('.').next().map(str::to_ascii_lowercase);
     let rows = members.lines().filter_map(|row| row.split_once('\t'));
     let mut ids = rows.filter(|(_, name)| host(name) == host(node)).map(|(id, _)| id);
@@ -175,9 +183,9 @@ mod tests {
     #[test]
     fn an_ambiguous_name_is_not_evicted() {
         let members = "0a-1\tnode1.example.org\n0b-2\ttwin\n0c-3\ttwin\nx'y\todd\n";
-        assert_eq!(member_on("node1", members), Some("0a-1"));
+        assert_eq!(member_id_on("node1", members), Some("0a-1"));
         for node in ["node", "node2", "twin", "odd"] {
-            assert_eq!(member_on(node, members), None, "{node}");
+            assert_eq!(member_id_on(node, members), None, "{node}");
         }
     }
 }

@@ -1,15 +1,15 @@
 //! The agent's metadata.
 
-use crate::ocf::{Action, Kind, Meta, Parameter};
+use crate::ocf::{Action, AgentMetadata, Parameter, ParameterType};
 
 /// After a crash, the server must replay its log to find its position.
-const START: u32 = 3600;
+const START_TIMEOUT_SECS: u32 = 3600;
 
 /// A full state transfer has no useful time limit. The agent notices if the server or the cluster stops meanwhile.
-const PROMOTE: u32 = 86_400;
+const PROMOTE_TIMEOUT_SECS: u32 = 86_400;
 
 /// The agent's description.
-pub static META: Meta = Meta {
+pub static META: AgentMetadata = AgentMetadata {
     name: "galera",
     short: "A node of a MariaDB Galera cluster",
     long: "Configure it as a promotable clone, with promoted-max set to the number of nodes. A \
@@ -23,16 +23,16 @@ pub static META: Meta = Meta {
            own configuration.",
     parameters: PARAMETERS,
     actions: &[
-        Action::once("start", START),
-        Action::once("stop", 120),
-        Action::once("promote", PROMOTE),
-        Action::once("demote", 120),
-        Action::once("notify", 30),
-        Action::once("reload-agent", 20),
+        Action::non_recurring("start", START_TIMEOUT_SECS),
+        Action::non_recurring("stop", 120),
+        Action::non_recurring("promote", PROMOTE_TIMEOUT_SECS),
+        Action::non_recurring("demote", 120),
+        Action::non_recurring("notify", 30),
+        Action::non_recurring("reload-agent", 20),
         Action { role: Some("Promoted"), ..Action::monitor(30, 10) },
         Action { role: Some("Unpromoted"), ..Action::monitor(30, 11) },
-        Action::once("validate-all", 5),
-        Action::once("meta-data", 5),
+        Action::non_recurring("validate-all", 5),
+        Action::non_recurring("meta-data", 5),
     ],
 };
 
@@ -100,7 +100,7 @@ const PARAMETERS: &[Parameter] = &[
     },
     Parameter {
         name: "enable_creation",
-        kind: Kind::Boolean,
+        kind: ParameterType::Boolean,
         default: Some("false"),
         short: "Initialize the data directory if it is empty",
         ..Parameter::TEXT

@@ -3,45 +3,46 @@
 //! An unpromoted instance has published its position and keeps its server stopped. A promoted instance is a member of
 //! the Galera cluster. [`election`] chooses the bootstrap node.
 
-mod damage;
+mod cluster_address;
+mod corruption;
+mod datadir;
 mod election;
 mod eviction;
 mod meta;
 mod node;
-mod nodes;
-mod place;
 mod position;
 mod provider;
 mod server;
+mod state_attribute;
 mod status;
-mod word;
 
 use std::time::Duration;
 
-use crate::ocf::{Agent, Call, Failure, Meta, OcfCode, State};
-use crate::peers;
+pub use crate::compat::galera_aliases::*;
+use crate::node_attributes;
+use crate::ocf::{Agent, AgentCall, AgentMetadata, Failure, OcfCode, ResourceState};
 use node::Node;
+use state_attribute::PublishedState;
 use status::Status;
-pub use status::progress;
-use word::Word;
+pub use status::parse_progress;
 
 /// The agent.
 pub struct Galera;
 
 /// How long to wait for the votes of nodes that are notified at the same time. The agent never waits for an instance
 /// that has not started, because that start may be ordered after this action.
-const VOTES: Duration = Duration::from_secs(5);
+const VOTE_TIMEOUT: Duration = Duration::from_secs(5);
 
 impl Agent for Galera {
-    fn meta(&self) -> &'static Meta {
+    fn meta(&self) -> &'static AgentMetadata {
         &meta::META
     }
 
-    fn validate_parameters(&self, call: &Call) -> Result<(), Failure> {
-        nodes::of(call)?;
-        let binary = call.needed("binary")?;
+    fn validate_parameters(&self, call: &AgentCall) -> Result<(), Failure> {
+        cluster_address::configured_nodes(call)?;
+        let binary = call.required_param("binary")?;
         if binary.ends_with("_safe") {
-            return Err(Failure::configured(format!(
+            return Err(Failure::misconfigured(format!(
                 "parameter 'binary' must be the server program (mariadbd or mysqld), not the \
                  wrapper script {binary}"
             )));
@@ -49,93 +50,101 @@ impl Agent for Galera {
         Ok(())
     }
 
-    fn monitor(&self, call: &Call) -> Result<State, Failure> {
-        let node = Node::of(call)?;
-        match (node.word(), node.server.runs()?) {
-            (None, false) => Ok(State::Stopped),
-            (Some(Word::Waits(_)), false) => {
+    fn monitor(&self, call: &AgentCall) -> Result<ResourceState, Failure> {
+        let node = Node::from_call(call)?;
+        match (node.local_state(), node.server.is_running()?) {
+            (None, false) => Ok(ResourceState::Stopped),
+            (Some(PublishedState::Waiting(_)), false) => {
                 if !call.is_probe() {
-                    peers::not_needed(node.look_around(VOTES));
+                    node_attributes::log_and_ignore(node.run_election(VOTE_TIMEOUT));
                 }
-                Ok(State::Running)
+                Ok(ResourceState::Running)
             }
             (Some(_), false) => {
                 // Joining nodes must not wait for this server.
-                peers::not_needed(node.serves_no_more());
+                node_attributes::log_and_ignore(node.unpublish_state());
                 Err(Failure::new(
                     OcfCode::FailedPromoted,
                     "the database server exited unexpectedly",
                 ))
             }
-            (_, true) => node.check_serves(),
+            (_, true) => node.check_membership(),
         }
     }
 
-    fn start(&self, call: &Call) -> Result<(), Failure> {
-        let node = Node::of(call)?;
-        if node.word().is_some() {
+    fn start(&self, call: &AgentCall) -> Result<(), Failure> {
+        let node = Node::from_call(call)?;
+        if node.local_state().is_some() {
             return Ok(());
         }
-        if node.server.runs()? {
+        if node.server.is_running()? {
             let reason = "a database server is running that the cluster did not start; disable \
                  whatever starts it (systemctl disable --now mariadb)";
             return Err(Failure::generic(reason));
         }
-        node.server.check_place()?;
-        let has_cluster = node.has_cluster()?;
-        nodes::check_known(call, has_cluster)?;
-        node.server.prepare(has_cluster)?;
-        node.begin_to_wait()?;
+        node.server.check_datadir()?;
+        let has_cluster = node.is_cluster_running()?;
+        cluster_address::check_nodes_exist(call, has_cluster)?;
+        node.server.prepare_datadir(has_cluster)?;
+        node.enter_waiting()?;
         // The next monitor retries.
-        peers::not_needed(node.look_around(Duration::ZERO));
+        node_attributes::log_and_ignore(node.run_election(Duration::ZERO));
         Ok(())
     }
 
-    fn promote(&self, call: &Call) -> Result<(), Failure> {
-        let node = Node::of(call)?;
-        if node.word() == Some(Word::Serves) && node.check_serves().is_ok() {
+    fn promote(&self, call: &AgentCall) -> Result<(), Failure> {
+        let node = Node::from_call(call)?;
+        if node.local_state() == Some(PublishedState::Serving) && node.check_membership().is_ok() {
             return Ok(());
         }
-        node.serve()
+        node.join_or_bootstrap()
     }
 
-    fn demote(&self, call: &Call) -> Result<(), Failure> {
-        let node = Node::of(call)?;
-        if matches!(node.word(), Some(Word::Waits(_))) && !node.server.runs()? {
+    fn demote(&self, call: &AgentCall) -> Result<(), Failure> {
+        let node = Node::from_call(call)?;
+        if matches!(node.local_state(), Some(PublishedState::Waiting(_)))
+            && !node.server.is_running()?
+        {
             return Ok(());
         }
-        node.fall_silent();
+        node.clear_attributes();
         node.server.stop()?;
-        node.begin_to_wait()
+        node.enter_waiting()
     }
 
-    fn stop(&self, call: &Call) -> Result<(), Failure> {
-        let node = Node::of(call)?;
-        node.fall_silent();
+    fn stop(&self, call: &AgentCall) -> Result<(), Failure> {
+        let node = Node::from_call(call)?;
+        node.clear_attributes();
         node.server.stop()?;
-        node.forget()
+        node.remove_state_file()
     }
 
     /// A running server learns of new members from Galera itself. The member list only matters to
     /// the next start and the next bootstrap, which read it again.
-    fn reload_agent(&self, _: &Call) -> Result<(), Failure> {
+    fn reload_agent(&self, _: &AgentCall) -> Result<(), Failure> {
         Ok(())
     }
 
-    fn notify(&self, call: &Call) -> Result<(), Failure> {
+    fn notify(&self, call: &AgentCall) -> Result<(), Failure> {
         if call.meta_attribute("notify_type") != Some("post") {
             return Ok(());
         }
-        let node = Node::of(call)?;
-        match (node.word(), node.server.runs()?) {
-            (Some(Word::Waits(_)), false) => node.look_around(VOTES),
-            (word, true) if call.is_after("stop") => {
-                peers::not_needed(eviction::evict(call, &node.server));
+        let node = Node::from_call(call)?;
+        match (node.local_state(), node.server.is_running()?) {
+            (Some(PublishedState::Waiting(_)), false) => node.run_election(VOTE_TIMEOUT),
+            (state, true) if call.is_post_notify("stop") => {
+                node_attributes::log_and_ignore(eviction::evict(call, &node.server));
                 // A server that has lost its majority cannot be joined by returning nodes.
-                let is_apart = matches!(node.server.status(), Ok(Status::Apart(_)));
-                if is_apart && word == Some(Word::Serves) { node.serves_no_more() } else { Ok(()) }
+                let is_non_member = matches!(node.server.status(), Ok(Status::NotMember(_)));
+                if is_non_member && state == Some(PublishedState::Serving) {
+                    node.unpublish_state()
+                } else {
+                    Ok(())
+                }
             }
-            (_, true) if call.is_after("promote") => eviction::introduce(call, &node.server),
+            (_, true) if call.is_post_notify("promote") => {
+                eviction::publish_member_id(call, &node.server)
+            }
             _ => Ok(()),
         }
     }

@@ -4,60 +4,60 @@ use std::collections::BTreeMap;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use super::election::{Course, course};
-use super::nodes;
+use super::cluster_address;
+use super::election::{ElectionStep, next_step};
 use super::position::Position;
-use super::server::{Launched, Part, Server};
+use super::server::{LaunchedServer, Server, StartMode};
+use super::state_attribute::{PublishedState, WaitingState};
 use super::status::Status;
-use super::word::{Waiting, Word};
-use crate::mark::Known;
-use crate::note::Note;
-use crate::ocf::{Call, Failure, OcfCode, State};
-use crate::peers;
+use crate::data_marker::DataState;
+use crate::node_attributes;
+use crate::ocf::{AgentCall, Failure, OcfCode, ResourceState};
+use crate::state_file::StateFile;
 
 /// How long a member may be outside the Primary component before the monitor fails. This covers Galera's view change,
 /// which begins after 5 s of silence.
-const CUT_OFF: Duration = Duration::from_secs(10);
+const NON_PRIMARY_GRACE: Duration = Duration::from_secs(10);
 
 /// How long a promotion waits for the bootstrap to begin. All instances are promoted at once.
-const FOUNDER: Duration = Duration::from_secs(15);
+const BOOTSTRAP_START_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// How long a node waits for another node to finish connecting.
-const TURN: Duration = Duration::from_secs(30);
+const CONNECT_TURN_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// How long a promotion waits for a bootstrap in progress. If the bootstrap node's agent was killed, it never reports
 /// success, and recovery may have to wait until all promotions have ended.
-const READY: Duration = Duration::from_secs(600);
+const BOOTSTRAP_READY_TIMEOUT: Duration = Duration::from_secs(600);
 
 /// The polling interval for the server's status and the other nodes' states.
-const ASK: Duration = Duration::from_millis(150);
+const POLL_INTERVAL: Duration = Duration::from_millis(150);
 
 /// How often the progress of a start is logged.
-const REPORT: Duration = Duration::from_secs(10);
+const PROGRESS_LOG_INTERVAL: Duration = Duration::from_secs(10);
 
 /// The bootstrap node is promoted first if not all instances can be promoted at once.
-const FOUNDER_SCORE: u32 = 100;
+const BOOTSTRAP_SCORE: u32 = 100;
 const MEMBER_SCORE: u32 = 50;
 
 /// What a waiting node can do now.
-enum Outlook {
+enum ElectionOutcome {
     /// Bootstrap the cluster.
-    Found,
+    Bootstrap,
     /// Join a node that is running or about to run.
     Join,
     /// Wait for votes, which take a moment.
-    Votes,
+    AwaitVotes,
     /// Wait, for this reason.
-    NotYet(String),
+    Blocked(String),
 }
 
 /// This node.
 pub struct Node<'a> {
-    call: &'a Call,
+    call: &'a AgentCall,
     /// Its server.
     pub server: Server<'a>,
-    note: Note,
-    attribute: String,
+    state_file: StateFile,
+    state_attribute: String,
 }
 
 impl<'a> Node<'a> {
@@ -65,269 +65,308 @@ impl<'a> Node<'a> {
     ///
     /// # Errors
     /// If a parameter is missing.
-    pub fn of(call: &'a Call) -> Result<Self, Failure> {
+    pub fn from_call(call: &'a AgentCall) -> Result<Self, Failure> {
         let resource = call.resource();
-        let note = Note::of(call, "galera");
-        let attribute = format!("{resource}-galera");
-        Ok(Self { call, server: Server::of(call)?, note, attribute })
+        let state_file = StateFile::for_resource(call, "galera");
+        let state_attribute = format!("{resource}-galera");
+        Ok(Self { call, server: Server::from_call(call)?, state_file, state_attribute })
     }
 
     /// The node's state from its local state file. The node attribute may be older.
-    pub fn word(&self) -> Option<Word> {
-        self.note.read()?.parse().ok()
+    pub fn local_state(&self) -> Option<PublishedState> {
+        self.state_file.read()?.parse().ok()
     }
 
-    fn say(&self, word: &Word) -> Result<(), Failure> {
-        self.note.write(&word.to_string())?;
-        peers::say(&self.attribute, &word.to_string())
+    fn publish_state(&self, state: &PublishedState) -> Result<(), Failure> {
+        self.state_file.write(&state.to_string())?;
+        node_attributes::set_attribute(&self.state_attribute, &state.to_string())
     }
 
     /// Withdraws the promotion score and the published state. Errors are ignored, so that the server is stopped anyway.
-    pub fn fall_silent(&self) {
-        peers::not_needed(peers::withdraw_soon(self.call));
-        peers::not_needed(peers::unsay_soon(self.call, &self.attribute));
+    pub fn clear_attributes(&self) {
+        node_attributes::log_and_ignore(node_attributes::clear_score_before_stop(self.call));
+        node_attributes::log_and_ignore(node_attributes::delete_before_stop(
+            self.call,
+            &self.state_attribute,
+        ));
     }
 
     /// Removes the local state file.
-    pub fn forget(&self) -> Result<(), Failure> {
-        self.note.remove()
+    pub fn remove_state_file(&self) -> Result<(), Failure> {
+        self.state_file.remove()
     }
 
     /// Publishes the data's position and enters the waiting state.
-    pub fn begin_to_wait(&self) -> Result<(), Failure> {
+    pub fn enter_waiting(&self) -> Result<(), Failure> {
         let position = match self.server.position() {
             Ok(position) => position,
-            Err(unread) if unread.is_damage && self.has_cluster()? => {
+            Err(error) if error.is_corruption && self.is_cluster_running()? => {
                 eprintln!(
                     "{}; a state transfer from another node will replace this node's damaged \
                      database",
-                    unread.why
+                    error.cause
                 );
                 Position::Damaged
             }
-            Err(unread) => return Err(unread.why),
+            Err(error) => return Err(error.cause),
         };
-        let waiting = Waiting::new(position);
+        let waiting = WaitingState::new(position);
         eprintln!(
             "this node reports its last Galera transaction (cluster UUID and sequence number) as {}",
             waiting.position
         );
-        let word = Word::Waits(waiting).to_string();
-        self.note.write(&word)?;
+        let state = PublishedState::Waiting(waiting).to_string();
+        self.state_file.write(&state)?;
         // If this fails, the next election step publishes the state.
-        peers::not_needed(peers::say(&self.attribute, &word));
+        node_attributes::log_and_ignore(node_attributes::set_attribute(
+            &self.state_attribute,
+            &state,
+        ));
         Ok(())
     }
 
     /// Reads the other nodes' states, votes, and sets or withdraws the promotion score. Waits only for votes, and at
-    /// most for `patience`.
-    pub fn look_around(&self, patience: Duration) -> Result<(), Failure> {
-        let begun = Instant::now();
+    /// most for `timeout`.
+    pub fn run_election(&self, timeout: Duration) -> Result<(), Failure> {
+        let started_at = Instant::now();
         loop {
-            match self.step()? {
-                Outlook::Found => return peers::offer(self.call, FOUNDER_SCORE),
-                Outlook::Join => return peers::offer(self.call, MEMBER_SCORE),
-                Outlook::Votes if begun.elapsed() < patience => thread::sleep(ASK),
-                Outlook::Votes => return peers::withdraw(self.call),
-                Outlook::NotYet(reason) => {
+            match self.election_step()? {
+                ElectionOutcome::Bootstrap => {
+                    return node_attributes::set_promotion_score(self.call, BOOTSTRAP_SCORE);
+                }
+                ElectionOutcome::Join => {
+                    return node_attributes::set_promotion_score(self.call, MEMBER_SCORE);
+                }
+                ElectionOutcome::AwaitVotes if started_at.elapsed() < timeout => {
+                    thread::sleep(POLL_INTERVAL)
+                }
+                ElectionOutcome::AwaitVotes => {
+                    return node_attributes::clear_promotion_score(self.call);
+                }
+                ElectionOutcome::Blocked(reason) => {
                     eprintln!(
                         "Galera is not started yet: {reason}. To bootstrap anyway, choose the \
                          node with the newest data: rota compat attrd_updater -n {} -U yes -N \
                          NODE",
-                        self.order()
+                        self.force_bootstrap_attribute()
                     );
-                    return peers::withdraw(self.call);
+                    return node_attributes::clear_promotion_score(self.call);
                 }
             }
         }
     }
 
     /// Runs one election step, publishing any vote or new token.
-    fn step(&self) -> Result<Outlook, Failure> {
-        let mut own = self.own_wait()?;
+    fn election_step(&self) -> Result<ElectionOutcome, Failure> {
+        let mut own = self.local_waiting_state()?;
         let me = self.call.node();
-        let mut words = self.words()?;
-        let known = words.insert(me.clone(), Word::Waits(own.clone()));
+        let mut states = self.published_states()?;
+        let known = states.insert(me.clone(), PublishedState::Waiting(own.clone()));
         // The attribute may have been lost in a restart of the cluster manager.
-        if known.as_ref() != words.get(&me) {
-            self.say(&Word::Waits(own.clone()))?;
+        if known.as_ref() != states.get(&me) {
+            self.publish_state(&PublishedState::Waiting(own.clone()))?;
         }
-        match course(&me, &nodes::of(self.call)?, &words) {
-            Course::Found => return Ok(Outlook::Found),
-            Course::Join => return Ok(Outlook::Join),
-            Course::Expect => return Ok(Outlook::Votes),
+        match next_step(&me, &cluster_address::configured_nodes(self.call)?, &states) {
+            ElectionStep::Bootstrap => return Ok(ElectionOutcome::Bootstrap),
+            ElectionStep::Join => return Ok(ElectionOutcome::Join),
+            ElectionStep::AwaitVotes => return Ok(ElectionOutcome::AwaitVotes),
             // The administrator may withdraw the override to choose another node.
-            Course::Wait(reason) => match self.is_told()? {
-                is_told if is_told == own.is_told => return Ok(Outlook::NotYet(reason)),
-                is_told => own.is_told = is_told,
+            ElectionStep::Wait(reason) => match self.is_bootstrap_forced()? {
+                is_forced if is_forced == own.is_bootstrap_forced => {
+                    return Ok(ElectionOutcome::Blocked(reason));
+                }
+                is_forced => own.is_bootstrap_forced = is_forced,
             },
-            Course::Follow(token) => own.follows = Some(token),
-            Course::WaitAnew => {
-                own = Waiting { is_told: own.is_told, ..Waiting::new(own.position) }
+            ElectionStep::Vote(token) => own.voted_token = Some(token),
+            ElectionStep::RenewToken => {
+                own = WaitingState {
+                    is_bootstrap_forced: own.is_bootstrap_forced,
+                    ..WaitingState::new(own.position)
+                }
             }
         }
-        self.say(&Word::Waits(own))?;
-        Ok(Outlook::Votes)
+        self.publish_state(&PublishedState::Waiting(own))?;
+        Ok(ElectionOutcome::AwaitVotes)
     }
 
-    fn words(&self) -> Result<BTreeMap<String, Word>, Failure> {
-        let words = peers::words(&self.attribute)?.into_iter();
-        Ok(words.filter_map(|(node, word)| Some((node, word.parse().ok()?))).collect())
+    fn published_states(&self) -> Result<BTreeMap<String, PublishedState>, Failure> {
+        let states = node_attributes::query_all_nodes(&self.state_attribute)?.into_iter();
+        Ok(states.filter_map(|(node, state)| Some((node, state.parse().ok()?))).collect())
     }
 
     /// The attribute with which the administrator chooses the bootstrap node.
-    fn order(&self) -> String {
+    fn force_bootstrap_attribute(&self) -> String {
         format!("{}-found", self.call.resource())
     }
 
-    fn is_told(&self) -> Result<bool, Failure> {
-        let orders = peers::words(&self.order())?;
-        Ok(orders.get(&self.call.node()).is_some_and(|order| order == "yes"))
+    fn is_bootstrap_forced(&self) -> Result<bool, Failure> {
+        let overrides = node_attributes::query_all_nodes(&self.force_bootstrap_attribute())?;
+        Ok(overrides.get(&self.call.node()).is_some_and(|value| value == "yes"))
     }
 
     /// Joins or bootstraps the Galera cluster.
-    pub fn serve(&self) -> Result<(), Failure> {
-        let begun = Instant::now();
+    pub fn join_or_bootstrap(&self) -> Result<(), Failure> {
+        let started_at = Instant::now();
         loop {
-            let reason = match self.step()? {
-                Outlook::Found => return self.found(),
-                Outlook::Join if self.has_cluster()? => return self.join(),
-                Outlook::Join if self.somebody(&Word::Founds)? => {
-                    if begun.elapsed() >= READY || self.call.time_left().is_zero() {
+            let reason = match self.election_step()? {
+                ElectionOutcome::Bootstrap => return self.bootstrap(),
+                ElectionOutcome::Join if self.is_cluster_running()? => return self.join(),
+                ElectionOutcome::Join
+                    if self.any_peer_in_state(&PublishedState::Bootstrapping)? =>
+                {
+                    if started_at.elapsed() >= BOOTSTRAP_READY_TIMEOUT
+                        || self.call.time_left().is_zero()
+                    {
                         return Err(Failure::generic(
                             "the node that bootstraps the Galera cluster is not ready yet",
                         ));
                     }
-                    thread::sleep(ASK);
+                    thread::sleep(POLL_INTERVAL);
                     continue;
                 }
-                Outlook::Join => "the Galera bootstrap has not started".to_owned(),
-                Outlook::Votes => {
+                ElectionOutcome::Join => "the Galera bootstrap has not started".to_owned(),
+                ElectionOutcome::AwaitVotes => {
                     "the nodes have not yet agreed on which of them bootstraps".to_owned()
                 }
-                Outlook::NotYet(reason) => reason,
+                ElectionOutcome::Blocked(reason) => reason,
             };
-            if begun.elapsed() >= FOUNDER {
+            if started_at.elapsed() >= BOOTSTRAP_START_TIMEOUT {
                 return Err(Failure::generic(format!(
                     "there is no Galera cluster to join: {reason}"
                 )));
             }
-            thread::sleep(ASK);
+            thread::sleep(POLL_INTERVAL);
         }
     }
 
     /// Whether there is a cluster that can be joined.
-    pub fn has_cluster(&self) -> Result<bool, Failure> {
-        self.somebody(&Word::Serves)
+    pub fn is_cluster_running(&self) -> Result<bool, Failure> {
+        self.any_peer_in_state(&PublishedState::Serving)
     }
 
-    fn somebody(&self, says: &Word) -> Result<bool, Failure> {
+    fn any_peer_in_state(&self, wanted: &PublishedState) -> Result<bool, Failure> {
         let me = self.call.node();
-        Ok(self.words()?.iter().any(|(node, word)| *node != me && word == says))
+        Ok(self.published_states()?.iter().any(|(node, state)| *node != me && state == wanted))
     }
 
-    fn found(&self) -> Result<(), Failure> {
-        let own = self.own_wait()?;
-        self.say(&Word::Founds)?;
+    fn bootstrap(&self) -> Result<(), Failure> {
+        let own = self.local_waiting_state()?;
+        self.publish_state(&PublishedState::Bootstrapping)?;
         eprintln!("bootstrapping the Galera cluster from the data of {}", own.position);
-        let part = if own.is_told { Part::Beginner } else { Part::Founder };
-        let started = self.server.start(part, &own.position);
-        self.or_take_back(started.and_then(|mut server| {
+        let mode = if own.is_bootstrap_forced {
+            StartMode::BootstrapNewHistory
+        } else {
+            StartMode::Bootstrap
+        };
+        let started = self.server.start(mode, &own.position);
+        self.unpublish_on_failure(started.and_then(|mut server| {
             while !self.is_synced(&mut server)? {
-                thread::sleep(ASK);
+                thread::sleep(POLL_INTERVAL);
             }
             Ok(())
         }))?;
-        self.settle();
+        self.record_synced();
         Ok(())
     }
 
     /// Records and publishes that the server is synced.
-    fn settle(&self) {
-        peers::not_needed(self.server.mark.write(Known::Served));
-        peers::not_needed(self.say_it_serves());
+    fn record_synced(&self) {
+        node_attributes::log_and_ignore(self.server.data_marker.write(DataState::Served));
+        node_attributes::log_and_ignore(self.publish_serving());
     }
 
     /// Withdraws the published state if the bootstrap server has exited, so that other nodes stop waiting.
-    fn or_take_back(&self, done: Result<(), Failure>) -> Result<(), Failure> {
-        if done.is_err() && self.server.has_ended() {
-            peers::not_needed(peers::unsay(&self.attribute));
+    fn unpublish_on_failure(&self, result: Result<(), Failure>) -> Result<(), Failure> {
+        if result.is_err() && self.server.has_exited() {
+            node_attributes::log_and_ignore(node_attributes::delete_attribute(
+                &self.state_attribute,
+            ));
         }
-        done
+        result
     }
 
-    fn say_it_serves(&self) -> Result<(), Failure> {
-        self.say(&Word::Serves)?;
-        self.forget_order()
+    fn publish_serving(&self) -> Result<(), Failure> {
+        self.publish_state(&PublishedState::Serving)?;
+        self.clear_forced_bootstrap()
     }
 
     /// Clears the administrator's override, which would be wrong for the next bootstrap.
-    fn forget_order(&self) -> Result<(), Failure> {
-        if self.is_told()? { peers::unsay(&self.order()) } else { Ok(()) }
+    fn clear_forced_bootstrap(&self) -> Result<(), Failure> {
+        if self.is_bootstrap_forced()? {
+            node_attributes::delete_attribute(&self.force_bootstrap_attribute())
+        } else {
+            Ok(())
+        }
     }
 
     fn join(&self) -> Result<(), Failure> {
-        let own = self.own_wait()?;
-        self.take_turn(&own)?;
-        let started = self.server.start(Part::Member, &own.position);
-        let joined = started.and_then(|server| self.become_member(server));
+        let own = self.local_waiting_state()?;
+        self.await_connect_turn(&own)?;
+        let started = self.server.start(StartMode::Join, &own.position);
+        let joined = started.and_then(|server| self.wait_until_synced(server));
         // Other nodes must not wait for a node that failed to join.
-        joined.inspect_err(|_| peers::not_needed(peers::unsay(&self.attribute)))?;
-        self.settle();
+        joined.inspect_err(|_| {
+            node_attributes::log_and_ignore(node_attributes::delete_attribute(
+                &self.state_attribute,
+            ))
+        })?;
+        self.record_synced();
         Ok(())
     }
 
-    fn become_member(&self, mut server: Launched<'_>) -> Result<(), Failure> {
+    fn wait_until_synced(&self, mut server: LaunchedServer<'_>) -> Result<(), Failure> {
         let (mut is_connected, mut reported) = (false, Instant::now());
         while !self.is_synced(&mut server)? {
             if !is_connected && server.is_connected() {
                 is_connected = true;
-                peers::not_needed(self.say(&Word::Joins));
+                node_attributes::log_and_ignore(self.publish_state(&PublishedState::Joining));
             }
-            if reported.elapsed() >= REPORT {
+            if reported.elapsed() >= PROGRESS_LOG_INTERVAL {
                 reported = Instant::now();
                 eprintln!("{}", server.progress());
-                if matches!(self.has_cluster(), Ok(false)) {
+                if matches!(self.is_cluster_running(), Ok(false)) {
                     return Err(Failure::generic(
                         "the Galera cluster stopped while this node was joining it",
                     ));
                 }
             }
-            thread::sleep(ASK);
+            thread::sleep(POLL_INTERVAL);
         }
         Ok(())
     }
 
     /// Waits until no other server is connecting, then publishes that this one is. If two connect at once, Galera
     /// delays one by 5 s or more, so waiting much longer than that for a turn is pointless.
-    fn take_turn(&self, own: &Waiting) -> Result<(), Failure> {
-        let begun = Instant::now();
+    fn await_connect_turn(&self, own: &WaitingState) -> Result<(), Failure> {
+        let started_at = Instant::now();
         let me = self.call.node();
-        let connecting = |words: BTreeMap<String, Word>| {
-            words.into_iter().find(|(node, word)| *node != me && *word == Word::Connects)
+        let connecting = |states: BTreeMap<String, PublishedState>| {
+            states
+                .into_iter()
+                .find(|(node, state)| *node != me && *state == PublishedState::Connecting)
         };
-        while begun.elapsed() < TURN {
-            if !self.has_cluster()? {
+        while started_at.elapsed() < CONNECT_TURN_TIMEOUT {
+            if !self.is_cluster_running()? {
                 return Err(Failure::generic(
                     "the Galera cluster stopped while this node was joining it",
                 ));
             }
-            if connecting(self.words()?).is_none() {
-                self.say(&Word::Connects)?;
+            if connecting(self.published_states()?).is_none() {
+                self.publish_state(&PublishedState::Connecting)?;
                 // If several nodes claimed the turn at once, the first by name proceeds.
-                if connecting(self.words()?).is_none_or(|(other, _)| me < other) {
+                if connecting(self.published_states()?).is_none_or(|(other, _)| me < other) {
                     return Ok(());
                 }
-                self.say(&Word::Waits(own.clone()))?;
+                self.publish_state(&PublishedState::Waiting(own.clone()))?;
             }
-            thread::sleep(ASK);
+            thread::sleep(POLL_INTERVAL);
         }
-        self.say(&Word::Connects)
+        self.publish_state(&PublishedState::Connecting)
     }
 
-    fn own_wait(&self) -> Result<Waiting, Failure> {
-        match self.word() {
-            Some(Word::Waits(own)) => Ok(own),
+    fn local_waiting_state(&self) -> Result<WaitingState, Failure> {
+        match self.local_state() {
+            Some(PublishedState::Waiting(own)) => Ok(own),
             _ => Err(Failure::generic(
                 "the Galera resource must be started on this node before it can join or bootstrap",
             )),
@@ -336,11 +375,11 @@ impl<'a> Node<'a> {
 
     /// Whether the started server is synced. A refused login counts, because the server does not respond at all before
     /// then.
-    fn is_synced(&self, server: &mut Launched<'_>) -> Result<bool, Failure> {
-        if matches!(self.server.status(), Ok(Status::Synced | Status::Refuses(_))) {
+    fn is_synced(&self, server: &mut LaunchedServer<'_>) -> Result<bool, Failure> {
+        if matches!(self.server.status(), Ok(Status::Synced | Status::QueryRefused(_))) {
             return Ok(true);
         }
-        if let Some(why) = server.why_ended() {
+        if let Some(why) = server.exit_reason() {
             return Err(Failure::generic(format!("the database server exited: {why}")));
         }
         if self.call.time_left().is_zero() {
@@ -354,55 +393,60 @@ impl<'a> Node<'a> {
     }
 
     /// Checks that the server is a working member, tolerating a brief interruption during a view change.
-    pub fn check_serves(&self) -> Result<State, Failure> {
-        let begun = Instant::now();
-        let patience = CUT_OFF.min(self.call.time_left());
+    pub fn check_membership(&self) -> Result<ResourceState, Failure> {
+        let started_at = Instant::now();
+        let timeout = NON_PRIMARY_GRACE.min(self.call.time_left());
         let mut can_be_joined = true;
-        let mut asked = 0;
+        let mut attempts = 0;
         loop {
-            asked += 1;
+            attempts += 1;
             let reason = match self.server.status() {
-                Ok(Status::Synced | Status::Gives) => {
+                Ok(Status::Synced | Status::Donor) => {
                     // The server may have been started by an agent version that wrote no marker.
-                    peers::not_needed(self.server.mark.write(Known::Served));
-                    peers::not_needed(self.remind());
-                    return Ok(State::Promoted);
+                    node_attributes::log_and_ignore(
+                        self.server.data_marker.write(DataState::Served),
+                    );
+                    node_attributes::log_and_ignore(self.republish_serving());
+                    return Ok(ResourceState::Promoted);
                 }
                 // A password change must not stop every server.
-                Ok(Status::Refuses(why)) => {
-                    peers::not_needed(self.remind());
-                    return Ok(State::DegradedPromoted(format!(
+                Ok(Status::QueryRefused(why)) => {
+                    node_attributes::log_and_ignore(self.republish_serving());
+                    return Ok(ResourceState::DegradedPromoted(format!(
                         "could not check whether the server is in the primary component: \
                              set check_user and check_passwd ({why})"
                     )));
                 }
-                Ok(Status::Apart(how)) => {
+                Ok(Status::NotMember(detail)) => {
                     if std::mem::take(&mut can_be_joined) {
-                        peers::not_needed(peers::unsay(&self.attribute));
+                        node_attributes::log_and_ignore(node_attributes::delete_attribute(
+                            &self.state_attribute,
+                        ));
                     }
-                    format!("the server is not a member of the Galera cluster: {how}")
+                    format!("the server is not a member of the Galera cluster: {detail}")
                 }
                 Err(failure) => failure.reason,
             };
             // Retry after one slow response if there is time.
-            let may_ask_again = asked < 2 && self.call.time_left() > CUT_OFF + ASK;
-            if begun.elapsed() >= patience && !may_ask_again || self.server.has_ended() {
+            let may_retry =
+                attempts < 2 && self.call.time_left() > NON_PRIMARY_GRACE + POLL_INTERVAL;
+            if started_at.elapsed() >= timeout && !may_retry || self.server.has_exited() {
                 return Err(Failure::new(OcfCode::FailedPromoted, reason));
             }
-            thread::sleep(ASK);
+            thread::sleep(POLL_INTERVAL);
         }
     }
 
     /// Withdraws the published state.
-    pub fn serves_no_more(&self) -> Result<(), Failure> {
-        peers::unsay(&self.attribute)
+    pub fn unpublish_state(&self) -> Result<(), Failure> {
+        node_attributes::delete_attribute(&self.state_attribute)
     }
 
     /// Republishes the serving state if it was lost, and clears a leftover bootstrap override.
-    fn remind(&self) -> Result<(), Failure> {
-        if self.words()?.get(&self.call.node()) == Some(&Word::Serves) {
-            return self.forget_order();
+    fn republish_serving(&self) -> Result<(), Failure> {
+        if self.published_states()?.get(&self.call.node()) == Some(&PublishedState::Serving) {
+            return self.clear_forced_bootstrap();
         }
-        self.say_it_serves()
+        self.publish_serving()
     }
 }

@@ -8,20 +8,20 @@ const JOIN_PERIOD_OPTION: &str = "evs.join_retrans_period";
 const JOIN_PERIOD_VARIABLE: &str = "wsrep_provider_evs_join_retrans_period";
 
 /// The options of a server at the time when they were read.
-pub struct Provider {
+pub struct ProviderOptions {
     /// The value of `wsrep_provider_options`.
     options: String,
-    interface: Interface,
+    interface: OptionInterface,
 }
 
-enum Interface {
+enum OptionInterface {
     /// Options are set through `wsrep_provider_options`.
     OptionString,
     /// MariaDB 11's `wsrep_provider` plugin makes that variable read-only, and has one per option.
     Variables { join_period: f64 },
 }
 
-impl Provider {
+impl ProviderOptions {
     /// Reads the options.
     ///
     /// # Errors
@@ -30,11 +30,11 @@ impl Provider {
         let rows = server.query(&format!(
             "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('{OPTIONS}', '{JOIN_PERIOD_VARIABLE}')"
         ))?;
-        let interface = match value(&rows, JOIN_PERIOD_VARIABLE).and_then(|s| s.parse().ok()) {
-            Some(join_period) => Interface::Variables { join_period },
-            None => Interface::OptionString,
+        let interface = match row_value(&rows, JOIN_PERIOD_VARIABLE).and_then(|s| s.parse().ok()) {
+            Some(join_period) => OptionInterface::Variables { join_period },
+            None => OptionInterface::OptionString,
         };
-        Ok(Self { options: value(&rows, OPTIONS).unwrap_or_default().to_owned(), interface })
+        Ok(Self { options: row_value(&rows, OPTIONS).unwrap_or_default().to_owned(), interface })
     }
 
     fn option(&self, name: &str) -> Option<&str> {
@@ -48,48 +48,50 @@ impl Provider {
     }
 
     /// The statement that evicts a member.
-    pub fn evict(&self, member: &str) -> String {
+    pub fn evict_sql(&self, member: &str) -> String {
         match self.interface {
-            Interface::OptionString => set_option("evs.evict", member),
-            Interface::Variables { .. } => {
+            OptionInterface::OptionString => set_option_sql("evs.evict", member),
+            OptionInterface::Variables { .. } => {
                 format!("SET GLOBAL wsrep_provider_evs_evict = '{member}';")
             }
         }
     }
 
     /// The statement that empties the eviction list.
-    pub fn clear_evictions(&self) -> String {
-        self.evict("")
+    pub fn clear_evictions_sql(&self) -> String {
+        self.evict_sql("")
     }
 
     /// The statement that makes members retransmit join messages every 0.1 s instead of every
     /// second, so that they agree on a new view sooner.
-    pub fn shorten_join_period(&self) -> String {
+    pub fn shorten_join_period_sql(&self) -> String {
         match self.interface {
-            Interface::OptionString => set_option(JOIN_PERIOD_OPTION, "PT0.1S"),
-            Interface::Variables { .. } => format!("SET GLOBAL {JOIN_PERIOD_VARIABLE} = 0.1;"),
+            OptionInterface::OptionString => set_option_sql(JOIN_PERIOD_OPTION, "PT0.1S"),
+            OptionInterface::Variables { .. } => {
+                format!("SET GLOBAL {JOIN_PERIOD_VARIABLE} = 0.1;")
+            }
         }
     }
 
-    /// The statement that undoes [`Self::shorten_join_period`], if the former value is known.
-    pub fn restore_join_period(&self) -> Option<String> {
+    /// The statement that undoes [`Self::shorten_join_period_sql`], if the former value is known.
+    pub fn restore_join_period_sql(&self) -> Option<String> {
         match self.interface {
-            Interface::OptionString => {
-                self.option(JOIN_PERIOD_OPTION).map(|period| set_option(JOIN_PERIOD_OPTION, period))
-            }
-            Interface::Variables { join_period } => {
+            OptionInterface::OptionString => self
+                .option(JOIN_PERIOD_OPTION)
+                .map(|period| set_option_sql(JOIN_PERIOD_OPTION, period)),
+            OptionInterface::Variables { join_period } => {
                 Some(format!("SET GLOBAL {JOIN_PERIOD_VARIABLE} = {join_period};"))
             }
         }
     }
 }
 
-fn set_option(name: &str, value: &str) -> String {
+fn set_option_sql(name: &str, value: &str) -> String {
     format!("SET GLOBAL {OPTIONS} = '{name}={value}';")
 }
 
 /// A value in the rows of `SHOW STATUS` or `SHOW VARIABLES`.
-pub fn value<'a>(rows: &'a str, name: &str) -> Option<&'a str> {
+pub fn row_value<'a>(rows: &'a str, name: &str) -> Option<&'a str> {
     let mut pairs = rows.lines().filter_map(|row| row.split_once('\t'));
     pairs.find(|(found, _)| *found == name).map(|(_, value)| value)
 }

@@ -9,51 +9,53 @@ use std::time::Duration;
 
 use nix::unistd::User;
 
-use super::damage::Unread;
-use super::place;
-use super::position::{COPIES_ALL, NOTE, Position, rewrite_note};
-use super::status::{QUESTION, Status, noted, progress, read};
-use crate::mark::{Known, Mark};
-use crate::ocf::{Call, Failure, OcfCode};
-use crate::process::{Home, done, end, last_line, launch, patience};
+use super::corruption::PositionError;
+use super::datadir;
+use super::position::{GRASTATE_FILE, GRASTATE_FULL_SST, Position, write_grastate};
+use super::status::{STATUS_QUERY, Status, parse_progress, parse_status_file, parse_status_rows};
+use crate::data_marker::{DataMarker, DataState};
+use crate::ocf::{AgentCall, Failure, OcfCode};
+use crate::process::{
+    WorkdirMatcher, last_line, run_checked, shutdown_grace, spawn_detached, terminate,
+};
 use crate::program::run;
 
 /// The timeout of a query.
-const ANSWER: Duration = Duration::from_secs(10);
+const QUERY_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The server of one resource.
 pub struct Server<'a> {
-    call: &'a Call,
+    call: &'a AgentCall,
     datadir: PathBuf,
     log: PathBuf,
     /// The marker that records the state of the data directory.
-    pub mark: Mark,
+    pub data_marker: DataMarker,
 }
 
 /// How the server is started.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Part {
+pub enum StartMode {
     /// Bootstrap and continue the existing history.
-    Founder,
+    Bootstrap,
     /// Bootstrap with a new history. A missing node may be further along in the old one, and must not be mistaken for a
     /// member that only lacks the latest changes.
-    Beginner,
+    BootstrapNewHistory,
     /// Join an existing cluster.
-    Member,
+    Join,
 }
 
 impl<'a> Server<'a> {
     /// The server that this call is about.
-    pub fn of(call: &'a Call) -> Result<Self, Failure> {
-        let path = |name| call.needed(name).map(PathBuf::from);
+    pub fn from_call(call: &'a AgentCall) -> Result<Self, Failure> {
+        let path = |name| call.required_param(name).map(PathBuf::from);
         let datadir = path("datadir")?;
-        let mark = Mark::beside(&datadir, datadir.clone());
-        Ok(Self { call, datadir, log: path("log")?, mark })
+        let marker = DataMarker::next_to(&datadir, datadir.clone());
+        Ok(Self { call, datadir, log: path("log")?, data_marker: marker })
     }
 
     /// Identifies the server's processes and their children, such as a state transfer.
-    fn home(&self) -> Result<Home, Failure> {
-        Home::of(&self.datadir, self.call.needed("user")?, self.datadir_option())
+    fn process_matcher(&self) -> Result<WorkdirMatcher, Failure> {
+        WorkdirMatcher::new(&self.datadir, self.call.required_param("user")?, self.datadir_option())
     }
 
     fn datadir_option(&self) -> String {
@@ -64,25 +66,25 @@ impl<'a> Server<'a> {
     ///
     /// # Errors
     /// If that cannot be determined.
-    pub fn runs(&self) -> Result<bool, Failure> {
-        let program = Path::new(self.call.text("binary").unwrap_or_default()).file_name();
+    pub fn is_running(&self) -> Result<bool, Failure> {
+        let program = Path::new(self.call.param("binary").unwrap_or_default()).file_name();
         let program = program.unwrap_or_default().to_string_lossy();
-        let processes = self.home()?.processes();
+        let processes = self.process_matcher()?.processes();
         Ok(processes.iter().any(|process| program.starts_with(&process.name)))
     }
 
     /// Whether the server is known to have exited.
-    pub fn has_ended(&self) -> bool {
-        matches!(self.runs(), Ok(false))
+    pub fn has_exited(&self) -> bool {
+        matches!(self.is_running(), Ok(false))
     }
 
-    /// Checks that the server's configuration uses the same data directory. See [`place`].
-    pub fn check_place(&self) -> Result<(), Failure> {
-        place::check(self.call, &self.datadir, &self.mark)
+    /// Checks that the server's configuration uses the same data directory. See [`datadir`].
+    pub fn check_datadir(&self) -> Result<(), Failure> {
+        datadir::check_matches_config(self.call, &self.datadir, &self.data_marker)
     }
 
     fn user(&self) -> Result<User, Failure> {
-        let user = self.call.needed("user")?;
+        let user = self.call.required_param("user")?;
         User::from_name(user).ok().flatten().ok_or_else(|| {
             Failure::new(OcfCode::NotInstalled, format!("there is no user '{user}' on this host"))
         })
@@ -90,10 +92,10 @@ impl<'a> Server<'a> {
 
     /// Creates the directories that the server needs and, if allowed, the initial database. A joining node gets its
     /// data by state transfer.
-    pub fn prepare(&self, has_cluster: bool) -> Result<(), Failure> {
-        self.mark.check_disk()?;
+    pub fn prepare_datadir(&self, has_cluster: bool) -> Result<(), Failure> {
+        self.data_marker.check_disk_mounted()?;
         let user = self.user()?;
-        let owned = |directory: &Path| {
+        let ensure_dir = |directory: &Path| {
             if directory.is_dir() {
                 return Ok(());
             }
@@ -101,25 +103,25 @@ impl<'a> Server<'a> {
                 .and_then(|()| chown(directory, Some(user.uid.as_raw()), Some(user.gid.as_raw())))
                 .map_err(|error| Failure::generic(format!("{}: {error}", directory.display())))
         };
-        owned(self.log.parent().unwrap_or(&self.log))?;
+        ensure_dir(self.log.parent().unwrap_or(&self.log))?;
         // The socket and PID file directories. Debian's packages rely on systemd to create the default one.
         for file in ["socket", "pid"] {
-            let file = Path::new(self.call.text(file).unwrap_or("/run/mysqld/any"));
-            owned(file.parent().unwrap_or(file))?;
+            let file = Path::new(self.call.param(file).unwrap_or("/run/mysqld/any"));
+            ensure_dir(file.parent().unwrap_or(file))?;
         }
-        owned(&self.datadir)?;
+        ensure_dir(&self.datadir)?;
         // A marker means that this node had a database, so nodes that are not up yet may have it too.
-        let has_one = has_cluster || self.has_databases()? || self.mark.read()?.is_some();
-        if has_one || !self.call.boolean("enable_creation")? {
+        let has_one = has_cluster || self.has_databases()? || self.data_marker.read()?.is_some();
+        if has_one || !self.call.bool_param("enable_creation")? {
             return Ok(());
         }
         let datadir = self.datadir.display();
         let mut creation = Command::new("mariadb-install-db");
-        if let Some(config) = self.call.text("config") {
+        if let Some(config) = self.call.param("config") {
             creation.arg(format!("--defaults-file={config}"));
         }
         creation.arg(format!("--user={}", user.name)).arg(format!("--datadir={datadir}"));
-        done(creation.arg("--wsrep-on=OFF"), self.call.time_left()).map(drop)
+        run_checked(creation.arg("--wsrep-on=OFF"), self.call.time_left()).map(drop)
     }
 
     /// An I/O error must not be mistaken for an empty directory.
@@ -127,53 +129,56 @@ impl<'a> Server<'a> {
         match fs::metadata(self.datadir.join("mysql")) {
             Ok(found) => Ok(found.is_dir()),
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(false),
-            Err(error) => Err(self.cannot(&error)),
+            Err(error) => Err(self.io_failure(&error)),
         }
     }
 
     /// The data's position. After a crash this runs the server's recovery, which takes a moment.
-    pub fn position(&self) -> Result<Position, Unread> {
+    pub fn position(&self) -> Result<Position, PositionError> {
         if !self.has_databases()? {
-            if self.mark.read()? == Some(Known::Served) {
-                return Err(Unread { is_damage: true, why: self.mark.missing() });
+            if self.data_marker.read()? == Some(DataState::Served) {
+                return Err(PositionError {
+                    is_corruption: true,
+                    cause: self.data_marker.data_missing_failure(),
+                });
             }
-            return Ok(Position::Nothing);
+            return Ok(Position::NoDatabase);
         }
-        if let Some(position) = Position::noted(&self.datadir) {
+        if let Some(position) = Position::from_grastate(&self.datadir) {
             return Ok(position);
         }
-        let was_whole = self.was_whole()?;
+        let was_complete = self.was_data_complete()?;
         let mut recovery = self.command()?;
         recovery.args(["--wsrep-recover", "--skip-log-error"]);
-        let ended = run(&mut recovery, self.call.time_left())?;
-        let said = ended.said;
-        if !ended.status.success() || !said.contains("Recovered position:") {
-            let why = first_error(&said).unwrap_or_else(|| last_line(&said).to_owned());
-            if !was_whole && Position::is_unknown(&self.datadir) {
+        let result = run(&mut recovery, self.call.time_left())?;
+        let output = result.said;
+        if !result.status.success() || !output.contains("Recovered position:") {
+            let why = first_error(&output).unwrap_or_else(|| last_line(&output).to_owned());
+            if !was_complete && Position::has_zero_uuid(&self.datadir) {
                 eprintln!(
                     "this node's Galera data is incomplete because a state transfer was \
                      interrupted: {why}"
                 );
-                return Ok(Position::Nothing);
+                return Ok(Position::NoDatabase);
             }
-            return Err(Unread::by(&said, &why));
+            return Err(PositionError::from_recovery_output(&output, &why));
         }
-        let found = Position::recovered(&said);
-        let found = found.unwrap_or_else(|| Position::without_history(&self.datadir));
-        Ok(found.beside_the_note(&self.datadir, was_whole))
+        let found = Position::from_recovery_output(&output);
+        let found = found.unwrap_or_else(|| Position::from_unclustered_datadir(&self.datadir));
+        Ok(found.reconcile_with_grastate(&self.datadir, was_complete))
     }
 
     /// Whether no state transfer was in progress when the server stopped. MariaDB's own flag file counts too, because
     /// another agent may have begun the transfer.
-    fn was_whole(&self) -> Result<bool, Failure> {
-        let is_copied = self.datadir.join("sst_in_progress").exists();
-        Ok(!is_copied && self.mark.read()? == Some(Known::Served))
+    fn was_data_complete(&self) -> Result<bool, Failure> {
+        let is_sst_running = self.datadir.join("sst_in_progress").exists();
+        Ok(!is_sst_running && self.data_marker.read()? == Some(DataState::Served))
     }
 
     fn command(&self) -> Result<Command, Failure> {
-        let mut command = Command::new(self.call.needed("binary")?);
+        let mut command = Command::new(self.call.required_param("binary")?);
         // This option must come first.
-        if let Some(config) = self.call.text("config") {
+        if let Some(config) = self.call.param("config") {
             command.arg(format!("--defaults-file={config}"));
         }
         for (option, parameter) in [
@@ -182,74 +187,82 @@ impl<'a> Server<'a> {
             ("pid-file", "pid"),
             ("wsrep-cluster-address", "wsrep_cluster_address"),
         ] {
-            if let Some(value) = self.call.text(parameter) {
+            if let Some(value) = self.call.param(parameter) {
                 command.arg(format!("--{option}={value}"));
             }
         }
         // The option and the working directory identify the process from the moment it starts.
         command.arg(self.datadir_option()).current_dir(&self.datadir);
         command
-            .args(self.call.text("additional_parameters").unwrap_or_default().split_whitespace());
+            .args(self.call.param("additional_parameters").unwrap_or_default().split_whitespace());
         Ok(command)
     }
 
-    /// Starts the server. [`Launched`] reports its progress.
-    pub fn start(&self, part: Part, position: &Position) -> Result<Launched<'_>, Failure> {
-        let remove = |path: &Path| remove(path).map_err(|error| self.cannot(&error));
+    /// Starts the server. [`LaunchedServer`] reports its progress.
+    pub fn start(
+        &self,
+        mode: StartMode,
+        position: &Position,
+    ) -> Result<LaunchedServer<'_>, Failure> {
+        let remove = |path: &Path| remove_if_exists(path).map_err(|error| self.io_failure(&error));
         let mut command = self.command()?;
         command.arg(format!("--log-error={}", self.log.display()));
-        command.arg(format!("--loose-wsrep-status-file={}", self.progress_file().display()));
-        if part == Part::Member {
-            self.mark.write(Known::Joins)?;
+        command.arg(format!("--loose-wsrep-status-file={}", self.status_file().display()));
+        if mode == StartMode::Join {
+            self.data_marker.write(DataState::Joins)?;
         }
-        match (part, position) {
-            (Part::Founder | Part::Member, Position::At { .. }) => {
+        match (mode, position) {
+            (StartMode::Bootstrap | StartMode::Join, Position::At { .. }) => {
                 command.arg(format!("--wsrep-start-position={position}"));
             }
-            (Part::Member, _) => self.ask_for_all()?,
+            (StartMode::Join, _) => self.request_full_sst()?,
             // Without `grastate.dat`, Galera begins a new history.
-            _ => remove(&self.datadir.join(NOTE))?,
+            _ => remove(&self.datadir.join(GRASTATE_FILE))?,
         }
-        match part {
-            Part::Founder | Part::Beginner => {
+        match mode {
+            StartMode::Bootstrap | StartMode::BootstrapNewHistory => {
                 command.arg("--wsrep-new-cluster");
-                self.may_found()?;
+                self.set_safe_to_bootstrap()?;
             }
             // With the saved view, members would restore their own Primary component (pc.recovery).
-            Part::Member => remove(&self.datadir.join("gvwstate.dat"))?,
+            StartMode::Join => remove(&self.datadir.join("gvwstate.dat"))?,
         }
         // The file is stale until the server rewrites it.
-        remove(&self.progress_file())?;
-        let log_begins = fs::metadata(&self.log).map_or(0, |found| found.len());
-        Ok(Launched { server: self, child: launch(&command, &self.log)?, log_begins })
+        remove(&self.status_file())?;
+        let log_start_offset = fs::metadata(&self.log).map_or(0, |found| found.len());
+        Ok(LaunchedServer {
+            server: self,
+            child: spawn_detached(&command, &self.log)?,
+            log_start_offset,
+        })
     }
 
     /// Records that a full state transfer is needed. Galera does not do so if it had no `grastate.dat`, and after a
     /// crash a partial copy would look like the node's own data.
-    fn ask_for_all(&self) -> Result<(), Failure> {
-        self.rewrite_note(COPIES_ALL)
+    fn request_full_sst(&self) -> Result<(), Failure> {
+        self.write_grastate(GRASTATE_FULL_SST)
     }
 
     /// Sets `safe_to_bootstrap`. Without it, Galera bootstraps only on the node that stopped last.
-    fn may_found(&self) -> Result<(), Failure> {
-        match fs::read_to_string(self.datadir.join(NOTE)) {
+    fn set_safe_to_bootstrap(&self) -> Result<(), Failure> {
+        match fs::read_to_string(self.datadir.join(GRASTATE_FILE)) {
             Ok(text) => {
-                self.rewrite_note(&text.replace("safe_to_bootstrap: 0", "safe_to_bootstrap: 1"))
+                self.write_grastate(&text.replace("safe_to_bootstrap: 0", "safe_to_bootstrap: 1"))
             }
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(()),
-            Err(error) => Err(self.cannot(&error)),
+            Err(error) => Err(self.io_failure(&error)),
         }
     }
 
-    fn cannot(&self, error: &std::io::Error) -> Failure {
+    fn io_failure(&self, error: &std::io::Error) -> Failure {
         Failure::generic(format!("{}: {error}", self.datadir.display()))
     }
 
-    fn rewrite_note(&self, text: &str) -> Result<(), Failure> {
-        rewrite_note(&self.datadir, text, &self.user()?).map_err(|error| self.cannot(&error))
+    fn write_grastate(&self, text: &str) -> Result<(), Failure> {
+        write_grastate(&self.datadir, text, &self.user()?).map_err(|error| self.io_failure(&error))
     }
 
-    fn progress_file(&self) -> PathBuf {
+    fn status_file(&self) -> PathBuf {
         self.datadir.join("wsrep_status.json")
     }
 
@@ -258,7 +271,7 @@ impl<'a> Server<'a> {
     /// # Errors
     /// If the server does not respond.
     pub fn status(&self) -> Result<Status, Failure> {
-        self.ask(ANSWER)
+        self.query_status(QUERY_TIMEOUT)
     }
 
     /// Runs a statement and returns the result rows.
@@ -266,31 +279,31 @@ impl<'a> Server<'a> {
     /// # Errors
     /// If the statement fails.
     pub fn query(&self, statement: &str) -> Result<String, Failure> {
-        done(&mut self.client(statement)?, ANSWER)
+        run_checked(&mut self.client_command(statement)?, QUERY_TIMEOUT)
     }
 
-    fn client(&self, statement: &str) -> Result<Command, Failure> {
-        let mut client = Command::new(self.call.needed("client_binary")?);
-        if let Some(config) = self.call.text("config") {
+    fn client_command(&self, statement: &str) -> Result<Command, Failure> {
+        let mut client = Command::new(self.call.required_param("client_binary")?);
+        if let Some(config) = self.call.param("config") {
             client.arg(format!("--defaults-file={config}"));
         }
-        if let Some(socket) = self.call.text("socket") {
+        if let Some(socket) = self.call.param("socket") {
             client.arg(format!("--socket={socket}"));
         }
-        client.arg(format!("--user={}", self.call.needed("check_user")?));
-        if let Some(password) = self.call.text("check_passwd") {
+        client.arg(format!("--user={}", self.call.required_param("check_user")?));
+        if let Some(password) = self.call.param("check_passwd") {
             client.env("MYSQL_PWD", password);
         }
         client.args(["--batch", "--skip-column-names", "-e", statement]);
         Ok(client)
     }
 
-    fn ask(&self, limit: Duration) -> Result<Status, Failure> {
-        let ended = run(&mut self.client(QUESTION)?, limit)?;
-        if ended.status.success() {
-            return Ok(read(&ended.said));
+    fn query_status(&self, timeout: Duration) -> Result<Status, Failure> {
+        let result = run(&mut self.client_command(STATUS_QUERY)?, timeout)?;
+        if result.status.success() {
+            return Ok(parse_status_rows(&result.said));
         }
-        let why = last_line(&ended.said);
+        let why = last_line(&result.said);
         // A server error, such as too many connections or a wrong password, shows that the server is alive. Codes 2000
         // to 2999 are client errors.
         if why.strip_prefix("ERROR ").is_some_and(|code| !code.starts_with('2')) {
@@ -298,23 +311,26 @@ impl<'a> Server<'a> {
                 "the database refused the login or query of check_user, so the monitor reads \
                  Galera's status file instead: {why}"
             );
-            let text = fs::read_to_string(self.progress_file()).unwrap_or_default();
-            return Ok(noted(&text).unwrap_or_else(|| Status::Refuses(why.to_owned())));
+            let text = fs::read_to_string(self.status_file()).unwrap_or_default();
+            return Ok(
+                parse_status_file(&text).unwrap_or_else(|| Status::QueryRefused(why.to_owned()))
+            );
         }
         Err(Failure::generic(format!("the database server does not answer: {why}")))
     }
 
     /// Stops the server and its children, and kills them when the timeout is near.
     pub fn stop(&self) -> Result<(), Failure> {
-        let home = self.home()?;
-        let hangs = self.runs()? && self.ask(ANSWER.min(self.call.time_left() / 4)).is_err();
+        let matcher = self.process_matcher()?;
+        let is_hung = self.is_running()?
+            && self.query_status(QUERY_TIMEOUT.min(self.call.time_left() / 4)).is_err();
         let left = self.call.time_left();
-        end(&[], || home.processes(), patience(left, hangs), left)
+        terminate(&[], || matcher.processes(), shutdown_grace(left, is_hung), left)
     }
 }
 
 /// Removes a file that may be gone already.
-pub fn remove(path: &Path) -> std::io::Result<()> {
+pub fn remove_if_exists(path: &Path) -> std::io::Result<()> {
     match fs::remove_file(path) {
         Err(error) if error.kind() != std::io::ErrorKind::NotFound => Err(error),
         _ => Ok(()),
@@ -322,42 +338,42 @@ pub fn remove(path: &Path) -> std::io::Result<()> {
 }
 
 /// A server that was started by this call.
-pub struct Launched<'a> {
+pub struct LaunchedServer<'a> {
     server: &'a Server<'a>,
     child: std::process::Child,
-    log_begins: u64,
+    log_start_offset: u64,
 }
 
-impl Launched<'_> {
+impl LaunchedServer<'_> {
     /// Why the server exited, if it did.
-    pub fn why_ended(&mut self) -> Option<String> {
-        let how = self.child.try_wait().ok().flatten()?;
-        let mut said = Vec::new();
+    pub fn exit_reason(&mut self) -> Option<String> {
+        let status = self.child.try_wait().ok().flatten()?;
+        let mut output = Vec::new();
         let read = fs::File::open(&self.server.log).and_then(|mut log| {
-            log.seek(SeekFrom::Start(self.log_begins))?;
-            log.read_to_end(&mut said)
+            log.seek(SeekFrom::Start(self.log_start_offset))?;
+            log.read_to_end(&mut output)
         });
-        let said = String::from_utf8_lossy(&said);
-        let error = read.ok().and_then(|_| first_error(&said));
-        Some(error.unwrap_or_else(|| format!("{how}, see {}", self.server.log.display())))
+        let output = String::from_utf8_lossy(&output);
+        let error = read.ok().and_then(|_| first_error(&output));
+        Some(error.unwrap_or_else(|| format!("{status}, see {}", self.server.log.display())))
     }
 
     /// Whether the cluster has accepted the server. A server without a status file is only checked later, by a query.
     pub fn is_connected(&self) -> bool {
-        let text = fs::read_to_string(self.server.progress_file()).unwrap_or_default();
-        progress(&text).is_some_and(|state| !state.starts_with("disconnected"))
+        let text = fs::read_to_string(self.server.status_file()).unwrap_or_default();
+        parse_progress(&text).is_some_and(|state| !state.starts_with("disconnected"))
     }
 
     /// The server's current activity, such as a state transfer, from its status file.
     pub fn progress(&self) -> String {
-        let text = fs::read_to_string(self.server.progress_file()).unwrap_or_default();
-        progress(&text)
+        let text = fs::read_to_string(self.server.status_file()).unwrap_or_default();
+        parse_progress(&text)
             .unwrap_or_else(|| "the database server has not reported its state".to_owned())
     }
 }
 
 /// The first error is the reason, those after it are consequences.
-fn first_error(said: &str) -> Option<String> {
-    let (_, error) = said.lines().find_map(|line| line.split_once("[ERROR] "))?;
+fn first_error(output: &str) -> Option<String> {
+    let (_, error) = output.lines().find_map(|line| line.split_once("[ERROR] "))?;
     Some(error.trim().to_owned())
 }

@@ -6,44 +6,44 @@ pub enum Status {
     /// The server accepts writes and is up to date.
     Synced,
     /// The server accepts writes and is a donor, or is catching up after being one.
-    Gives,
+    Donor,
     /// The server responds but is not a working member. Holds the reported state.
-    Apart(String),
+    NotMember(String),
     /// The server is alive, but refuses the query and has no status file. Holds the error.
-    Refuses(String),
+    QueryRefused(String),
 }
 
 /// The status query. Each row has a name and a value.
-pub const QUESTION: &str = "SHOW GLOBAL STATUS WHERE Variable_name IN \
+pub const STATUS_QUERY: &str = "SHOW GLOBAL STATUS WHERE Variable_name IN \
                         ('wsrep_cluster_status', 'wsrep_ready', 'wsrep_local_state_comment')";
 
 /// Parses the result of the status query.
-pub fn read(said: &str) -> Status {
+pub fn parse_status_rows(output: &str) -> Status {
     let value = |name: &str| {
-        let mut pairs = said.lines().filter_map(|line| line.split_once('\t'));
+        let mut pairs = output.lines().filter_map(|line| line.split_once('\t'));
         pairs.find(|(found, _)| *found == name).map_or("not known", |(_, value)| value)
     };
     let (cluster, ready) = (value("wsrep_cluster_status"), value("wsrep_ready"));
     match (cluster, ready, value("wsrep_local_state_comment")) {
         ("Primary", "ON", "Synced") => Status::Synced,
-        ("Primary", "ON", "Donor/Desynced" | "Joined") => Status::Gives,
+        ("Primary", "ON", "Donor/Desynced" | "Joined") => Status::Donor,
         (_, _, state) => {
-            Status::Apart(format!("cluster status {cluster}, ready {ready}, state {state}"))
+            Status::NotMember(format!("cluster status {cluster}, ready {ready}, state {state}"))
         }
     }
 }
 
 /// Parses Galera's status file, which older servers do not write.
-pub fn noted(text: &str) -> Option<Status> {
-    Some(match progress(text)? {
+pub fn parse_status_file(text: &str) -> Option<Status> {
+    Some(match parse_progress(text)? {
         state if state.starts_with("synced") => Status::Synced,
-        state if state.starts_with("donor") || state.starts_with("joined") => Status::Gives,
-        state => Status::Apart(state),
+        state if state.starts_with("donor") || state.starts_with("joined") => Status::Donor,
+        state => Status::NotMember(state),
     })
 }
 
 /// The state, comment and progress at the end of Galera's status file.
-pub fn progress(text: &str) -> Option<String> {
+pub fn parse_progress(text: &str) -> Option<String> {
     let (_, status) = text.rsplit_once("\"status\"")?;
     let value = |name: &str| {
         let (_, rest) = status.split_once(&format!("\"{name}\":"))?;
@@ -62,15 +62,15 @@ mod tests {
 
     #[test]
     fn only_members_of_the_primary_component_serve() {
-        let say = |cluster: &str, ready: &str, state: &str| {
-            read(&format!(
+        let parse = |cluster: &str, ready: &str, state: &str| {
+            parse_status_rows(&format!(
                 "wsrep_cluster_status\t{cluster}\nwsrep_local_state_comment\t{state}\nwsrep_ready\t{ready}\n"
             ))
         };
-        assert_eq!(say("Primary", "ON", "Synced"), Status::Synced);
-        assert_eq!(say("Primary", "ON", "Donor/Desynced"), Status::Gives);
-        assert!(matches!(say("non-Primary", "OFF", "Initialized"), Status::Apart(_)));
-        assert!(matches!(read(""), Status::Apart(_)));
+        assert_eq!(parse("Primary", "ON", "Synced"), Status::Synced);
+        assert_eq!(parse("Primary", "ON", "Donor/Desynced"), Status::Donor);
+        assert!(matches!(parse("non-Primary", "OFF", "Initialized"), Status::NotMember(_)));
+        assert!(matches!(parse_status_rows(""), Status::NotMember(_)));
     }
 
     #[test]
@@ -81,14 +81,14 @@ mod tests {
                  \"progress\": {{ \"from\": 1, \"to\": 9, \"total\": {total}, \"done\": {done}, \"indefinite\": -1 }}\n}}}}"
             )
         };
-        assert_eq!(progress(&text(3, 8)).unwrap(), "joiner: Receiving IST, 3 of 8");
-        assert_eq!(progress(&text(0, 0)).unwrap(), "joiner: Receiving IST");
-        assert_eq!(progress(""), None);
-        let state = |state: &str| noted(&text(0, 0).replace("JOINER", state));
+        assert_eq!(parse_progress(&text(3, 8)).unwrap(), "joiner: Receiving IST, 3 of 8");
+        assert_eq!(parse_progress(&text(0, 0)).unwrap(), "joiner: Receiving IST");
+        assert_eq!(parse_progress(""), None);
+        let state = |state: &str| parse_status_file(&text(0, 0).replace("JOINER", state));
         assert_eq!(state("SYNCED"), Some(Status::Synced));
-        assert_eq!(state("DONOR"), Some(Status::Gives));
+        assert_eq!(state("DONOR"), Some(Status::Donor));
         // Cut off from the others.
-        assert!(matches!(state("CONNECTED"), Some(Status::Apart(_))));
-        assert_eq!(noted(""), None);
+        assert!(matches!(state("CONNECTED"), Some(Status::NotMember(_))));
+        assert_eq!(parse_status_file(""), None);
     }
 }

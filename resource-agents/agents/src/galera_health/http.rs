@@ -9,42 +9,42 @@ use std::time::{Duration, Instant};
 use crate::ocf::Failure;
 
 /// The number of requests served concurrently.
-const ANSWERS_AT_ONCE: usize = 8;
+const WORKER_THREADS: usize = 8;
 /// The timeout for receiving a request.
-const PATIENCE: Duration = Duration::from_secs(1);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(1);
 /// The pause after a failed `accept`.
-const PAUSE: Duration = Duration::from_millis(100);
+const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(100);
 /// How long a healthy result is cached, so that many load balancers do not cause many queries.
-const FRESH: Duration = Duration::from_millis(500);
+const HEALTHY_CACHE_TTL: Duration = Duration::from_millis(500);
 /// How long a failure is cached. It is short, so that a load balancer's retry gets a fresh result.
-const FRESH_FAULT: Duration = Duration::from_millis(50);
+const FAILURE_CACHE_TTL: Duration = Duration::from_millis(50);
 /// More than the request of any check.
 const REQUEST_BYTES_MAX: usize = 8 * 1024;
 
-/// Serves forever: 200 if `ask` succeeds, otherwise 503 with the reason.
-pub fn serve(listener: &TcpListener, ask: impl Fn() -> Result<(), Failure> + Sync) {
+/// Serves forever: 200 if `check_health` succeeds, otherwise 503 with the reason.
+pub fn serve(listener: &TcpListener, check_health: impl Fn() -> Result<(), Failure> + Sync) {
     let last: Mutex<Option<(Instant, String)>> = Mutex::new(None);
-    let answer = || {
+    let make_response = || {
         // Requests that arrive during a query wait for its result.
         let mut last = last.lock().unwrap_or_else(PoisonError::into_inner);
         match &*last {
             Some((until, text)) if Instant::now() < *until => text.clone(),
             _ => {
-                let health = ask();
-                let holds = if health.is_ok() { FRESH } else { FRESH_FAULT };
-                last.insert((Instant::now() + holds, response(health))).1.clone()
+                let health = check_health();
+                let ttl = if health.is_ok() { HEALTHY_CACHE_TTL } else { FAILURE_CACHE_TTL };
+                last.insert((Instant::now() + ttl, render_response(health))).1.clone()
             }
         }
     };
     thread::scope(|scope| {
-        for _ in 0..ANSWERS_AT_ONCE {
+        for _ in 0..WORKER_THREADS {
             scope.spawn(|| {
                 loop {
                     match listener.accept() {
                         // The client may have disconnected.
-                        Ok((stream, _)) => drop(respond(&stream, &answer)),
+                        Ok((stream, _)) => drop(respond(&stream, &make_response)),
                         // The error may be transient, such as too many open files.
-                        Err(_) => thread::sleep(PAUSE),
+                        Err(_) => thread::sleep(ACCEPT_RETRY_DELAY),
                     }
                 }
             });
@@ -52,7 +52,7 @@ pub fn serve(listener: &TcpListener, ask: impl Fn() -> Result<(), Failure> + Syn
     });
 }
 
-fn response(health: Result<(), Failure>) -> String {
+fn render_response(health: Result<(), Failure>) -> String {
     let (status, text) = match health {
         Ok(()) => ("200 OK", "this node takes queries".to_owned()),
         Err(failure) => ("503 Service Unavailable", failure.reason),
@@ -64,16 +64,16 @@ fn response(health: Result<(), Failure>) -> String {
     )
 }
 
-fn respond(mut stream: &TcpStream, answer: &impl Fn() -> String) -> io::Result<()> {
-    receive(stream)?;
-    stream.write_all(answer().as_bytes())
+fn respond(mut stream: &TcpStream, make_response: &impl Fn() -> String) -> io::Result<()> {
+    read_request(stream)?;
+    stream.write_all(make_response().as_bytes())
 }
 
 /// Reads the request head, because closing with unread data would reset the connection and lose the response. One
 /// deadline covers all reads, so that a slow client cannot block others.
-fn receive(mut stream: &TcpStream) -> io::Result<()> {
-    let until = Instant::now() + PATIENCE;
-    stream.set_write_timeout(Some(PATIENCE))?;
+fn read_request(mut stream: &TcpStream) -> io::Result<()> {
+    let until = Instant::now() + REQUEST_TIMEOUT;
+    stream.set_write_timeout(Some(REQUEST_TIMEOUT))?;
     let (mut head, mut buffer) = (Vec::new(), [0; 1024]);
     while !head.windows(4).any(|bytes: &[u8]| bytes == b"\r\n\r\n")
         && head.len() < REQUEST_BYTES_MAX
@@ -95,14 +95,14 @@ fn receive(mut stream: &TcpStream) -> io::Result<()> {
 ///
 /// # Errors
 /// If there is no response.
-pub fn answers(place: SocketAddr, limit: Duration) -> io::Result<()> {
-    let ip = match place.ip() {
+pub fn check_responds(address: SocketAddr, timeout: Duration) -> io::Result<()> {
+    let ip = match address.ip() {
         IpAddr::V4(ip) if ip.is_unspecified() => Ipv4Addr::LOCALHOST.into(),
         IpAddr::V6(ip) if ip.is_unspecified() => Ipv6Addr::LOCALHOST.into(),
         ip => ip,
     };
-    let mut stream = TcpStream::connect_timeout(&(ip, place.port()).into(), limit)?;
-    stream.set_read_timeout(Some(limit))?;
+    let mut stream = TcpStream::connect_timeout(&(ip, address.port()).into(), timeout)?;
+    stream.set_read_timeout(Some(timeout))?;
     stream.write_all(b"GET / HTTP/1.0\r\n\r\n")?;
     stream.read_exact(&mut [0; 12])
 }

@@ -1,6 +1,6 @@
 //! The metadata of `ocf:rota:galera-health`.
 
-use crate::ocf::{Action, Kind, Meta, Parameter};
+use crate::ocf::{Action, AgentMetadata, Parameter, ParameterType};
 
 const LONG: &str = "\
 Answers with status 200 if the Galera node on this host can serve queries. Otherwise it answers \
@@ -12,7 +12,7 @@ In HAProxy, add 'option httpchk' to the backend and 'check port 9200' to each se
 It queries the database with the client program, by default as root on the local socket.";
 
 /// The agent's description.
-pub const META: Meta = Meta {
+pub const META: AgentMetadata = AgentMetadata {
     name: "galera-health",
     short: "HTTP health check of a Galera node, for load balancers",
     long: LONG,
@@ -34,7 +34,7 @@ pub const META: Meta = Meta {
         },
         Parameter {
             name: "available_when_donor",
-            kind: Kind::Boolean,
+            kind: ParameterType::Boolean,
             default: Some("false"),
             short: "Report a node as available while it is a state transfer donor",
             long: "Report a node as available while it is a state transfer donor. A donor can serve \
@@ -65,11 +65,11 @@ pub const META: Meta = Meta {
         },
     ],
     actions: &[
-        Action::once("start", 20),
-        Action::once("stop", 20),
+        Action::non_recurring("start", 20),
+        Action::non_recurring("stop", 20),
         Action::monitor(20, 10),
-        Action::once("reload-agent", 20),
-        Action::once("validate-all", 20),
-        Action::once("meta-data", 5),
+        Action::non_recurring("reload-agent", 20),
+        Action::non_recurring("validate-all", 20),
+        Action::non_recurring("meta-data", 5),
     ],
 };

@@ -1,6 +1,6 @@
 //! The metadata of `ocf:rota:haproxy`.
 
-use crate::ocf::{Action, Kind, Meta, Parameter};
+use crate::ocf::{Action, AgentMetadata, Parameter, ParameterType};
 
 const LONG: &str = "\
 Runs HAProxy 1.9 or newer in master-worker mode, and monitors it through the master socket, \
@@ -11,7 +11,7 @@ dropping connections, change the parameter 'revision'. If the new configuration 
 node logs the error and keeps the old one.";
 
 /// The agent's description.
-pub const META: Meta = Meta {
+pub const META: AgentMetadata = AgentMetadata {
     name: "haproxy",
     short: "HAProxy, with reloads that keep connections open",
     long: LONG,
@@ -31,7 +31,7 @@ pub const META: Meta = Meta {
         },
         Parameter {
             name: "check_backends",
-            kind: Kind::Boolean,
+            kind: ParameterType::Boolean,
             default: Some("false"),
             reloadable: true,
             short: "Report HAProxy as degraded while a backend has no available server",
@@ -68,7 +68,7 @@ pub const META: Meta = Meta {
         },
         Parameter {
             name: "drain",
-            kind: Kind::Integer,
+            kind: ParameterType::Integer,
             default: Some("5"),
             reloadable: true,
             short: "Seconds that a stop waits for open connections",
@@ -78,12 +78,12 @@ pub const META: Meta = Meta {
         },
     ],
     actions: &[
-        Action::once("start", 30),
-        Action::once("stop", 30),
+        Action::non_recurring("start", 30),
+        Action::non_recurring("stop", 30),
         Action::monitor(15, 5),
-        Action::once("reload", 30),
-        Action::once("reload-agent", 30),
-        Action::once("validate-all", 20),
-        Action::once("meta-data", 5),
+        Action::non_recurring("reload", 30),
+        Action::non_recurring("reload-agent", 30),
+        Action::non_recurring("validate-all", 20),
+        Action::non_recurring("meta-data", 5),
     ],
 };

@@ -12,34 +12,34 @@ use std::time::{Duration, Instant};
 
 use nix::sys::signal::Signal;
 
-use crate::instance::Instance;
-use crate::note::Note;
-use crate::ocf::{Agent, Call, Failure, Meta, OcfCode, State};
-use crate::peers::not_needed;
+use crate::cmdline_matcher::CmdlineMatcher;
+use crate::node_attributes::log_and_ignore;
+use crate::ocf::{Agent, AgentCall, AgentMetadata, Failure, OcfCode, ResourceState};
 use crate::process::Process;
 use crate::program::run;
+use crate::state_file::StateFile;
 
 /// The polling interval while waiting for a worker.
-const LOOK: Duration = Duration::from_millis(10);
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// A responding master has read its configuration, so if the old worker is still current 2 s later, the reload failed.
-const OLD_ANSWERS_MAX: u32 = 200;
+const OLD_WORKER_POLLS_MAX: u32 = 200;
 /// How long HAProxy may take to exit after SIGTERM.
-const CLOSING: Duration = Duration::from_secs(1);
+const SIGTERM_TIMEOUT: Duration = Duration::from_secs(1);
 /// How long the kernel may take to end a process.
-const KILLING: Duration = Duration::from_secs(5);
+const SIGKILL_TIMEOUT: Duration = Duration::from_secs(5);
 /// The number of HAProxy alerts included in an exit reason.
-const COMPLAINTS_MAX: usize = 3;
+const ALERTS_MAX: usize = 3;
 
 /// The agent.
 pub struct Haproxy;
 
 impl Agent for Haproxy {
-    fn meta(&self) -> &'static Meta {
+    fn meta(&self) -> &'static AgentMetadata {
         &meta::META
     }
 
-    fn validate(&self, call: &Call) -> Result<(), Failure> {
-        let checked = successful(command(call)?.arg("-c"), call.time_left());
+    fn validate(&self, call: &AgentCall) -> Result<(), Failure> {
+        let checked = run_haproxy(haproxy_command(call)?.arg("-c"), call.time_left());
         // The file may be valid on another node.
         checked.map_err(|failure| match failure.ocf_code() {
             OcfCode::Error => Failure::new(OcfCode::InvalidParameter, failure.reason),
@@ -47,86 +47,87 @@ impl Agent for Haproxy {
         })
     }
 
-    fn monitor(&self, call: &Call) -> Result<State, Failure> {
-        let files = Files::of(call);
-        match master::worker(&files.socket, call.time_left()) {
+    fn monitor(&self, call: &AgentCall) -> Result<ResourceState, Failure> {
+        let files = RuntimeFiles::from_call(call);
+        match master::worker_pid(&files.socket, call.time_left()) {
             Ok(_) => {
-                let faults = [refusal(call).read(), backend_fault(call, &files.socket)?];
+                let faults = [reload_error_file(call).read(), backend_fault(call, &files.socket)?];
                 let faults: Vec<String> = faults.into_iter().flatten().collect();
                 Ok(if faults.is_empty() {
-                    State::Running
+                    ResourceState::Running
                 } else {
-                    State::Degraded(faults.join("; "))
+                    ResourceState::Degraded(faults.join("; "))
                 })
             }
-            Err(_) if files.instance().processes().is_empty() => Ok(State::Stopped),
+            Err(_) if files.process_matcher().processes().is_empty() => Ok(ResourceState::Stopped),
             Err(error) => Err(Failure::generic(format!("HAProxy does not answer: {error}"))),
         }
     }
 
-    fn start(&self, call: &Call) -> Result<(), Failure> {
-        if matches!(self.monitor(call), Ok(State::Running | State::Degraded(_))) {
+    fn start(&self, call: &AgentCall) -> Result<(), Failure> {
+        if matches!(self.monitor(call), Ok(ResourceState::Running | ResourceState::Degraded(_))) {
             return Ok(());
         }
         // Clean up leftovers, such as a worker whose master was killed.
         self.stop(call)?;
-        check_is_alone(call)?;
-        let Files { pid, socket } = Files::of(call);
+        check_no_other_instance(call)?;
+        let RuntimeFiles { pid, socket } = RuntimeFiles::from_call(call);
         for directory in [pid.parent(), socket.parent()].into_iter().flatten() {
-            let made = fs::create_dir_all(directory);
-            made.map_err(|e| Failure::generic(format!("{}: {e}", directory.display())))?;
+            let created = fs::create_dir_all(directory);
+            created.map_err(|e| Failure::generic(format!("{}: {e}", directory.display())))?;
         }
-        let mut command = command(call)?;
+        let mut command = haproxy_command(call)?;
         command.args(["-W", "-D", "-S", &format!("{},mode,600", socket.display())]);
-        successful(command.arg("-p").arg(pid), call.time_left())?;
+        run_haproxy(command.arg("-p").arg(pid), call.time_left())?;
         await_worker(&socket, None, call.time_left())
     }
 
-    fn stop(&self, call: &Call) -> Result<(), Failure> {
-        let files = Files::of(call);
-        let in_all = call.time_left().saturating_sub(CLOSING + KILLING);
+    fn stop(&self, call: &AgentCall) -> Result<(), Failure> {
+        let files = RuntimeFiles::from_call(call);
+        let budget = call.time_left().saturating_sub(SIGTERM_TIMEOUT + SIGKILL_TIMEOUT);
         // An invalid parameter must not fail a stop.
-        let drain = call.integer("drain").ok().flatten().map_or(in_all, Duration::from_secs);
+        let drain = call.integer_param("drain").ok().flatten().map_or(budget, Duration::from_secs);
         let steps = [
-            (Signal::SIGUSR1, drain.min(in_all)),
-            (Signal::SIGTERM, CLOSING),
-            (Signal::SIGKILL, KILLING),
+            (Signal::SIGUSR1, drain.min(budget)),
+            (Signal::SIGTERM, SIGTERM_TIMEOUT),
+            (Signal::SIGKILL, SIGKILL_TIMEOUT),
         ];
-        files.instance().end(&steps)?;
+        files.process_matcher().terminate(&steps)?;
         for left in [files.pid, files.socket] {
             // Leftover files are harmless, because the next start replaces them.
             let _ = fs::remove_file(left);
         }
-        not_needed(refusal(call).remove());
+        log_and_ignore(reload_error_file(call).remove());
         Ok(())
     }
 
-    fn reload(&self, call: &Call) -> Result<(), Failure> {
+    fn reload(&self, call: &AgentCall) -> Result<(), Failure> {
         self.validate(call)?;
-        let silent = |error| Failure::generic(format!("HAProxy does not answer: {error}"));
-        let socket = Files::of(call).socket;
-        let before = master::worker(&socket, call.time_left()).map_err(silent)?;
-        let said = master::reload(&socket, call.time_left()).map_err(silent)?;
-        await_worker(&socket, Some(before), call.time_left())
-            .map_err(|failure| Failure::generic(format!("{failure}; {}", complaints(&said))))?;
-        not_needed(refusal(call).remove());
+        let no_response = |error| Failure::generic(format!("HAProxy does not answer: {error}"));
+        let socket = RuntimeFiles::from_call(call).socket;
+        let old_pid = master::worker_pid(&socket, call.time_left()).map_err(no_response)?;
+        let output = master::reload(&socket, call.time_left()).map_err(no_response)?;
+        await_worker(&socket, Some(old_pid), call.time_left()).map_err(|failure| {
+            Failure::generic(format!("{failure}; {}", extract_alerts(&output)))
+        })?;
+        log_and_ignore(reload_error_file(call).remove());
         Ok(())
     }
 
     /// Never fails. A failed reload causes a restart, so a configuration error would stop a working HAProxy.
-    fn reload_agent(&self, call: &Call) -> Result<(), Failure> {
+    fn reload_agent(&self, call: &AgentCall) -> Result<(), Failure> {
         if let Err(failure) = self.reload(call) {
             let why = format!("the old configuration stays in use until the next start: {failure}");
             eprintln!("{why}");
-            not_needed(refusal(call).write(&why));
+            log_and_ignore(reload_error_file(call).write(&why));
         }
         Ok(())
     }
 }
 
 /// Names the backends without an available server, if `check_backends` is set.
-fn backend_fault(call: &Call, socket: &Path) -> Result<Option<String>, Failure> {
-    if !call.boolean("check_backends")? {
+fn backend_fault(call: &AgentCall, socket: &Path) -> Result<Option<String>, Failure> {
+    if !call.bool_param("check_backends")? {
         return Ok(None);
     }
     // The worker has just answered, so a failed query is no reason to restart it.
@@ -138,53 +139,54 @@ fn backend_fault(call: &Call, socket: &Path) -> Result<Option<String>, Failure> 
 }
 
 /// Records why the last reload failed. The monitor keeps reporting it, because the next start will fail.
-fn refusal(call: &Call) -> Note {
-    Note::of(call, "haproxy")
+fn reload_error_file(call: &AgentCall) -> StateFile {
+    StateFile::for_resource(call, "haproxy")
 }
 
 /// The files that identify an instance.
-struct Files {
+struct RuntimeFiles {
     pid: PathBuf,
     socket: PathBuf,
 }
 
-impl Files {
-    fn of(call: &Call) -> Self {
+impl RuntimeFiles {
+    fn from_call(call: &AgentCall) -> Self {
         let file = |parameter, ending| {
             let ours =
                 || call.state_directory().join(format!("haproxy-{}.{ending}", call.resource()));
-            call.text(parameter).map_or_else(ours, PathBuf::from)
+            call.param(parameter).map_or_else(ours, PathBuf::from)
         };
         Self { pid: file("pidfile", "pid"), socket: file("master_socket", "sock") }
     }
 
     /// The processes started with this PID file.
-    fn instance(&self) -> Instance {
-        Instance { mark: vec!["-p".to_owned(), self.pid.to_string_lossy().into_owned()] }
+    fn process_matcher(&self) -> CmdlineMatcher {
+        CmdlineMatcher { mark: vec!["-p".to_owned(), self.pid.to_string_lossy().into_owned()] }
     }
 }
 
 /// HAProxy with its configuration.
-fn command(call: &Call) -> Result<Command, Failure> {
-    let mut command = Command::new(call.needed("binary")?);
-    for path in call.needed("config")?.split_whitespace() {
+fn haproxy_command(call: &AgentCall) -> Result<Command, Failure> {
+    let mut command = Command::new(call.required_param("binary")?);
+    for path in call.required_param("config")?.split_whitespace() {
         command.args(["-f", path]);
     }
-    command.args(call.text("options").unwrap_or_default().split_whitespace());
+    command.args(call.param("options").unwrap_or_default().split_whitespace());
     Ok(command)
 }
 
 /// Checks that no other HAProxy, such as one started at boot, uses the same configuration. Both would share the ports
 /// without an error, and the other would keep receiving connections after this one reloads or stops.
-fn check_is_alone(call: &Call) -> Result<(), Failure> {
-    let program = Path::new(call.needed("binary")?).file_name().unwrap_or_default();
+fn check_no_other_instance(call: &AgentCall) -> Result<(), Failure> {
+    let program = Path::new(call.required_param("binary")?).file_name().unwrap_or_default();
     let program = program.to_string_lossy();
     // With -c, HAProxy only validates the configuration.
-    let serves = |one: &Process| program.starts_with(&one.name) && !one.mentions("-c");
-    for path in call.needed("config")?.split_whitespace() {
-        let those = Instance { mark: vec!["-f".to_owned(), path.to_owned()] }.processes();
-        let mut those = those.iter().filter_map(|pid| Process::read(pid.as_raw()));
-        if let Some(other) = those.find(serves) {
+    let serves =
+        |process: &Process| program.starts_with(&process.name) && !process.has_argument("-c");
+    for path in call.required_param("config")?.split_whitespace() {
+        let matching = CmdlineMatcher { mark: vec!["-f".to_owned(), path.to_owned()] }.processes();
+        let mut matching = matching.iter().filter_map(|pid| Process::read(pid.as_raw()));
+        if let Some(other) = matching.find(serves) {
             return Err(Failure::generic(format!(
                 "an HAProxy that the cluster did not start is already running with configuration \
                  {path} (process {}): stop that HAProxy and disable its autostart (systemctl \
@@ -197,22 +199,23 @@ fn check_is_alone(call: &Call) -> Result<(), Failure> {
 }
 
 /// Runs the command. On failure, HAProxy's alerts become the exit reason.
-fn successful(command: &mut Command, limit: Duration) -> Result<(), Failure> {
-    let ended = run(command, limit)?;
-    if ended.status.success() {
+fn run_haproxy(command: &mut Command, timeout: Duration) -> Result<(), Failure> {
+    let result = run(command, timeout)?;
+    if result.status.success() {
         return Ok(());
     }
-    Err(Failure::generic(complaints(&ended.said)))
+    Err(Failure::generic(extract_alerts(&result.said)))
 }
 
 /// Extracts the messages from lines like `[ALERT] (4711) : config : parsing [file:3] : unknown keyword 'bnd'`.
-fn complaints(said: &str) -> String {
-    let is_telling = |line: &&str| line.starts_with("[ALERT]") && !line.contains(" found in conf");
-    let alerts = said.lines().filter(is_telling);
+fn extract_alerts(output: &str) -> String {
+    let is_alert = |line: &&str| line.starts_with("[ALERT]") && !line.contains(" found in conf");
+    let alerts = output.lines().filter(is_alert);
     let alerts = alerts.map(|line| line.split_once(" : ").map_or(line, |(_, rest)| rest).trim());
-    let alerts: Vec<&str> = alerts.take(COMPLAINTS_MAX).collect();
+    let alerts: Vec<&str> = alerts.take(ALERTS_MAX).collect();
     if alerts.is_empty() {
-        said.lines()
+        output
+            .lines()
             .last()
             .unwrap_or(
                 "HAProxy gave no reason; check that the addresses in its configuration \
@@ -224,18 +227,18 @@ fn complaints(said: &str) -> String {
     }
 }
 
-/// Waits for a responding worker other than `before`.
-fn await_worker(socket: &Path, before: Option<u32>, limit: Duration) -> Result<(), Failure> {
-    let until = Instant::now() + limit;
+/// Waits for a responding worker other than `old_pid`.
+fn await_worker(socket: &Path, old_pid: Option<u32>, timeout: Duration) -> Result<(), Failure> {
+    let until = Instant::now() + timeout;
     let mut old_answers = 0;
-    while Instant::now() < until && old_answers < OLD_ANSWERS_MAX {
-        match master::worker(socket, until.saturating_duration_since(Instant::now())) {
-            Ok(pid) if Some(pid) == before => old_answers += 1,
+    while Instant::now() < until && old_answers < OLD_WORKER_POLLS_MAX {
+        match master::worker_pid(socket, until.saturating_duration_since(Instant::now())) {
+            Ok(pid) if Some(pid) == old_pid => old_answers += 1,
             Ok(_) => return Ok(()),
             // A master that reads its configuration does not answer yet.
             Err(_) => {}
         }
-        sleep(LOOK);
+        sleep(POLL_INTERVAL);
     }
     Err(Failure::generic("no new HAProxy worker responded, so the configuration may not be loaded"))
 }

@@ -6,32 +6,32 @@ use std::time::{Duration, Instant};
 
 use rota_instance::OcfCode;
 
-use super::{Failure, Kind, Meta};
+use super::{AgentMetadata, Failure, ParameterType};
 
 /// One call of an agent.
-pub struct Call {
-    meta: &'static Meta,
+pub struct AgentCall {
+    meta: &'static AgentMetadata,
     environment: BTreeMap<String, String>,
-    began: Instant,
+    started_at: Instant,
 }
 
-impl Call {
+impl AgentCall {
     /// A call with this environment.
     pub fn new(
-        meta: &'static Meta,
+        meta: &'static AgentMetadata,
         environment: impl IntoIterator<Item = (String, String)>,
     ) -> Self {
-        Self { meta, environment: environment.into_iter().collect(), began: Instant::now() }
+        Self { meta, environment: environment.into_iter().collect(), started_at: Instant::now() }
     }
 
     /// An environment variable. An empty value counts as unset.
-    pub fn variable(&self, name: &str) -> Option<&str> {
+    pub fn env_var(&self, name: &str) -> Option<&str> {
         self.environment.get(name).map(String::as_str).filter(|value| !value.is_empty())
     }
 
     /// The name of the resource, without the number of an anonymous clone's instance.
     pub fn resource(&self) -> &str {
-        let instance = self.variable("OCF_RESOURCE_INSTANCE").unwrap_or("default");
+        let instance = self.env_var("OCF_RESOURCE_INSTANCE").unwrap_or("default");
         instance.split_once(':').map_or(instance, |(resource, _)| resource)
     }
 
@@ -44,7 +44,7 @@ impl Call {
 
     /// A `CRM_meta_` attribute, such as `notify_type`.
     pub fn meta_attribute(&self, name: &str) -> Option<&str> {
-        self.variable(&format!("OCF_RESKEY_CRM_meta_{name}"))
+        self.env_var(&format!("OCF_RESKEY_CRM_meta_{name}"))
     }
 
     /// Whether the call has no interval. For a monitor that means a probe, which must only report the state.
@@ -53,7 +53,7 @@ impl Call {
     }
 
     /// Whether this notification says that an action, such as `stop`, was done.
-    pub fn is_after(&self, action: &str) -> bool {
+    pub fn is_post_notify(&self, action: &str) -> bool {
         self.meta_attribute("notify_type") == Some("post")
             && self.meta_attribute("notify_operation") == Some(action)
     }
@@ -63,65 +63,65 @@ impl Call {
     pub fn time_left(&self) -> Duration {
         let given = self.meta_attribute("timeout").and_then(|timeout| timeout.parse().ok());
         let given = given.map_or(Duration::from_secs(86_400), Duration::from_millis);
-        let kept = (given / 10).min(Duration::from_secs(5));
-        (given - kept).saturating_sub(self.began.elapsed())
+        let reserve = (given / 10).min(Duration::from_secs(5));
+        (given - reserve).saturating_sub(self.started_at.elapsed())
     }
 
     /// The directory for state files, which is empty after a boot.
     pub fn state_directory(&self) -> PathBuf {
-        let path = self.variable("HA_RSCTMP").unwrap_or("/run/resource-agents");
+        let path = self.env_var("HA_RSCTMP").unwrap_or("/run/resource-agents");
         PathBuf::from(path)
     }
 
     /// A parameter's text, or its default.
-    pub fn text(&self, name: &str) -> Option<&str> {
+    pub fn param(&self, name: &str) -> Option<&str> {
         let default = self.meta.parameters.iter().find(|parameter| parameter.name == name);
-        self.variable(&format!("OCF_RESKEY_{name}"))
+        self.env_var(&format!("OCF_RESKEY_{name}"))
             .or_else(|| default.and_then(|parameter| parameter.default))
             .map(str::trim)
             .filter(|text| !text.is_empty())
     }
 
-    /// A parameter that cannot be missing after [`Self::check`].
-    pub fn needed(&self, name: &str) -> Result<&str, Failure> {
-        self.text(name).ok_or_else(|| Failure::configured(format!("'{name}' is not set")))
+    /// A parameter that cannot be missing after [`Self::validate_params`].
+    pub fn required_param(&self, name: &str) -> Result<&str, Failure> {
+        self.param(name).ok_or_else(|| Failure::misconfigured(format!("'{name}' is not set")))
     }
 
     /// A non-negative integer parameter.
-    pub fn integer(&self, name: &str) -> Result<Option<u64>, Failure> {
+    pub fn integer_param(&self, name: &str) -> Result<Option<u64>, Failure> {
         let read = |text: &str| {
             text.parse().map_err(|_| {
-                Failure::configured(format!("'{name}' must be a whole number, not '{text}'"))
+                Failure::misconfigured(format!("'{name}' must be a whole number, not '{text}'"))
             })
         };
-        self.text(name).map(read).transpose()
+        self.param(name).map(read).transpose()
     }
 
     /// A boolean parameter. False if it is unset and has no default.
-    pub fn boolean(&self, name: &str) -> Result<bool, Failure> {
-        match self.text(name).map(str::to_ascii_lowercase).as_deref() {
+    pub fn bool_param(&self, name: &str) -> Result<bool, Failure> {
+        match self.param(name).map(str::to_ascii_lowercase).as_deref() {
             Some("1" | "true" | "yes" | "on" | "y" | "t") => Ok(true),
             None | Some("0" | "false" | "no" | "off" | "n" | "f") => Ok(false),
-            Some(other) => {
-                Err(Failure::configured(format!("'{name}' must be true or false, not '{other}'")))
-            }
+            Some(other) => Err(Failure::misconfigured(format!(
+                "'{name}' must be true or false, not '{other}'"
+            ))),
         }
     }
 
     /// Checks required parameters and value types against the metadata.
-    pub fn check(&self) -> Result<(), Failure> {
+    pub fn validate_params(&self) -> Result<(), Failure> {
         for parameter in self.meta.parameters {
             let name = parameter.name;
             if parameter.required {
-                self.needed(name)?;
+                self.required_param(name)?;
             }
             match parameter.kind {
-                Kind::Text => {}
-                Kind::Integer => drop(self.integer(name)?),
-                Kind::Boolean => drop(self.boolean(name)?),
-                Kind::Choice(words) => {
-                    if let Some(text) = self.text(name).filter(|text| !words.contains(text)) {
-                        let all = words.join(", ");
+                ParameterType::Text => {}
+                ParameterType::Integer => drop(self.integer_param(name)?),
+                ParameterType::Boolean => drop(self.bool_param(name)?),
+                ParameterType::Choice(choices) => {
+                    if let Some(text) = self.param(name).filter(|text| !choices.contains(text)) {
+                        let all = choices.join(", ");
                         let reason = format!("'{name}' must be one of {all}, not '{text}'");
                         return Err(Failure::new(OcfCode::NotConfigured, reason));
                     }

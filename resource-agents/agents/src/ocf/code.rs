@@ -37,7 +37,7 @@ impl Failure {
     }
 
     /// A failure with [`OcfCode::NotConfigured`].
-    pub fn configured(reason: impl Into<String>) -> Self {
+    pub fn misconfigured(reason: impl Into<String>) -> Self {
         Self::new(OcfCode::NotConfigured, reason)
     }
 

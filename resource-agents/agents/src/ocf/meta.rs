@@ -9,7 +9,7 @@ use rota_ids::xml::Escaping::DoubleQuoted;
 const GRAMMAR: &str = include_str!("grammar.dtd");
 
 /// An agent's description.
-pub struct Meta {
+pub struct AgentMetadata {
     /// The file name under `resource.d/rota/`.
     pub name: &'static str,
     /// The one-line description.
@@ -27,7 +27,7 @@ pub struct Parameter {
     /// As in `OCF_RESKEY_name`.
     pub name: &'static str,
     /// What kind of value it takes.
-    pub kind: Kind,
+    pub kind: ParameterType,
     /// The default value.
     pub default: Option<&'static str>,
     /// The parameter must be set.
@@ -46,7 +46,7 @@ impl Parameter {
     /// An optional string parameter, as a base for struct update syntax.
     pub const TEXT: Self = Self {
         name: "",
-        kind: Kind::Text,
+        kind: ParameterType::Text,
         default: None,
         required: false,
         unique: false,
@@ -58,7 +58,7 @@ impl Parameter {
 
 /// Kinds of values.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Kind {
+pub enum ParameterType {
     /// Any text.
     Text,
     /// A whole number, not negative.
@@ -83,7 +83,7 @@ pub struct Action {
 
 impl Action {
     /// A non-recurring action.
-    pub const fn once(name: &'static str, timeout: u32) -> Self {
+    pub const fn non_recurring(name: &'static str, timeout: u32) -> Self {
         Self { name, timeout, interval: None, role: None }
     }
 
@@ -93,22 +93,22 @@ impl Action {
     }
 }
 
-impl Meta {
+impl AgentMetadata {
     /// The answer to `meta-data`.
-    pub fn xml(&self) -> String {
+    pub fn to_xml(&self) -> String {
         let mut out = format!("<?xml version=\"1.0\"?>\n{GRAMMAR}");
         let (name, version) = (self.name, env!("CARGO_PKG_VERSION"));
         // Writing to a string cannot fail.
         let _ = writeln!(out, "<resource-agent name=\"{name}\" version=\"{version}\">");
         let _ = writeln!(out, "<version>1.1</version>");
-        described(&mut out, self.short, self.long);
+        write_descriptions(&mut out, self.short, self.long);
         out.push_str("<parameters>\n");
         for parameter in self.parameters {
-            parameter.write(&mut out);
+            parameter.write_xml(&mut out);
         }
         out.push_str("</parameters>\n<actions>\n");
         for action in self.actions {
-            action.write(&mut out);
+            action.write_xml(&mut out);
         }
         out.push_str("</actions>\n</resource-agent>\n");
         out
@@ -116,34 +116,34 @@ impl Meta {
 }
 
 impl Parameter {
-    fn write(&self, out: &mut String) {
+    fn write_xml(&self, out: &mut String) {
         let _ = write!(out, "<parameter name=\"{}\"", self.name);
         if self.unique {
             // OCF 1.1 defines uniqueness per group. Each parameter here is its own group.
             let _ = write!(out, " unique-group=\"{}\"", self.name);
         }
-        for (word, holds) in [("required", self.required), ("reloadable", self.reloadable)] {
-            if holds {
-                let _ = write!(out, " {word}=\"1\"");
+        for (name, is_set) in [("required", self.required), ("reloadable", self.reloadable)] {
+            if is_set {
+                let _ = write!(out, " {name}=\"1\"");
             }
         }
         out.push_str(">\n");
-        described(out, self.short, self.long);
+        write_descriptions(out, self.short, self.long);
         let kind = match self.kind {
-            Kind::Text => "string",
-            Kind::Integer => "integer",
-            Kind::Boolean => "boolean",
-            Kind::Choice(_) => "select",
+            ParameterType::Text => "string",
+            ParameterType::Integer => "integer",
+            ParameterType::Boolean => "boolean",
+            ParameterType::Choice(_) => "select",
         };
         let _ = write!(out, "<content type=\"{kind}\"");
         if let Some(default) = self.default {
             let _ = write!(out, " default=\"{}\"", DoubleQuoted.escape(default));
         }
         match self.kind {
-            Kind::Choice(words) => {
+            ParameterType::Choice(choices) => {
                 out.push_str(">\n");
-                for word in words {
-                    let _ = writeln!(out, "<option value=\"{}\"/>", DoubleQuoted.escape(word));
+                for name in choices {
+                    let _ = writeln!(out, "<option value=\"{}\"/>", DoubleQuoted.escape(name));
                 }
                 out.push_str("</content>\n");
             }
@@ -154,7 +154,7 @@ impl Parameter {
 }
 
 impl Action {
-    fn write(&self, out: &mut String) {
+    fn write_xml(&self, out: &mut String) {
         let _ = write!(out, "<action name=\"{}\" timeout=\"{}s\"", self.name, self.timeout);
         if let Some(interval) = self.interval {
             let _ = write!(out, " interval=\"{interval}s\"");
@@ -166,7 +166,7 @@ impl Action {
     }
 }
 
-fn described(out: &mut String, short: &str, long: &str) {
+fn write_descriptions(out: &mut String, short: &str, long: &str) {
     let long = if long.is_empty() { short } else { long };
     let _ = writeln!(out, "<longdesc lang=\"en\">{}</longdesc>", DoubleQuoted.escape(long));
     let _ = writeln!(out, "<shortdesc lang=\"en\">{}</shortdesc>", DoubleQuoted.escape(short));

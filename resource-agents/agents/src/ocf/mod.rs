@@ -7,8 +7,9 @@ mod code;
 mod meta;
 
 pub use crate::compat::Code;
-pub use agent::{Agent, State, run};
-pub use call::Call;
+pub use crate::compat::ocf_aliases::*;
+pub use agent::{Agent, ResourceState, run};
+pub use call::AgentCall;
 pub use code::{Failure, exit_status};
-pub use meta::{Action, Kind, Meta, Parameter};
+pub use meta::{Action, AgentMetadata, Parameter, ParameterType};
 pub use rota_instance::OcfCode;

@@ -24,10 +24,10 @@ const MEMBERS: &str = "cluster_nodes.config";
 /// The nodes that were running when this one stopped.
 const RUNNING: &str = "nodes_running_at_shutdown";
 /// The agent's backup of the member list. With Khepri it is the only list.
-const COPY: &str = "rota-members";
+const MEMBERS_BACKUP: &str = "rota-members";
 
 /// The suffix of a database that was moved aside, followed by a timestamp.
-const ASIDE: &str = ".aside-";
+const MOVED_ASIDE_SUFFIX: &str = ".aside-";
 
 /// The directory of one node.
 pub struct Database(pub PathBuf);
@@ -41,16 +41,16 @@ impl Database {
 
     /// Whether the database is Khepri, which is stored in the `coordination` directory.
     pub fn is_khepri(&self) -> bool {
-        let below = |place: PathBuf| {
-            let entries = fs::read_dir(place).into_iter().flatten().flatten();
+        let children = |dir: PathBuf| {
+            let entries = fs::read_dir(dir).into_iter().flatten().flatten();
             entries.map(|entry| entry.path())
         };
-        let is_it = |agreed: PathBuf| {
-            let text = fs::read_to_string(agreed.join("config")).unwrap_or_default();
+        let is_metadata_store = |store: PathBuf| {
+            let text = fs::read_to_string(store.join("config")).unwrap_or_default();
             text.contains("rabbitmq_metadata")
         };
         !self.0.join(SCHEMA).exists()
-            && below(self.0.join("coordination")).flat_map(below).any(is_it)
+            && children(self.0.join("coordination")).flat_map(children).any(is_metadata_store)
     }
 
     /// A file's content, if it is complete.
@@ -64,15 +64,16 @@ impl Database {
     /// # Errors
     /// If the database exists but its member list is damaged, or if the directory cannot be read.
     pub fn members(&self) -> Result<Vec<String>, Failure> {
-        let cannot = |error| Failure::generic(format!("{}: {error}", self.0.display()));
-        if !self.has_data().map_err(cannot)? {
+        let io_failure = |error| Failure::generic(format!("{}: {error}", self.0.display()));
+        if !self.has_data().map_err(io_failure)? {
             return Ok(Vec::new());
         }
         if self.is_khepri() {
-            return Ok(read_members(&self.read(COPY).unwrap_or_default()));
+            return Ok(parse_members(&self.read(MEMBERS_BACKUP).unwrap_or_default()));
         }
-        let members =
-            read_members(&self.read(MEMBERS).or_else(|| self.read(COPY)).unwrap_or_default());
+        let members = parse_members(
+            &self.read(MEMBERS).or_else(|| self.read(MEMBERS_BACKUP)).unwrap_or_default(),
+        );
         if members.is_empty() {
             let file = self.0.join(MEMBERS);
             let reason = format!("{} is damaged: copy it from another node", file.display());
@@ -85,17 +86,19 @@ impl Database {
     ///
     /// # Errors
     /// If the write fails.
-    pub fn list(&self, members: &str) -> io::Result<()> {
-        self.write(COPY, &format!("{}.\n", members.trim()))
+    pub fn save_members(&self, members: &str) -> io::Result<()> {
+        self.write(MEMBERS_BACKUP, &format!("{}.\n", members.trim()))
     }
 
     /// Backs up Mnesia's member list.
     ///
     /// # Errors
     /// If the write fails.
-    pub fn remember(&self) -> io::Result<()> {
+    pub fn back_up_members(&self) -> io::Result<()> {
         match self.read(MEMBERS).filter(|_| !self.is_khepri()) {
-            Some(text) if self.read(COPY).as_ref() != Some(&text) => self.write(COPY, &text),
+            Some(text) if self.read(MEMBERS_BACKUP).as_ref() != Some(&text) => {
+                self.write(MEMBERS_BACKUP, &text)
+            }
             _ => Ok(()),
         }
     }
@@ -105,12 +108,12 @@ impl Database {
     ///
     /// # Errors
     /// If a write fails.
-    pub fn mend(&self, user: &User) -> io::Result<()> {
+    pub fn repair_status_files(&self, user: &User) -> io::Result<()> {
         if !self.has_data()? || self.is_khepri() {
             return Ok(());
         }
-        let Some(copy) = self.read(COPY) else { return Ok(()) };
-        let all: Vec<String> = read_members(&copy).iter().map(|one| format!("'{one}'")).collect();
+        let Some(copy) = self.read(MEMBERS_BACKUP) else { return Ok(()) };
+        let all: Vec<String> = parse_members(&copy).iter().map(|one| format!("'{one}'")).collect();
         for (name, text) in [(MEMBERS, copy), (RUNNING, format!("[{}].\n", all.join(",")))] {
             if self.read(name).is_none() {
                 eprintln!(
@@ -125,13 +128,13 @@ impl Database {
     }
 
     /// The name of another node that has its database beside this one.
-    pub fn neighbour(&self) -> Option<String> {
-        let is_one = |path: &PathBuf| {
-            let is_aside = path.to_string_lossy().contains(ASIDE);
+    pub fn other_node_database(&self) -> Option<String> {
+        let is_other_database = |path: &PathBuf| {
+            let is_aside = path.to_string_lossy().contains(MOVED_ASIDE_SUFFIX);
             *path != self.0 && !is_aside && Self(path.clone()).has_data().unwrap_or(false)
         };
-        let beside = fs::read_dir(self.0.parent()?).ok()?.flatten();
-        let other = beside.map(|entry| entry.path()).find(is_one)?;
+        let siblings = fs::read_dir(self.0.parent()?).ok()?.flatten();
+        let other = siblings.map(|entry| entry.path()).find(is_other_database)?;
         Some(other.file_name()?.to_string_lossy().into_owned())
     }
 
@@ -142,10 +145,10 @@ impl Database {
     pub fn move_aside(&self) -> io::Result<PathBuf> {
         let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
         let mut aside = self.0.clone().into_os_string();
-        aside.push(format!("{ASIDE}{now}"));
+        aside.push(format!("{MOVED_ASIDE_SUFFIX}{now}"));
         let aside = PathBuf::from(aside);
         fs::rename(&self.0, &aside)?;
-        match fs::rename(features(&self.0), features(&aside)) {
+        match fs::rename(feature_flags_path(&self.0), feature_flags_path(&aside)) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
             _ => Ok(aside),
         }
@@ -157,13 +160,13 @@ impl Database {
 }
 
 /// The path of RabbitMQ's feature flags file.
-fn features(database: &Path) -> PathBuf {
+fn feature_flags_path(database: &Path) -> PathBuf {
     let mut path = database.as_os_str().to_owned();
     path.push("-feature_flags");
     path.into()
 }
 
-fn read_members(text: &str) -> Vec<String> {
+fn parse_members(text: &str) -> Vec<String> {
     let atoms = text.split(|letter: char| "{}[],' \n".contains(letter));
     let members: BTreeSet<&str> = atoms.filter(|atom| atom.contains('@')).collect();
     members.into_iter().map(str::to_owned).collect()
@@ -176,8 +179,8 @@ mod tests {
     #[test]
     fn member_file_is_parsed_as_an_erlang_term() {
         let text = "{['rabbit@ctl-1',rabbit@node2],[rabbit@node2]}.\n";
-        assert_eq!(read_members(text), ["rabbit@ctl-1", "rabbit@node2"]);
-        assert!(read_members("").is_empty());
+        assert_eq!(parse_members(text), ["rabbit@ctl-1", "rabbit@node2"]);
+        assert!(parse_members("").is_empty());
     }
 
     #[test]
@@ -190,17 +193,17 @@ mod tests {
         assert_eq!(database.members().unwrap(), [""; 0], "it was joining and has nothing yet");
         write("schema.DAT", "");
         write(RUNNING, "[rabbit@node2].\n");
-        database.remember().unwrap();
+        database.back_up_members().unwrap();
         write(MEMBERS, "");
         write(RUNNING, "");
         assert_eq!(database.members().unwrap(), ["rabbit@ctl-1", "rabbit@node2"]);
         let me = User::from_uid(nix::unistd::getuid()).unwrap().unwrap();
-        database.mend(&me).unwrap();
+        database.repair_status_files(&me).unwrap();
         assert_eq!(database.read(MEMBERS).unwrap(), text);
         assert_eq!(database.read(RUNNING).unwrap(), "['rabbit@ctl-1','rabbit@node2'].\n");
 
         write(MEMBERS, "");
-        fs::remove_file(directory.path().join(COPY)).unwrap();
+        fs::remove_file(directory.path().join(MEMBERS_BACKUP)).unwrap();
         assert!(database.members().is_err(), "it must not take itself for empty");
         // A path that is not a directory stands in for a failing disk.
         assert!(Database(directory.path().join(MEMBERS)).members().is_err());

@@ -7,80 +7,89 @@ use std::collections::BTreeMap;
 
 /// The state that a node publishes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Word {
+pub enum PublishedState {
     /// It has no data.
     Empty,
     /// It starts as the first node of a new cluster.
-    Founds,
+    Bootstrapping,
     /// It has data but is not running, or not yet.
     Member,
     /// It answers clients.
-    Serves,
+    Serving,
 }
 
-impl Word {
+impl PublishedState {
     /// The attribute value.
-    pub fn text(self) -> &'static str {
+    pub fn as_str(self) -> &'static str {
         match self {
             Self::Empty => "empty",
-            Self::Founds => "founds",
+            Self::Bootstrapping => "founds",
             Self::Member => "member",
-            Self::Serves => "serves",
+            Self::Serving => "serves",
         }
     }
 
     /// Parses an attribute value, ignoring everything after a comma.
-    pub fn read(text: &str) -> Option<Self> {
+    pub fn parse(text: &str) -> Option<Self> {
         let text = text.split(',').next()?;
-        let all = [Self::Empty, Self::Founds, Self::Member, Self::Serves];
-        all.into_iter().find(|word| word.text() == text)
+        let all = [Self::Empty, Self::Bootstrapping, Self::Member, Self::Serving];
+        all.into_iter().find(|state| state.as_str() == text)
     }
 }
 
 /// What a node without data does next.
 #[derive(Debug, PartialEq, Eq)]
-pub enum Course {
+pub enum FormationStep {
     /// Start as the first node of a new cluster.
-    Found,
+    Bootstrap,
     /// Start, and join these.
     Join(Vec<String>),
     /// Wait while another node bootstraps the cluster.
-    Expect,
+    AwaitBootstrap,
     /// Wait for another node, for this reason.
     Wait(String),
 }
 
-/// The next step of `me`, one of `nodes`.
-pub fn course(me: &str, nodes: &[String], words: &BTreeMap<String, Word>) -> Course {
-    let who_says = |word| {
-        let found = words.iter().filter(|(node, said)| **said == word && *node != me);
+/// The next step of `local_node`, one of `nodes`.
+pub fn next_step(
+    local_node: &str,
+    nodes: &[String],
+    states: &BTreeMap<String, PublishedState>,
+) -> FormationStep {
+    let peers_in_state = |state| {
+        let found =
+            states.iter().filter(|(node, published)| **published == state && *node != local_node);
         found.map(|(node, _)| node.clone()).collect::<Vec<_>>()
     };
-    let serving = who_says(Word::Serves);
+    let serving = peers_in_state(PublishedState::Serving);
     if !serving.is_empty() {
-        return Course::Join(serving);
+        return FormationStep::Join(serving);
     }
-    let silent: Vec<&str> =
-        nodes.iter().filter(|node| !words.contains_key(*node)).map(String::as_str).collect();
-    if !silent.is_empty() {
-        return Course::Wait(format!(
+    let unreported: Vec<&str> =
+        nodes.iter().filter(|node| !states.contains_key(*node)).map(String::as_str).collect();
+    if !unreported.is_empty() {
+        return FormationStep::Wait(format!(
             "{} may have data and has not reported its state",
-            silent.join(", ")
+            unreported.join(", ")
         ));
     }
-    let members = who_says(Word::Member);
+    let members = peers_in_state(PublishedState::Member);
     if !members.is_empty() {
-        return Course::Wait(format!("{} has data but is not running", members.join(", ")));
+        return FormationStep::Wait(format!("{} has data but is not running", members.join(", ")));
     }
-    let is_first = nodes.iter().min().is_some_and(|first| first == me);
-    if is_first && who_says(Word::Founds).is_empty() { Course::Found } else { Course::Expect }
+    let is_first = nodes.iter().min().is_some_and(|first| first == local_node);
+    if is_first && peers_in_state(PublishedState::Bootstrapping).is_empty() {
+        FormationStep::Bootstrap
+    } else {
+        FormationStep::AwaitBootstrap
+    }
 }
 
 /// Members of the RabbitMQ cluster, such as `rabbit@node1`, whose host is none of these nodes.
-pub fn unknown(members: &[String], nodes: &[String]) -> Vec<String> {
+pub fn unknown_members(members: &[String], nodes: &[String]) -> Vec<String> {
     let is_known = |member: &String| {
-        let host = member.split_once('@').map(|(_, host)| short(host));
-        nodes.iter().any(|node| Some(short(node)) == host)
+        let host = member.split_once('@').map(|(_, host)| short_hostname(host));
+        nodes.iter().any(|node| Some(short_hostname(node)) == host)
     };
     members.iter().filter(|member| !is_known(member)).cloned().collect()
 }
@@ -88,13 +97,13 @@ pub fn unknown(members: &[String], nodes: &[String]) -> Vec<String> {
 /// RabbitMQ members that are no longer in the cluster manager's node list.
 ///
 /// Empty if most members are unknown, which means that the names do not correspond.
-pub fn strangers(members: &[String], nodes: &[String]) -> Vec<String> {
-    let unknown = unknown(members, nodes);
+pub fn removed_members(members: &[String], nodes: &[String]) -> Vec<String> {
+    let unknown = unknown_members(members, nodes);
     if unknown.len() * 2 > members.len() { Vec::new() } else { unknown }
 }
 
 /// A host's name without its domain.
-pub fn short(name: &str) -> &str {
+pub fn short_hostname(name: &str) -> &str {
     name.split('.').next().unwrap_or(name)
 }
 
@@ -107,45 +116,46 @@ mod tests {
     }
 
     /// Checks the next step of each empty node. `known` has one letter per node, or `-` for no published state.
-    fn check(known: &str, expected: &[Course]) {
+    fn assert_steps(known: &str, expected: &[FormationStep]) {
         let nodes = names(&["node1", "node2", "node3"]);
-        let word = |letter| match letter {
-            'e' => Some(Word::Empty),
-            'f' => Some(Word::Founds),
-            'm' => Some(Word::Member),
-            's' => Some(Word::Serves),
+        let state = |letter| match letter {
+            'e' => Some(PublishedState::Empty),
+            'f' => Some(PublishedState::Bootstrapping),
+            'm' => Some(PublishedState::Member),
+            's' => Some(PublishedState::Serving),
             _ => None,
         };
-        let said = nodes.iter().zip(known.chars());
-        let words: BTreeMap<String, Word> =
-            said.filter_map(|(node, letter)| Some((node.clone(), word(letter)?))).collect();
-        let empty = nodes.iter().filter(|node| words.get(*node) == Some(&Word::Empty));
-        let courses: Vec<Course> = empty.map(|me| course(me, &nodes, &words)).collect();
-        assert_eq!(courses, expected, "{known}");
+        let published = nodes.iter().zip(known.chars());
+        let states: BTreeMap<String, PublishedState> =
+            published.filter_map(|(node, letter)| Some((node.clone(), state(letter)?))).collect();
+        let empty = nodes.iter().filter(|node| states.get(*node) == Some(&PublishedState::Empty));
+        let steps: Vec<FormationStep> =
+            empty.map(|local_node| next_step(local_node, &nodes, &states)).collect();
+        assert_eq!(steps, expected, "{known}");
     }
 
     #[test]
     fn first_node_by_name_bootstraps_if_none_has_data() {
-        use Course::{Expect, Found};
-        check("eee", &[Found, Expect, Expect]);
-        check("fee", &[Expect, Expect]);
-        let join = || Course::Join(names(&["node1"]));
-        check("see", &[join(), join()]);
+        use FormationStep::{AwaitBootstrap, Bootstrap};
+        assert_steps("eee", &[Bootstrap, AwaitBootstrap, AwaitBootstrap]);
+        assert_steps("fee", &[AwaitBootstrap, AwaitBootstrap]);
+        let join = || FormationStep::Join(names(&["node1"]));
+        assert_steps("see", &[join(), join()]);
     }
 
     #[test]
     fn no_bootstrap_while_a_node_may_have_data() {
-        let wait = |why: &str| Course::Wait(why.to_owned());
-        let silent = || wait("node3 may have data and has not reported its state");
-        check("ee-", &[silent(), silent()]);
+        let wait = |why: &str| FormationStep::Wait(why.to_owned());
+        let unreported = || wait("node3 may have data and has not reported its state");
+        assert_steps("ee-", &[unreported(), unreported()]);
         let has = || wait("node2 has data but is not running");
-        check("eme", &[has(), has()]);
+        assert_steps("eme", &[has(), has()]);
     }
 
     #[test]
     fn removed_nodes_are_detected() {
         let members = names(&["rabbit@node1", "rabbit@node2", "rabbit@node3"]);
-        let found = |nodes: &[&str]| strangers(&members, &names(nodes));
+        let found = |nodes: &[&str]| removed_members(&members, &names(nodes));
         assert_eq!(found(&["node1", "node2.example.org"]), ["rabbit@node3"]);
         assert!(found(&["node1", "node2", "node3"]).is_empty());
         assert!(found(&["a", "b", "node3"]).is_empty());

@@ -1,12 +1,12 @@
 //! The agent's metadata.
 
-use crate::ocf::{Action, Meta, Parameter};
+use crate::ocf::{Action, AgentMetadata, Parameter};
 
 /// The start timeout. After a crash the server reads all messages before it listens, and starts over if it is killed.
-pub const START: u32 = 3600;
+pub const START_TIMEOUT_SECS: u32 = 3600;
 
 /// The agent's description.
-pub static META: Meta = Meta {
+pub static META: AgentMetadata = AgentMetadata {
     name: "rabbitmq",
     short: "A node of a RabbitMQ cluster",
     long: "Configure it as a clone of at least three brokers. With notify=true, a start does not \
@@ -19,13 +19,13 @@ pub static META: Meta = Meta {
            again. That works only with Mnesia; Khepri always needs a majority.",
     parameters: PARAMETERS,
     actions: &[
-        Action::once("start", START),
-        Action::once("stop", 120),
+        Action::non_recurring("start", START_TIMEOUT_SECS),
+        Action::non_recurring("stop", 120),
         Action::monitor(60, 10),
-        Action::once("notify", 30),
-        Action::once("reload-agent", 20),
-        Action::once("validate-all", 5),
-        Action::once("meta-data", 5),
+        Action::non_recurring("notify", 30),
+        Action::non_recurring("reload-agent", 20),
+        Action::non_recurring("validate-all", 5),
+        Action::non_recurring("meta-data", 5),
     ],
 };
 
@@ -40,7 +40,7 @@ const PARAMETERS: &[Parameter] = &[
     },
     Parameter {
         name: "port",
-        kind: crate::ocf::Kind::Integer,
+        kind: crate::ocf::ParameterType::Integer,
         default: Some("5672"),
         short: "AMQP port, with or without TLS",
         ..Parameter::TEXT

@@ -3,18 +3,18 @@
 //! A start succeeds when the server accepts clients, or when it is waiting for brokers that are down. That wait is
 //! unbounded, and must not keep the cluster manager from starting those brokers. The monitor names the awaited brokers.
 
-mod copies;
 mod database;
 mod formation;
-mod gone;
 mod meta;
 mod node;
+mod queue_replicas;
 mod server;
+mod stopped_peers;
 
-use crate::ocf::{Agent, Call, Failure, Meta, OcfCode, State};
-use crate::peers;
-use node::{Launch, Node, Phase};
-use server::{Answer, Server};
+use crate::node_attributes;
+use crate::ocf::{Agent, AgentCall, AgentMetadata, Failure, OcfCode, ResourceState};
+use node::{LaunchOutcome, Node, Phase};
+use server::{AmqpStatus, Server};
 
 /// Both `pause_minority` and Khepri need a majority of the brokers.
 const TWO_BROKERS: &str =
@@ -24,14 +24,14 @@ const TWO_BROKERS: &str =
 pub struct RabbitMq;
 
 impl Agent for RabbitMq {
-    fn meta(&self) -> &'static Meta {
+    fn meta(&self) -> &'static AgentMetadata {
         &meta::META
     }
 
     /// Checks that the host name matches the cluster node name. RabbitMQ names its nodes after their hosts, so with a
     /// mismatch the broker would be treated as removed while it is down.
-    fn validate(&self, call: &Call) -> Result<(), Failure> {
-        let (name, wanted) = (Server::name(), Server::name_on(&call.node()));
+    fn validate(&self, call: &AgentCall) -> Result<(), Failure> {
+        let (name, wanted) = (Server::local_node_name(), Server::node_name_for(&call.node()));
         if name == wanted {
             return Ok(());
         }
@@ -42,67 +42,75 @@ impl Agent for RabbitMq {
         Err(Failure::new(OcfCode::InvalidParameter, reason))
     }
 
-    fn monitor(&self, call: &Call) -> Result<State, Failure> {
-        let node = Node::of(call)?;
-        match (node.phase(), node.server.runs()?) {
-            (None, false) => return Ok(State::Stopped),
-            (Some(Phase::Waits), false) if call.is_probe() => {}
-            (Some(Phase::Waits), false) => {
-                if let Launch::Later(reason) = node.launch()? {
-                    return Ok(State::Degraded(format!("RabbitMQ is not started yet: {reason}")));
+    fn monitor(&self, call: &AgentCall) -> Result<ResourceState, Failure> {
+        let node = Node::from_call(call)?;
+        match (node.phase(), node.server.is_running()?) {
+            (None, false) => return Ok(ResourceState::Stopped),
+            (Some(Phase::Waiting), false) if call.is_probe() => {}
+            (Some(Phase::Waiting), false) => {
+                if let LaunchOutcome::Blocked(reason) = node.launch()? {
+                    return Ok(ResourceState::Degraded(format!(
+                        "RabbitMQ is not started yet: {reason}"
+                    )));
                 }
             }
             (Some(_), false) => {
                 return Err(Failure::generic("the RabbitMQ server exited unexpectedly"));
             }
-            (_, true) => match node.server.answer()? {
-                Answer::Serves | Answer::Closed if call.is_probe() => {}
-                Answer::Serves => {
-                    node.keep()?;
+            (_, true) => match node.server.amqp_status()? {
+                AmqpStatus::Serving | AmqpStatus::NotListening if call.is_probe() => {}
+                AmqpStatus::Serving => {
+                    node.maintain_membership()?;
                     if node.has_two_brokers() {
-                        return Ok(State::Degraded(TWO_BROKERS.to_owned()));
+                        return Ok(ResourceState::Degraded(TWO_BROKERS.to_owned()));
                     }
                 }
-                Answer::Closed => return node.check_patience().map(State::Degraded),
-                Answer::Mute => {
+                AmqpStatus::NotListening => {
+                    return node.check_listen_timeout().map(ResourceState::Degraded);
+                }
+                AmqpStatus::Unresponsive => {
                     return Err(Failure::generic(
                         "the RabbitMQ server does not answer AMQP connections",
                     ));
                 }
             },
         }
-        Ok(State::Running)
+        Ok(ResourceState::Running)
     }
 
-    fn start(&self, call: &Call) -> Result<(), Failure> {
-        let node = Node::of(call)?;
-        if node.server.runs()? && node.server.answer()? == Answer::Serves {
-            return node.keep();
+    fn start(&self, call: &AgentCall) -> Result<(), Failure> {
+        let node = Node::from_call(call)?;
+        if node.server.is_running()? && node.server.amqp_status()? == AmqpStatus::Serving {
+            return node.maintain_membership();
         }
         node.start()
     }
 
-    fn stop(&self, call: &Call) -> Result<(), Failure> {
-        let node = Node::of(call)?;
-        node.fall_silent();
-        peers::not_needed(copies::end(call));
+    fn stop(&self, call: &AgentCall) -> Result<(), Failure> {
+        let node = Node::from_call(call)?;
+        node.unpublish_state();
+        node_attributes::log_and_ignore(queue_replicas::stop_grow_task(call));
         node.server.stop()?;
-        node.forget()
+        node.remove_state_file()
     }
 
     /// `nodes` only matters to a broker that has no data yet, and every call reads it again.
-    fn reload_agent(&self, _: &Call) -> Result<(), Failure> {
+    fn reload_agent(&self, _: &AgentCall) -> Result<(), Failure> {
         Ok(())
     }
 
-    fn notify(&self, call: &Call) -> Result<(), Failure> {
-        if call.is_after("stop") && Node::of(call)?.server.runs()? {
-            gone::disconnect(call)?;
+    fn notify(&self, call: &AgentCall) -> Result<(), Failure> {
+        if call.is_post_notify("stop") && Node::from_call(call)?.server.is_running()? {
+            stopped_peers::disconnect(call)?;
         }
         Ok(())
     }
 
-    fn background(&self, task: &str, call: &Call) -> Result<(), Failure> {
-        if task == copies::GROW { copies::grow(call) } else { Err(Failure::unimplemented(task)) }
+    fn background(&self, task: &str, call: &AgentCall) -> Result<(), Failure> {
+        if task == queue_replicas::GROW_TASK {
+            queue_replicas::grow_quorum_queues(call)
+        } else {
+            Err(Failure::unimplemented(task))
+        }
     }
 }

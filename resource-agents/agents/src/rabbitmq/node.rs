@@ -7,155 +7,164 @@ use std::process::Child;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use super::copies;
-use super::formation::{Course, Word, course, strangers, unknown};
-use super::meta::START;
-use super::server::{Answer, Server};
-use crate::mark::Known;
-use crate::note::Note;
-use crate::ocf::{Call, Failure};
-use crate::peers;
-use crate::process::done;
+use super::formation::{
+    FormationStep, PublishedState, next_step, removed_members, unknown_members,
+};
+use super::meta::START_TIMEOUT_SECS;
+use super::queue_replicas;
+use super::server::{AmqpStatus, Server};
+use crate::data_marker::DataState;
+use crate::node_attributes;
+use crate::ocf::{AgentCall, Failure};
+use crate::process::run_checked;
+use crate::state_file::StateFile;
 
 /// How long a start waits for other instances, which may be starting concurrently. Any later start may be ordered after
 /// this one.
-const OTHERS: Duration = Duration::from_secs(5);
+const PEER_START_WAIT: Duration = Duration::from_secs(5);
 
 /// How long a server may run without listening. Besides booting, this happens while it waits for the nodes that stopped
 /// last (it gives up after 5 min), and in a minority partition.
-const SILENCE: Duration = Duration::from_secs(START as u64);
+const LISTEN_TIMEOUT: Duration = Duration::from_secs(START_TIMEOUT_SECS as u64);
 
 /// The polling interval during a start.
-const LOOK: Duration = Duration::from_millis(250);
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 /// The node's phase, as recorded in its state file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Phase {
     /// The node has no data, and its server stays stopped until it can join or bootstrap a cluster.
-    Waits,
+    Waiting,
     /// The server was started without data, to join a cluster.
-    Joins,
+    Joining,
     /// The server is not listening. The state file's mtime is when it started or stopped listening.
-    Boots,
+    Booting,
     /// The server has answered.
-    Serves,
+    Serving,
 }
 
 impl Phase {
-    fn text(self) -> &'static str {
+    fn as_str(self) -> &'static str {
         match self {
-            Self::Waits => "waits",
-            Self::Joins => "joins",
-            Self::Boots => "boots",
-            Self::Serves => "serves",
+            Self::Waiting => "waits",
+            Self::Joining => "joins",
+            Self::Booting => "boots",
+            Self::Serving => "serves",
         }
     }
 }
 
 /// This node.
 pub struct Node<'a> {
-    call: &'a Call,
+    call: &'a AgentCall,
     /// Its server.
     pub server: Server<'a>,
-    note: Note,
-    attribute: String,
+    state_file: StateFile,
+    state_attribute: String,
 }
 
 impl<'a> Node<'a> {
     /// The local node for this call.
-    pub fn of(call: &'a Call) -> Result<Self, Failure> {
+    pub fn from_call(call: &'a AgentCall) -> Result<Self, Failure> {
         let resource = call.resource();
-        let note = Note::of(call, "rabbitmq");
-        let attribute = format!("{resource}-rabbitmq");
-        Ok(Self { call, server: Server::of(call)?, note, attribute })
+        let state_file = StateFile::for_resource(call, "rabbitmq");
+        let state_attribute = format!("{resource}-rabbitmq");
+        Ok(Self { call, server: Server::from_call(call)?, state_file, state_attribute })
     }
 
     /// The current phase, or `None` if the resource is not started.
     pub fn phase(&self) -> Option<Phase> {
-        let text = self.note.read()?;
-        let all = [Phase::Waits, Phase::Joins, Phase::Boots, Phase::Serves];
-        all.into_iter().find(|phase| phase.text() == text)
+        let text = self.state_file.read()?;
+        let all = [Phase::Waiting, Phase::Joining, Phase::Booting, Phase::Serving];
+        all.into_iter().find(|phase| phase.as_str() == text)
     }
 
-    fn enter(&self, phase: Phase) -> Result<(), Failure> {
-        self.note.write(phase.text())
+    fn enter_phase(&self, phase: Phase) -> Result<(), Failure> {
+        self.state_file.write(phase.as_str())
     }
 
     /// Removes the local state file.
-    pub fn forget(&self) -> Result<(), Failure> {
-        self.note.remove()
+    pub fn remove_state_file(&self) -> Result<(), Failure> {
+        self.state_file.remove()
     }
 
-    fn words(&self) -> Result<BTreeMap<String, Word>, Failure> {
-        let words = peers::words(&self.attribute)?.into_iter();
-        Ok(words.filter_map(|(node, word)| Some((node, Word::read(&word)?))).collect())
+    fn published_states(&self) -> Result<BTreeMap<String, PublishedState>, Failure> {
+        let states = node_attributes::query_all_nodes(&self.state_attribute)?.into_iter();
+        Ok(states
+            .filter_map(|(node, state)| Some((node, PublishedState::parse(&state)?)))
+            .collect())
     }
 
     /// Publishes the state if it has changed. A serving node appends its member list.
-    fn say(&self, word: Word) -> Result<(), Failure> {
-        let mut text = word.text().to_owned();
-        if word == Word::Serves {
+    fn publish_state(&self, state: PublishedState) -> Result<(), Failure> {
+        let mut text = state.as_str().to_owned();
+        if state == PublishedState::Serving {
             text = [vec![text], self.members()?].concat().join(",");
         }
-        if peers::words(&self.attribute)?.get(&self.call.node()) == Some(&text) {
+        if node_attributes::query_all_nodes(&self.state_attribute)?.get(&self.call.node())
+            == Some(&text)
+        {
             return Ok(());
         }
-        peers::say(&self.attribute, &text)
+        node_attributes::set_attribute(&self.state_attribute, &text)
     }
 
     /// Withdraws the published state. Errors are ignored, so that the server is stopped anyway.
-    pub fn fall_silent(&self) {
-        peers::not_needed(peers::unsay_soon(self.call, &self.attribute));
+    pub fn unpublish_state(&self) {
+        node_attributes::log_and_ignore(node_attributes::delete_before_stop(
+            self.call,
+            &self.state_attribute,
+        ));
     }
 
-    fn nodes(&self) -> Result<Vec<String>, Failure> {
-        let Some(nodes) = self.call.text("nodes") else { return peers::nodes() };
+    fn broker_nodes(&self) -> Result<Vec<String>, Failure> {
+        let Some(nodes) = self.call.param("nodes") else { return node_attributes::cluster_nodes() };
         Ok(nodes.split([',', ' ']).filter(|node| !node.is_empty()).map(str::to_owned).collect())
     }
 
     /// Whether the RabbitMQ cluster has two brokers, and is not about to get more.
     pub fn has_two_brokers(&self) -> bool {
         let is_pair = |names: Result<Vec<String>, Failure>| names.is_ok_and(|all| all.len() == 2);
-        is_pair(self.members()) && is_pair(self.nodes())
+        is_pair(self.members()) && is_pair(self.broker_nodes())
     }
 
     /// Starts the server when it is known which cluster it belongs to.
-    pub fn launch(&self) -> Result<Launch, Failure> {
+    pub fn launch(&self) -> Result<LaunchOutcome, Failure> {
         // A node that wrongly looks empty would be removed from the cluster, along with the queues that only it has.
-        self.server.mark().check_disk()?;
+        self.server.data_marker().check_disk_mounted()?;
         let me = self.call.node();
         let members = self.members()?;
         if members.is_empty() {
-            self.server.check_name()?;
+            self.server.check_not_renamed()?;
         }
-        let is_blank = self.is_blank(&members)?;
-        let (word, phase, peers) = if members.is_empty() || is_blank {
-            self.say(Word::Empty)?;
-            let mut words = self.words()?;
-            words.insert(me.clone(), Word::Empty);
-            match course(&me, &self.nodes()?, &words) {
-                Course::Found => {
-                    self.server.mark().remove()?;
-                    (Word::Founds, Phase::Boots, vec![me])
+        let is_failed_join = self.is_failed_join(&members)?;
+        let (state, phase, peers) = if members.is_empty() || is_failed_join {
+            self.publish_state(PublishedState::Empty)?;
+            let mut states = self.published_states()?;
+            states.insert(me.clone(), PublishedState::Empty);
+            match next_step(&me, &self.broker_nodes()?, &states) {
+                FormationStep::Bootstrap => {
+                    self.server.data_marker().remove()?;
+                    (PublishedState::Bootstrapping, Phase::Booting, vec![me])
                 }
-                Course::Join(peers) => {
-                    if is_blank {
-                        self.move_aside(&peers)?;
+                FormationStep::Join(peers) => {
+                    if is_failed_join {
+                        self.move_database_aside(&peers)?;
                     }
-                    self.leave_old_place()?;
-                    self.server.mark().write(Known::Joins)?;
-                    (Word::Member, Phase::Joins, peers)
+                    self.remove_stale_membership()?;
+                    self.server.data_marker().write(DataState::Joins)?;
+                    (PublishedState::Member, Phase::Joining, peers)
                 }
-                Course::Expect => return Ok(Launch::Soon),
-                Course::Wait(reason) => return Ok(Launch::Later(reason)),
+                FormationStep::AwaitBootstrap => return Ok(LaunchOutcome::AwaitingBootstrap),
+                FormationStep::Wait(reason) => return Ok(LaunchOutcome::Blocked(reason)),
             }
         } else {
-            self.check_is_no_stranger(&members)?;
-            (Word::Member, Phase::Boots, vec![me])
+            self.check_not_separate_cluster(&members)?;
+            (PublishedState::Member, Phase::Booting, vec![me])
         };
-        self.say(word)?;
-        self.enter(phase)?;
-        Ok(Launch::Done(self.server.start(&peers)?))
+        self.publish_state(state)?;
+        self.enter_phase(phase)?;
+        Ok(LaunchOutcome::Started(self.server.start(&peers)?))
     }
 
     /// The cluster's members, or none if the node has no data. Until Khepri has been queried, all possible members.
@@ -163,63 +172,67 @@ impl<'a> Node<'a> {
         let database = self.server.database();
         let members = database.members()?;
         if members.is_empty() && database.is_khepri() {
-            return Ok(self.nodes()?.iter().map(|node| Server::name_on(node)).collect());
+            return Ok(self
+                .broker_nodes()?
+                .iter()
+                .map(|node| Server::node_name_for(node))
+                .collect());
         }
         Ok(members)
     }
 
     /// Queries and saves Khepri's member list, which costs a second of CPU time.
-    fn list_members(&self) -> Result<(), Failure> {
+    fn refresh_members(&self) -> Result<(), Failure> {
         let database = self.server.database();
         if !database.is_khepri() {
             return Ok(());
         }
-        let mut tool = Server::tool("rabbitmqctl");
+        let mut tool = Server::cli_command("rabbitmqctl");
         tool.args(["-q", "eval", "rabbit_nodes:list_members()."]);
-        let said = done(&mut tool, self.call.time_left())?;
-        let listed = said.rsplit_once('[').map(|(_, members)| format!("[{members}"));
+        let output = run_checked(&mut tool, self.call.time_left())?;
+        let listed = output.rsplit_once('[').map(|(_, members)| format!("[{members}"));
         let listed = listed.ok_or_else(|| {
             Failure::generic(format!(
-                "could not read RabbitMQ's member list from this output: {said}"
+                "could not read RabbitMQ's member list from this output: {output}"
             ))
         })?;
-        database.list(&listed).map_err(|error| Failure::generic(error.to_string()))
+        database.save_members(&listed).map_err(|error| Failure::generic(error.to_string()))
     }
 
     /// Refreshes Khepri's member list if a serving node is missing from it.
-    fn list_newcomers(&self) -> Result<(), Failure> {
+    fn refresh_members_if_stale(&self) -> Result<(), Failure> {
         if !self.server.database().is_khepri() {
             return Ok(());
         }
         let listed = self.server.database().members()?;
-        let mut words = self.words()?.into_iter();
-        let is_new = |node: &str| !listed.contains(&Server::name_on(node));
-        let has_news =
-            listed.is_empty() || words.any(|(node, word)| word == Word::Serves && is_new(&node));
-        if has_news { self.list_members() } else { Ok(()) }
+        let mut states = self.published_states()?.into_iter();
+        let is_new = |node: &str| !listed.contains(&Server::node_name_for(node));
+        let is_stale = listed.is_empty()
+            || states.any(|(node, state)| state == PublishedState::Serving && is_new(&node));
+        if is_stale { self.refresh_members() } else { Ok(()) }
     }
 
     /// Starts the server and waits until it responds or is known to be waiting for other brokers.
     pub fn start(&self) -> Result<(), Failure> {
-        let begun = Instant::now();
-        self.enter(Phase::Waits)?;
+        let started_at = Instant::now();
+        self.enter_phase(Phase::Waiting)?;
         let mut child = None;
-        while self.server.answer()? != Answer::Serves {
+        while self.server.amqp_status()? != AmqpStatus::Serving {
             let missing = match &mut child {
                 Some(child) => {
-                    self.check_lives(child)?;
-                    self.missing().unwrap_or_default()
+                    self.check_child_running(child)?;
+                    self.describe_missing_members().unwrap_or_default()
                 }
                 None => match self.launch()? {
-                    Launch::Done(launched) => {
+                    LaunchOutcome::Started(launched) => {
                         child = Some(launched);
                         None
                     }
-                    Launch::Soon => None,
-                    Launch::Later(reason) => Some(reason),
+                    LaunchOutcome::AwaitingBootstrap => None,
+                    LaunchOutcome::Blocked(reason) => Some(reason),
                 },
             };
-            if let Some(reason) = missing.filter(|_| begun.elapsed() >= OTHERS) {
+            if let Some(reason) = missing.filter(|_| started_at.elapsed() >= PEER_START_WAIT) {
                 eprintln!("RabbitMQ is waiting for other brokers: {reason}");
                 return Ok(());
             }
@@ -228,16 +241,16 @@ impl<'a> Node<'a> {
                     "the RabbitMQ server did not answer within the start timeout",
                 ));
             }
-            thread::sleep(LOOK);
+            thread::sleep(POLL_INTERVAL);
         }
-        self.keep()
+        self.maintain_membership()
     }
 
-    fn check_lives(&self, child: &mut Child) -> Result<(), Failure> {
+    fn check_child_running(&self, child: &mut Child) -> Result<(), Failure> {
         match child.try_wait() {
-            Ok(Some(how)) => {
-                let log = self.call.needed("log")?;
-                Err(Failure::generic(format!("the RabbitMQ server exited, {how}: see {log}")))
+            Ok(Some(status)) => {
+                let log = self.call.required_param("log")?;
+                Err(Failure::generic(format!("the RabbitMQ server exited, {status}: see {log}")))
             }
             _ => Ok(()),
         }
@@ -245,84 +258,93 @@ impl<'a> Node<'a> {
 
     /// Names the members that are not started, if no broker is serving. No broker can then start without those that
     /// stopped last.
-    fn missing(&self) -> Result<Option<String>, Failure> {
-        let words = self.words()?;
-        if words.values().any(|word| *word == Word::Serves) {
+    fn describe_missing_members(&self) -> Result<Option<String>, Failure> {
+        let states = self.published_states()?;
+        if states.values().any(|state| *state == PublishedState::Serving) {
             return Ok(None);
         }
-        let started: Vec<String> = words.into_keys().collect();
-        let missing = unknown(&self.members()?, &started);
+        let started: Vec<String> = states.into_keys().collect();
+        let missing = unknown_members(&self.members()?, &started);
         Ok((!missing.is_empty()).then(|| format!("{} is not started", missing.join(", "))))
     }
 
     /// Maintenance while the server is serving: publishes the state and removes members that have left the cluster.
-    pub fn keep(&self) -> Result<(), Failure> {
-        let (phase, mark) = (self.phase(), self.server.mark());
-        if phase != Some(Phase::Serves) {
-            self.server.check_place()?;
+    pub fn maintain_membership(&self) -> Result<(), Failure> {
+        let (phase, marker) = (self.phase(), self.server.data_marker());
+        if phase != Some(Phase::Serving) {
+            self.server.check_datadir()?;
         }
         // A marker that cannot be read or written must not stop a working server.
-        let mut known = mark.read().unwrap_or_default();
-        if phase == Some(Phase::Joins) || known == Some(Known::Joins) {
-            self.list_members()?;
+        let mut data_state = marker.read().unwrap_or_default();
+        if phase == Some(Phase::Joining) || data_state == Some(DataState::Joins) {
+            self.refresh_members()?;
             self.check_has_joined()?;
-            known = Some(Known::Grows);
+            data_state = Some(DataState::Grows);
         } else {
             // After a full outage, this node may have started before the others.
-            if let (Ok(members), Ok(_)) = (self.members(), self.words()) {
-                self.check_is_no_stranger(&members)?;
+            if let (Ok(members), Ok(_)) = (self.members(), self.published_states()) {
+                self.check_not_separate_cluster(&members)?;
             }
-            let is_known = phase == Some(Phase::Serves);
-            peers::not_needed(if is_known { self.list_newcomers() } else { self.list_members() });
+            let was_serving = phase == Some(Phase::Serving);
+            node_attributes::log_and_ignore(if was_serving {
+                self.refresh_members_if_stale()
+            } else {
+                self.refresh_members()
+            });
         }
-        peers::not_needed(mark.write(known.unwrap_or(Known::Served)));
-        if known == Some(Known::Grows) {
-            peers::not_needed(copies::begin(self.call));
+        node_attributes::log_and_ignore(marker.write(data_state.unwrap_or(DataState::Served)));
+        if data_state == Some(DataState::Grows) {
+            node_attributes::log_and_ignore(queue_replicas::start_grow_task(self.call));
         }
-        if phase != Some(Phase::Serves) {
-            self.enter(Phase::Serves)?;
+        if phase != Some(Phase::Serving) {
+            self.enter_phase(Phase::Serving)?;
         }
-        if let Err(error) = self.server.database().remember() {
+        if let Err(error) = self.server.database().back_up_members() {
             eprintln!("could not save a copy of RabbitMQ's member list: {error}");
         }
-        peers::not_needed(self.say(Word::Serves).and_then(|()| self.forget_the_removed()));
+        node_attributes::log_and_ignore(
+            self.publish_state(PublishedState::Serving).and_then(|()| self.forget_removed_nodes()),
+        );
         Ok(())
     }
 
     /// Removes members that are no longer cluster nodes. Only the first serving node does this.
-    fn forget_the_removed(&self) -> Result<(), Failure> {
-        let serving = self.words()?.into_iter().find(|(_, word)| *word == Word::Serves);
+    fn forget_removed_nodes(&self) -> Result<(), Failure> {
+        let serving = self
+            .published_states()?
+            .into_iter()
+            .find(|(_, state)| *state == PublishedState::Serving);
         if serving.is_some_and(|(first, _)| first != self.call.node()) {
             return Ok(());
         }
-        let strangers = strangers(&self.members()?, &peers::nodes()?);
-        for gone in &strangers {
-            eprintln!("{gone} is no longer a cluster node; removing it from RabbitMQ");
-            let mut tool = Server::tool("rabbitmqctl");
-            done(tool.args(["forget_cluster_node", gone]), self.call.time_left())?;
+        let removed = removed_members(&self.members()?, &node_attributes::cluster_nodes()?);
+        for member in &removed {
+            eprintln!("{member} is no longer a cluster node; removing it from RabbitMQ");
+            let mut tool = Server::cli_command("rabbitmqctl");
+            run_checked(tool.args(["forget_cluster_node", member]), self.call.time_left())?;
         }
-        if strangers.is_empty() { Ok(()) } else { self.list_members() }
+        if removed.is_empty() { Ok(()) } else { self.refresh_members() }
     }
 
     /// Explains why a running server is not listening.
     ///
     /// # Errors
     /// If that has lasted too long.
-    pub fn check_patience(&self) -> Result<String, Failure> {
-        if !matches!(self.phase(), Some(Phase::Boots | Phase::Joins)) {
-            peers::not_needed(self.say(Word::Member));
-            self.enter(Phase::Boots)?;
+    pub fn check_listen_timeout(&self) -> Result<String, Failure> {
+        if !matches!(self.phase(), Some(Phase::Booting | Phase::Joining)) {
+            node_attributes::log_and_ignore(self.publish_state(PublishedState::Member));
+            self.enter_phase(Phase::Booting)?;
             let why = "the RabbitMQ server no longer accepts connections: it may be partitioned \
                  from the other brokers";
             return Ok(why.to_owned());
         }
-        let since = self.note.written()?;
-        if since.elapsed().unwrap_or_default() >= SILENCE {
+        let since = self.state_file.modified_at()?;
+        if since.elapsed().unwrap_or_default() >= LISTEN_TIMEOUT {
             return Err(Failure::generic(
                 "the RabbitMQ server is running but has not accepted connections for an hour",
             ));
         }
-        let missing = self.missing().unwrap_or_default();
+        let missing = self.describe_missing_members().unwrap_or_default();
         Ok(missing.map_or_else(
             || "the RabbitMQ server does not accept connections yet".to_owned(),
             |missing| format!("the RabbitMQ server is waiting for other brokers: {missing}"),
@@ -331,11 +353,11 @@ impl<'a> Node<'a> {
 }
 
 /// The result of a launch attempt.
-pub enum Launch {
+pub enum LaunchOutcome {
     /// The server is started.
-    Done(Child),
+    Started(Child),
     /// Another node is bootstrapping the cluster.
-    Soon,
+    AwaitingBootstrap,
     /// The node may have to wait for a long time, for this reason.
-    Later(String),
+    Blocked(String),
 }

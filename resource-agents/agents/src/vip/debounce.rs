@@ -2,24 +2,24 @@
 
 use std::collections::BTreeMap;
 
-use super::track::Fault;
-use crate::note::Note;
-use crate::ocf::{Call, Failure};
-use crate::peers::not_needed;
+use super::tracking_checks::FailedCheck;
+use crate::node_attributes::log_and_ignore;
+use crate::ocf::{AgentCall, Failure};
+use crate::state_file::StateFile;
 
 /// The recent results of a check that is not simply up.
 #[derive(Clone, Copy)]
 enum Streak {
     /// Still up, after this many failures.
     Falling { failures: u64 },
-    /// Down, after this many passes. `times` is that of the last [`Fault`].
-    Down { passes: u64, times: u64 },
+    /// Down, after this many passes. `times` is that of the last [`FailedCheck`].
+    Down { passes: u64, weight_factor: u64 },
 }
 
 /// The parameters `track_fall` and `track_rise`.
 pub struct Debounce {
-    fall: u64,
-    rise: u64,
+    fall_threshold: u64,
+    rise_threshold: u64,
 }
 
 impl Debounce {
@@ -27,56 +27,62 @@ impl Debounce {
     ///
     /// # Errors
     /// If they are invalid.
-    pub fn read(call: &Call) -> Result<Self, Failure> {
-        let count = |name| match call.integer(name)? {
-            Some(0) => Err(Failure::configured(format!("'{name}' must be at least 1"))),
+    pub fn from_call(call: &AgentCall) -> Result<Self, Failure> {
+        let count = |name| match call.integer_param(name)? {
+            Some(0) => Err(Failure::misconfigured(format!("'{name}' must be at least 1"))),
             count => Ok(count.unwrap_or(1)),
         };
-        let debounce = Self { fall: count("track_fall")?, rise: count("track_rise")? };
+        let debounce =
+            Self { fall_threshold: count("track_fall")?, rise_threshold: count("track_rise")? };
         // Without a weight, each pass would need a start of its own, and all but the last would fail.
-        if debounce.rise > 1 && call.text("track_weight").is_none() {
-            return Err(Failure::configured("'track_rise' requires 'track_weight'"));
+        if debounce.rise_threshold > 1 && call.param("track_weight").is_none() {
+            return Err(Failure::misconfigured("'track_rise' requires 'track_weight'"));
         }
         Ok(debounce)
     }
 
     /// Records the faults that this call has found, and returns those of the checks that are down.
-    pub fn apply(&self, call: &Call, found: Vec<Fault>) -> Vec<Fault> {
-        let note = Note::of(call, "vip-checks");
-        if (self.fall, self.rise) == (1, 1) {
-            not_needed(note.remove());
-            return found;
+    pub fn apply(&self, call: &AgentCall, faults: Vec<FailedCheck>) -> Vec<FailedCheck> {
+        let state_file = StateFile::for_resource(call, "vip-checks");
+        if (self.fall_threshold, self.rise_threshold) == (1, 1) {
+            log_and_ignore(state_file.remove());
+            return faults;
         }
-        let mut before = parse(&note.read().unwrap_or_default());
+        let mut before = parse(&state_file.read().unwrap_or_default());
         // A start or probe has no earlier pass to rely on.
-        let fall = if call.is_probe() { 1 } else { self.fall };
+        let fall = if call.is_probe() { 1 } else { self.fall_threshold };
         let (mut after, mut down) = (BTreeMap::new(), Vec::new());
-        for fault in found {
+        for fault in faults {
             let failures = match before.remove(&fault.check) {
                 Some(Streak::Down { .. }) => fall,
                 Some(Streak::Falling { failures }) => failures + 1,
                 None => 1,
             };
             if failures < fall {
-                eprintln!("ignoring failure {failures} of {fall}: {}", fault.what);
+                eprintln!("ignoring failure {failures} of {fall}: {}", fault.message);
                 after.insert(fault.check, Streak::Falling { failures });
             } else {
-                after.insert(fault.check.clone(), Streak::Down { passes: 0, times: fault.times });
+                after.insert(
+                    fault.check.clone(),
+                    Streak::Down { passes: 0, weight_factor: fault.weight_factor },
+                );
                 down.push(fault);
             }
         }
         for (check, streak) in before {
-            if let Streak::Down { passes, times } = streak
-                && passes + 1 < self.rise
+            if let Streak::Down { passes, weight_factor } = streak
+                && passes + 1 < self.rise_threshold
             {
                 let passes = passes + 1;
-                after.insert(check.clone(), Streak::Down { passes, times });
-                let what =
-                    format!("{check} has passed only {passes} of {} times in a row", self.rise);
-                down.push(Fault { check, what, times });
+                after.insert(check.clone(), Streak::Down { passes, weight_factor });
+                let message = format!(
+                    "{check} has passed only {passes} of {} times in a row",
+                    self.rise_threshold
+                );
+                down.push(FailedCheck { check, message, weight_factor });
             }
         }
-        not_needed(note.write(&format(&after)));
+        log_and_ignore(state_file.write(&format(&after)));
         down
     }
 }
@@ -84,7 +90,9 @@ impl Debounce {
 fn format(streaks: &BTreeMap<String, Streak>) -> String {
     let lines = streaks.iter().map(|(check, streak)| match streak {
         Streak::Falling { failures } => format!("{check} falling {failures}\n"),
-        Streak::Down { passes, times } => format!("{check} down {passes} {times}\n"),
+        Streak::Down { passes, weight_factor } => {
+            format!("{check} down {passes} {weight_factor}\n")
+        }
     });
     lines.collect()
 }
@@ -94,9 +102,10 @@ fn parse(text: &str) -> BTreeMap<String, Streak> {
         let (check, state) = line.split_once(' ')?;
         let streak = match state.split(' ').collect::<Vec<_>>()[..] {
             ["falling", failures] => Streak::Falling { failures: failures.parse().ok()? },
-            ["down", passes, times] => {
-                Streak::Down { passes: passes.parse().ok()?, times: times.parse().ok()? }
-            }
+            ["down", passes, weight_factor] => Streak::Down {
+                passes: passes.parse().ok()?,
+                weight_factor: weight_factor.parse().ok()?,
+            },
             _ => return None,
         };
         Some((check.to_owned(), streak))

@@ -8,10 +8,10 @@ use std::process::Command;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
-use super::settings::words;
-use crate::ocf::{Call, Failure};
-use crate::peers::not_needed;
-use crate::process::done;
+use super::settings::split_list;
+use crate::node_attributes::log_and_ignore;
+use crate::ocf::{AgentCall, Failure};
+use crate::process::run_checked;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 const TOOL_TIMEOUT: Duration = Duration::from_secs(2);
@@ -20,20 +20,21 @@ const TOOL_TIMEOUT: Duration = Duration::from_secs(2);
 const EXPIRY_MARGIN: Duration = Duration::from_secs(5);
 
 /// The TCP states in which a request or its response may be in flight.
-const BUSY: [&str; 5] = ["syn-recv", "established", "close-wait", "fin-wait-1", "last-ack"];
+const BUSY_TCP_STATES: [&str; 5] =
+    ["syn-recv", "established", "close-wait", "fin-wait-1", "last-ack"];
 
 /// The parameters `drain` and `drain_ports`.
 pub struct Drain {
-    limit: Duration,
+    timeout: Duration,
     ports: Vec<u16>,
 }
 
 /// The nftables table that drops new connections. It is deleted on drop.
-pub struct Filter(String);
+pub struct SynFilter(String);
 
-impl Drop for Filter {
+impl Drop for SynFilter {
     fn drop(&mut self) {
-        not_needed(nft(&format!("delete table inet {}", self.0)));
+        log_and_ignore(nft(&format!("delete table inet {}", self.0)));
     }
 }
 
@@ -42,15 +43,16 @@ impl Drain {
     ///
     /// # Errors
     /// When they are invalid.
-    pub fn read(call: &Call) -> Result<Option<Self>, Failure> {
-        let limit = Duration::from_secs(call.integer("drain")?.unwrap_or(0));
+    pub fn from_call(call: &AgentCall) -> Result<Option<Self>, Failure> {
+        let timeout = Duration::from_secs(call.integer_param("drain")?.unwrap_or(0));
         let port = |word: &str| {
-            let invalid = |_| Failure::configured(format!("'{word}' in drain_ports is not a port"));
+            let invalid =
+                |_| Failure::misconfigured(format!("'{word}' in drain_ports is not a port"));
             word.parse().map_err(invalid)
         };
-        let ports = words(call.text("drain_ports").unwrap_or_default()).map(port);
+        let ports = split_list(call.param("drain_ports").unwrap_or_default()).map(port);
         let ports = ports.collect::<Result<_, _>>()?;
-        Ok((!limit.is_zero()).then_some(Self { limit, ports }))
+        Ok((!timeout.is_zero()).then_some(Self { timeout, ports }))
     }
 
     /// Blocks new connections to `ips` and waits for the open ones. Keep the filter until the
@@ -58,20 +60,20 @@ impl Drain {
     ///
     /// # Errors
     /// When `nft` or `ss` fails.
-    pub fn run(&self, call: &Call, ips: &[IpAddr]) -> Result<Filter, Failure> {
+    pub fn run(&self, call: &AgentCall, ips: &[IpAddr]) -> Result<SynFilter, Failure> {
         // A stop that times out has the node fenced.
-        let limit = self.limit.min(call.time_left() / 2);
+        let limit = self.timeout.min(call.time_left() / 2);
         let name = call.resource().replace(|c: char| !c.is_ascii_alphanumeric(), "_");
         let table = format!("rota_drain_{name}");
-        nft(&self.rules(&table, ips, limit + EXPIRY_MARGIN))?;
-        let (filter, begun) = (Filter(table), Instant::now());
-        while begun.elapsed() < limit && self.has_connections(ips)? {
+        nft(&self.nft_rules(&table, ips, limit + EXPIRY_MARGIN))?;
+        let (filter, started_at) = (SynFilter(table), Instant::now());
+        while started_at.elapsed() < limit && self.has_connections(ips)? {
             sleep(POLL_INTERVAL);
         }
         Ok(filter)
     }
 
-    fn rules(&self, table: &str, ips: &[IpAddr], expiry: Duration) -> String {
+    fn nft_rules(&self, table: &str, ips: &[IpAddr], expiry: Duration) -> String {
         let ports: Vec<String> = self.ports.iter().map(u16::to_string).collect();
         let ports = if ports.is_empty() {
             String::new()
@@ -103,11 +105,13 @@ impl Drain {
             filter = format!("{filter} and {}", any(ports));
         }
         let mut ss = Command::new("ss");
-        ss.arg("-Htn").args(BUSY.into_iter().flat_map(|state| ["state", state])).arg(filter);
-        Ok(!done(&mut ss, TOOL_TIMEOUT)?.is_empty())
+        ss.arg("-Htn")
+            .args(BUSY_TCP_STATES.into_iter().flat_map(|state| ["state", state]))
+            .arg(filter);
+        Ok(!run_checked(&mut ss, TOOL_TIMEOUT)?.is_empty())
     }
 }
 
 fn nft(commands: &str) -> Result<(), Failure> {
-    done(Command::new("nft").arg(commands), TOOL_TIMEOUT).map(drop)
+    run_checked(Command::new("nft").arg(commands), TOOL_TIMEOUT).map(drop)
 }

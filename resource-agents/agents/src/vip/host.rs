@@ -3,17 +3,17 @@
 use std::io;
 use std::net::IpAddr;
 
-use rota_segment::Link;
+use rota_arp::Link;
 
-use super::kernel::{self, Held, New, Route};
+use super::netlink::{self, AssignedAddress, NewAddress, Route};
 use super::settings::Settings;
-use crate::ocf::{Call, Failure, OcfCode};
+use crate::ocf::{AgentCall, Failure, OcfCode};
 
 /// Removal attempts per stop. More than one is needed only if another process re-adds an address.
 const REMOVALS_MAX: usize = 5;
 
 /// The longest name of an interface, and of an address's label.
-const LABEL_LETTERS_MAX: usize = 15;
+const LABEL_LENGTH_MAX: usize = 15;
 
 /// A snapshot of the host's interfaces.
 pub struct Host {
@@ -23,7 +23,7 @@ pub struct Host {
 
 impl Host {
     /// Reads the interfaces.
-    pub fn look() -> Result<Self, Failure> {
+    pub fn read_interfaces() -> Result<Self, Failure> {
         let links = Link::all();
         let links = links
             .map_err(|e| Failure::generic(format!("could not list the network interfaces: {e}")))?;
@@ -31,14 +31,18 @@ impl Host {
     }
 
     /// Which of these addresses are on any interface. A loopback interface counts only if it is `nic`.
-    pub fn held(&self, ips: &[IpAddr], nic: Option<&str>) -> Result<Vec<Held>, Failure> {
-        let all = kernel::held();
+    pub fn assigned_addresses(
+        &self,
+        ips: &[IpAddr],
+        nic: Option<&str>,
+    ) -> Result<Vec<AssignedAddress>, Failure> {
+        let all = netlink::list_addresses();
         let all = all.map_err(|error| {
             Failure::generic(format!("could not list this host's IP addresses: {error}"))
         })?;
-        let is_ours = |held: &Held| {
-            let link = self.links.iter().find(|link| link.index == held.link);
-            ips.contains(&held.ip)
+        let is_ours = |assigned: &AssignedAddress| {
+            let link = self.links.iter().find(|link| link.index == assigned.link_index);
+            ips.contains(&assigned.ip)
                 && link.is_none_or(|link| !link.is_loopback() || nic == Some(&link.name))
         };
         Ok(all.into_iter().filter(is_ours).collect())
@@ -51,25 +55,26 @@ impl Host {
     }
 
     /// Adds all addresses. After a failure, some may have been added.
-    pub fn take_all(&self, call: &Call, settings: &Settings) -> Result<(), Failure> {
+    pub fn add_addresses(&self, call: &AgentCall, settings: &Settings) -> Result<(), Failure> {
         let nic = settings.nic.as_deref();
         let ips = settings.ips();
-        let (mut here, mut astray) = (Vec::new(), Vec::new());
-        for held in self.held(&ips, nic)? {
-            let is_here = nic.is_none_or(|nic| self.link(held.link).is_ok_and(|l| l.name == nic));
-            if is_here { here.push(held) } else { astray.push(held) }
+        let (mut here, mut misplaced) = (Vec::new(), Vec::new());
+        for assigned in self.assigned_addresses(&ips, nic)? {
+            let is_here =
+                nic.is_none_or(|nic| self.link(assigned.link_index).is_ok_and(|l| l.name == nic));
+            if is_here { here.push(assigned) } else { misplaced.push(assigned) }
         }
-        astray.iter().try_for_each(|held| self.remove(held))?;
+        misplaced.iter().try_for_each(|assigned| self.remove(assigned))?;
         let mut new = Vec::new();
-        for (ip, prefix) in &settings.wanted {
-            match here.iter().find(|held| held.ip == *ip) {
-                Some(held) => self.usable(held.link).map(drop)?,
-                None => new.push(self.place(call, settings, *ip, *prefix)?),
+        for (ip, prefix) in &settings.addresses {
+            match here.iter().find(|assigned| assigned.ip == *ip) {
+                Some(assigned) => self.usable_link(assigned.link_index).map(drop)?,
+                None => new.push(self.plan_address(call, settings, *ip, *prefix)?),
             }
         }
-        self.refuse_duplicates(call, &new)?;
+        self.detect_duplicates(call, &new)?;
         new.iter().try_for_each(|new| {
-            let added = kernel::add(new);
+            let added = netlink::add_address(new);
             added.map_err(|error| {
                 let is_off = new.ip.is_ipv6() && error.kind() == io::ErrorKind::PermissionDenied;
                 let hint = if is_off { "; is IPv6 off there (sysctl disable_ipv6)?" } else { "" };
@@ -79,60 +84,64 @@ impl Host {
     }
 
     /// Chooses the interface, prefix length and options for an address.
-    fn place(
+    fn plan_address(
         &self,
-        call: &Call,
+        call: &AgentCall,
         settings: &Settings,
         ip: IpAddr,
         prefix: Option<u8>,
-    ) -> Result<New, Failure> {
+    ) -> Result<NewAddress, Failure> {
         let named = settings.nic.as_ref().map(|nic| {
             let found = self.links.iter().find(|link| link.name == *nic);
             found.ok_or_else(|| Failure::generic(format!("there is no interface {nic}")))
         });
         let named = named.transpose()?.map(|link| link.index);
-        let (link, prefix) = match (named, prefix) {
+        let (link_index, prefix) = match (named, prefix) {
             (Some(link), Some(prefix)) => (link, prefix),
             (named, prefix) => {
-                let route = kernel::route(ip, named);
+                let route = netlink::lookup_route(ip, named);
                 let route = route.map_err(|e| {
                     Failure::generic(format!("could not read the routing table: {e}"))
                 })?;
                 // A route through a gateway means that the network is not local.
-                let is_here = |r: &Route| r.is_direct && named.is_none_or(|link| link == r.link);
-                let Some(route) = route.filter(is_here) else { return Err(self.no_network(ip)) };
-                (route.link, prefix.unwrap_or(route.prefix))
+                let is_here =
+                    |r: &Route| r.is_direct && named.is_none_or(|link| link == r.link_index);
+                let Some(route) = route.filter(is_here) else {
+                    return Err(self.no_route_failure(ip));
+                };
+                (route.link_index, prefix.unwrap_or(route.prefix))
             }
         };
-        let place = self.usable(link)?;
-        if let Some(reason) = place.refusal() {
+        let interface = self.usable_link(link_index)?;
+        if let Some(reason) = interface.unsupported_reason() {
             return Err(Failure::new(OcfCode::InvalidParameter, reason));
         }
-        let name = &place.name;
+        let name = &interface.name;
         let label = settings.label.as_ref().filter(|_| ip.is_ipv4());
         let label = label.map(|label| format!("{name}:{label}"));
-        if let Some(label) = label.as_ref().filter(|label| label.len() > LABEL_LETTERS_MAX) {
-            let reason =
-                format!("the label '{label}' has more than {LABEL_LETTERS_MAX} characters");
+        if let Some(label) = label.as_ref().filter(|label| label.len() > LABEL_LENGTH_MAX) {
+            let reason = format!("the label '{label}' has more than {LABEL_LENGTH_MAX} characters");
             // The interface may have a shorter name on another node.
             return Err(Failure::new(OcfCode::InvalidParameter, reason));
         }
-        Ok(New {
+        Ok(NewAddress {
             ip,
             prefix,
-            link,
-            broadcast: settings.broadcast.of(ip, prefix),
+            link_index,
+            broadcast: settings.broadcast.address_for(ip, prefix),
             label,
-            no_prefix_route: call.boolean("noprefixroute")?,
+            no_prefix_route: call.bool_param("noprefixroute")?,
             preferred_lifetime: if ip.is_ipv6() { settings.preferred_lifetime } else { u32::MAX },
         })
     }
 
     /// Explains why no interface has a route to the address. An interface that is down loses its routes.
-    fn no_network(&self, ip: IpAddr) -> Failure {
-        let held = kernel::held().unwrap_or_default();
-        let mut links =
-            held.iter().filter(|held| held.is_near(ip)).map(|held| self.usable(held.link));
+    fn no_route_failure(&self, ip: IpAddr) -> Failure {
+        let assigned = netlink::list_addresses().unwrap_or_default();
+        let mut links = assigned
+            .iter()
+            .filter(|assigned| assigned.is_same_subnet(ip))
+            .map(|assigned| self.usable_link(assigned.link_index));
         links.find_map(Result::err).unwrap_or_else(|| {
             let reason = "is in no network of this host: set 'nic' and 'cidr_netmask'";
             Failure::generic(format!("{ip} {reason}"))
@@ -140,23 +149,23 @@ impl Host {
     }
 
     /// The interface with this index, if it is up and has a carrier.
-    fn usable(&self, index: u32) -> Result<&Link, Failure> {
+    fn usable_link(&self, index: u32) -> Result<&Link, Failure> {
         let link = self.link(index)?;
-        link.fault().map_or(Ok(link), |fault| Err(Failure::generic(fault)))
+        link.down_reason().map_or(Ok(link), |fault| Err(Failure::generic(fault)))
     }
 
     /// Runs duplicate address detection for the new addresses.
-    fn refuse_duplicates(&self, call: &Call, new: &[New]) -> Result<(), Failure> {
-        let (ask_v4, ask_v6) = (call.boolean("run_arping")?, !call.boolean("nodad")?);
+    fn detect_duplicates(&self, call: &AgentCall, new: &[NewAddress]) -> Result<(), Failure> {
+        let (probe_v4, probe_v6) = (call.bool_param("run_arping")?, !call.bool_param("nodad")?);
         let own: Vec<_> = self.links.iter().filter_map(Link::mac).collect();
         for link in &self.links {
-            let here = new.iter().filter(|new| new.link == link.index).map(|new| new.ip);
-            let asked: Vec<IpAddr> =
-                here.filter(|ip| if ip.is_ipv4() { ask_v4 } else { ask_v6 }).collect();
-            if asked.is_empty() {
+            let here = new.iter().filter(|new| new.link_index == link.index).map(|new| new.ip);
+            let to_probe: Vec<IpAddr> =
+                here.filter(|ip| if ip.is_ipv4() { probe_v4 } else { probe_v6 }).collect();
+            if to_probe.is_empty() {
                 continue;
             }
-            let holder = rota_segment::holder(link, &asked, &own);
+            let holder = rota_arp::find_address_conflict(link, &to_probe, &own);
             let holder = holder.map_err(|e| Failure::generic(format!("{}: {e}", link.name)))?;
             if let Some((ip, mac)) = holder {
                 let mac = mac.map(|byte| format!("{byte:02x}")).join(":");
@@ -171,12 +180,12 @@ impl Host {
     }
 
     /// Announces these addresses. Failures are only logged, because neighbours update their caches eventually.
-    pub fn announce(&self, held: &[Held]) {
+    pub fn announce(&self, assigned: &[AssignedAddress]) {
         for link in &self.links {
-            let here = held.iter().filter(|held| held.link == link.index);
-            let ips: Vec<IpAddr> = here.map(|held| held.ip).collect();
+            let here = assigned.iter().filter(|assigned| assigned.link_index == link.index);
+            let ips: Vec<IpAddr> = here.map(|assigned| assigned.ip).collect();
             if !ips.is_empty() {
-                let done = rota_segment::announce(link, &ips);
+                let done = rota_arp::announce(link, &ips);
                 done.unwrap_or_else(|error| {
                     eprintln!("could not announce the virtual IP on {}: {error}", link.name)
                 });
@@ -190,30 +199,32 @@ impl Host {
             "could not remove the virtual IP: another process keeps adding the address again",
         );
         for _ in 0..REMOVALS_MAX {
-            let held = self.held(ips, nic)?;
-            if held.is_empty() {
+            let assigned = self.assigned_addresses(ips, nic)?;
+            if assigned.is_empty() {
                 return Ok(());
             }
             // One failed removal must not prevent the others.
-            for failure in held.iter().filter_map(|held| self.remove(held).err()) {
+            for failure in assigned.iter().filter_map(|assigned| self.remove(assigned).err()) {
                 reason = failure;
             }
         }
         Err(reason)
     }
 
-    fn remove(&self, held: &Held) -> Result<(), Failure> {
+    fn remove(&self, assigned: &AssignedAddress) -> Result<(), Failure> {
         // Removing a primary address also removes its secondaries unless promote_secondaries is set. If it cannot be
         // set, their monitors detect the loss.
-        if let (Ok(link), true) = (self.link(held.link), held.ip.is_ipv4() && !held.is_secondary) {
+        if let (Ok(link), true) =
+            (self.link(assigned.link_index), assigned.ip.is_ipv4() && !assigned.is_secondary)
+        {
             let _ = std::fs::write(
                 format!("/proc/sys/net/ipv4/conf/{}/promote_secondaries", link.name),
                 "1",
             );
         }
-        let removed = kernel::remove(held);
+        let removed = netlink::remove_address(assigned);
         removed.map_err(|e| {
-            Failure::generic(format!("could not remove the virtual IP {}: {e}", held.ip))
+            Failure::generic(format!("could not remove the virtual IP {}: {e}", assigned.ip))
         })
     }
 }

@@ -1,6 +1,6 @@
 //! The metadata of `ocf:rota:vip`.
 
-use crate::ocf::{Action, Kind, Meta, Parameter};
+use crate::ocf::{Action, AgentMetadata, Parameter, ParameterType};
 
 const LONG: &str = "\
 IPv4 and IPv6 addresses that are on one node at a time. A start announces them by gratuitous ARP \
@@ -22,7 +22,7 @@ role=Stopped, so that the other nodes run the checks too. To follow a service in
 cluster, use a colocation constraint instead.";
 
 /// The agent's description.
-pub const META: Meta = Meta {
+pub const META: AgentMetadata = AgentMetadata {
     name: "vip",
     short: "A virtual IP",
     long: LONG,
@@ -67,7 +67,7 @@ pub const META: Meta = Meta {
         },
         Parameter {
             name: "noprefixroute",
-            kind: Kind::Boolean,
+            kind: ParameterType::Boolean,
             default: Some("false"),
             short: "Add no route to the address's network",
             ..Parameter::TEXT
@@ -82,7 +82,7 @@ pub const META: Meta = Meta {
         },
         Parameter {
             name: "run_arping",
-            kind: Kind::Boolean,
+            kind: ParameterType::Boolean,
             default: Some("true"),
             reloadable: true,
             short: "Check for a duplicate IPv4 address before the start",
@@ -93,7 +93,7 @@ pub const META: Meta = Meta {
         },
         Parameter {
             name: "nodad",
-            kind: Kind::Boolean,
+            kind: ParameterType::Boolean,
             default: Some("false"),
             reloadable: true,
             short: "Skip IPv6 duplicate address detection",
@@ -101,7 +101,7 @@ pub const META: Meta = Meta {
         },
         Parameter {
             name: "arp_count",
-            kind: Kind::Integer,
+            kind: ParameterType::Integer,
             default: Some("5"),
             reloadable: true,
             short: "Number of announcements (gratuitous ARP) after a start",
@@ -109,7 +109,7 @@ pub const META: Meta = Meta {
         },
         Parameter {
             name: "arp_interval",
-            kind: Kind::Integer,
+            kind: ParameterType::Integer,
             default: Some("200"),
             reloadable: true,
             short: "Milliseconds between the first two announcements",
@@ -119,7 +119,7 @@ pub const META: Meta = Meta {
         },
         Parameter {
             name: "arp_count_refresh",
-            kind: Kind::Integer,
+            kind: ParameterType::Integer,
             default: Some("0"),
             reloadable: true,
             short: "Number of announcements at each monitor",
@@ -151,7 +151,7 @@ pub const META: Meta = Meta {
         },
         Parameter {
             name: "track_peer_wait",
-            kind: Kind::Integer,
+            kind: ParameterType::Integer,
             default: Some("100"),
             reloadable: true,
             short: "Timeout of each ping, in milliseconds",
@@ -175,7 +175,7 @@ pub const META: Meta = Meta {
         },
         Parameter {
             name: "track_weight",
-            kind: Kind::Integer,
+            kind: ParameterType::Integer,
             reloadable: true,
             short: "How much each failed check lowers the node's score",
             long: "How much each failed check lowers the node attribute. Without it, a failed check \
@@ -184,7 +184,7 @@ pub const META: Meta = Meta {
         },
         Parameter {
             name: "track_fall",
-            kind: Kind::Integer,
+            kind: ParameterType::Integer,
             default: Some("1"),
             reloadable: true,
             short: "Consecutive failures after which a check is down",
@@ -194,7 +194,7 @@ pub const META: Meta = Meta {
         },
         Parameter {
             name: "track_rise",
-            kind: Kind::Integer,
+            kind: ParameterType::Integer,
             default: Some("1"),
             reloadable: true,
             short: "Consecutive passes after which a check is up again; requires track_weight",
@@ -202,7 +202,7 @@ pub const META: Meta = Meta {
         },
         Parameter {
             name: "drain",
-            kind: Kind::Integer,
+            kind: ParameterType::Integer,
             default: Some("0"),
             reloadable: true,
             short: "Seconds that a stop waits for open TCP connections",
@@ -226,7 +226,7 @@ pub const META: Meta = Meta {
         },
         Parameter {
             name: "preempt_delay",
-            kind: Kind::Integer,
+            kind: ParameterType::Integer,
             default: Some("0"),
             reloadable: true,
             short: "Seconds that a returning node waits before it takes the address back",
@@ -236,11 +236,11 @@ pub const META: Meta = Meta {
         },
     ],
     actions: &[
-        Action::once("start", 20),
-        Action::once("stop", 20),
+        Action::non_recurring("start", 20),
+        Action::non_recurring("stop", 20),
         Action::monitor(20, 10),
-        Action::once("reload-agent", 20),
-        Action::once("validate-all", 20),
-        Action::once("meta-data", 5),
+        Action::non_recurring("reload-agent", 20),
+        Action::non_recurring("validate-all", 20),
+        Action::non_recurring("meta-data", 5),
     ],
 };

@@ -6,18 +6,18 @@ use std::time::Duration;
 
 use nix::time::{ClockId, clock_gettime};
 
-use super::settings::words;
-use super::track::Fault;
-use crate::note::Note;
-use crate::ocf::{Call, Failure};
-use crate::peers::not_needed;
-use crate::process::done;
+use super::settings::split_list;
+use super::tracking_checks::FailedCheck;
+use crate::node_attributes::log_and_ignore;
+use crate::ocf::{AgentCall, Failure};
+use crate::process::run_checked;
+use crate::state_file::StateFile;
 
 /// The timeout of `attrd_updater`.
-const TOOL_PATIENCE: Duration = Duration::from_secs(10);
+const TOOL_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The default priority, as in Keepalived.
-const PRIORITY: u64 = 100;
+const DEFAULT_PRIORITY: u64 = 100;
 
 /// The parameters of the score.
 pub struct Scoring {
@@ -26,7 +26,7 @@ pub struct Scoring {
     /// The penalty per fault. Without it, a fault fails the resource on the node that has the address.
     pub weight: Option<u64>,
     /// How long a node without the address must be healthy before its priority counts.
-    delay: Duration,
+    preempt_delay: Duration,
 }
 
 impl Scoring {
@@ -34,41 +34,46 @@ impl Scoring {
     ///
     /// # Errors
     /// If they are invalid.
-    pub fn read(call: &Call) -> Result<Option<Self>, Failure> {
-        let (priorities, weight) = (call.text("priority"), call.integer("track_weight")?);
-        let delay = Duration::from_secs(call.integer("preempt_delay")?.unwrap_or(0));
-        if priorities.is_none() && !delay.is_zero() {
-            return Err(Failure::configured(
+    pub fn from_call(call: &AgentCall) -> Result<Option<Self>, Failure> {
+        let (priorities, weight) = (call.param("priority"), call.integer_param("track_weight")?);
+        let preempt_delay = Duration::from_secs(call.integer_param("preempt_delay")?.unwrap_or(0));
+        if priorities.is_none() && !preempt_delay.is_zero() {
+            return Err(Failure::misconfigured(
                 "'preempt_delay' has no effect without 'priority': set both",
             ));
         }
-        let mut priority = PRIORITY;
-        for word in words(priorities.unwrap_or_default()) {
-            let pair = word.split_once(':').and_then(|(node, n)| Some((node, n.parse().ok()?)));
-            let wrong = format!("'priority' must be NODE:NUMBER for each node, not '{word}'");
-            let (node, number) = pair.ok_or_else(|| Failure::configured(wrong))?;
+        let mut priority = DEFAULT_PRIORITY;
+        for entry in split_list(priorities.unwrap_or_default()) {
+            let pair = entry.split_once(':').and_then(|(node, n)| Some((node, n.parse().ok()?)));
+            let wrong = format!("'priority' must be NODE:NUMBER for each node, not '{entry}'");
+            let (node, number) = pair.ok_or_else(|| Failure::misconfigured(wrong))?;
             if node == call.node() {
                 priority = number;
             }
         }
-        Ok((priorities.is_some() || weight.is_some()).then_some(Self { priority, weight, delay }))
+        Ok((priorities.is_some() || weight.is_some()).then_some(Self {
+            priority,
+            weight,
+            preempt_delay,
+        }))
     }
 
     /// Publishes the score. A failed update is not a failure of the resource.
-    pub fn publish(&self, call: &Call, faults: &[Fault], is_here: bool) {
-        let well_for = well_for(call, faults.is_empty());
-        let score = self.score(faults, is_here || well_for >= self.delay);
+    pub fn publish(&self, call: &AgentCall, faults: &[FailedCheck], holds_address: bool) {
+        let healthy_for = healthy_duration(call, faults.is_empty());
+        let score = self.score(faults, holds_address || healthy_for >= self.preempt_delay);
         let mut tool = Command::new("attrd_updater");
         tool.args(["-n", &format!("track-{}", call.resource()), &format!("--update={score}")]);
-        not_needed(done(&mut tool, TOOL_PATIENCE).map(drop));
+        log_and_ignore(run_checked(&mut tool, TOOL_TIMEOUT).map(drop));
     }
 
     /// The score is never negative, which would be a ban: a dead router would then remove the address from all nodes.
-    fn score(&self, faults: &[Fault], has_waited: bool) -> u64 {
-        let times = faults.iter().fold(0, |sum: u64, fault| sum.saturating_add(fault.times));
+    fn score(&self, faults: &[FailedCheck], is_preempt_delay_over: bool) -> u64 {
+        let weight_factor =
+            faults.iter().fold(0, |sum: u64, fault| sum.saturating_add(fault.weight_factor));
         match self.weight {
-            _ if !has_waited => 0,
-            Some(weight) => self.priority.saturating_sub(times.saturating_mul(weight)),
+            _ if !is_preempt_delay_over => 0,
+            Some(weight) => self.priority.saturating_sub(weight_factor.saturating_mul(weight)),
             None if faults.is_empty() => self.priority,
             // A start would fail here.
             None => 0,
@@ -78,14 +83,14 @@ impl Scoring {
 
 /// How long all checks have passed, by a monotonic clock. A probe restarts the period, because the node's health is
 /// unknown for the time that it was out of the cluster.
-fn well_for(call: &Call, is_well: bool) -> Duration {
-    let note = Note::of(call, "vip");
+fn healthy_duration(call: &AgentCall, is_healthy: bool) -> Duration {
+    let state_file = StateFile::for_resource(call, "vip");
     let now = clock_gettime(ClockId::CLOCK_BOOTTIME).map(Duration::from).unwrap_or_default();
-    let since = note.read().and_then(|text| text.parse().ok()).map(Duration::from_millis);
+    let since = state_file.read().and_then(|text| text.parse().ok()).map(Duration::from_millis);
     match since {
-        _ if !is_well => not_needed(note.remove()),
+        _ if !is_healthy => log_and_ignore(state_file.remove()),
         Some(since) if !call.is_probe() => return now.saturating_sub(since),
-        _ => not_needed(note.write(&now.as_millis().to_string())),
+        _ => log_and_ignore(state_file.write(&now.as_millis().to_string())),
     }
     Duration::ZERO
 }

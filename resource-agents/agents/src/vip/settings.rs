@@ -2,13 +2,13 @@
 
 use std::net::{IpAddr, Ipv4Addr};
 
-use super::kernel::bits;
-use crate::ocf::{Call, Failure};
+use super::netlink::address_bits;
+use crate::ocf::{AgentCall, Failure};
 
 /// The parsed parameters of a call.
 pub struct Settings {
     /// The addresses, with their prefix lengths if given.
-    pub wanted: Vec<(IpAddr, Option<u8>)>,
+    pub addresses: Vec<(IpAddr, Option<u8>)>,
     /// The interface. If unset, the routing table determines it.
     pub nic: Option<String>,
     /// The IPv4 address label, without the interface name.
@@ -27,7 +27,7 @@ pub enum Broadcast {
     /// Its first address, as in very old networks.
     First,
     /// An explicit address.
-    At(Ipv4Addr),
+    Explicit(Ipv4Addr),
 }
 
 impl Settings {
@@ -35,43 +35,43 @@ impl Settings {
     ///
     /// # Errors
     /// If they are invalid.
-    pub fn read(call: &Call) -> Result<Self, Failure> {
-        let for_all = call.text("cidr_netmask").map(netmask).transpose()?;
+    pub fn from_call(call: &AgentCall) -> Result<Self, Failure> {
+        let default_prefix = call.param("cidr_netmask").map(parse_netmask).transpose()?;
         let all: Vec<(IpAddr, Option<u8>)> =
-            words(call.needed("ip")?).map(address).collect::<Result<_, _>>()?;
+            split_list(call.required_param("ip")?).map(parse_address).collect::<Result<_, _>>()?;
         // With mixed families, `cidr_netmask` applies only to IPv4. An IPv6 /24 would make a huge range on-link.
-        let has_old = all.iter().any(|(ip, _)| ip.is_ipv4());
-        let mut wanted = Vec::new();
+        let has_ipv4 = all.iter().any(|(ip, _)| ip.is_ipv4());
+        let mut addresses = Vec::new();
         for (ip, prefix) in all {
-            let prefix = prefix.or(for_all.filter(|_| ip.is_ipv4() || !has_old));
-            if prefix.is_some_and(|prefix| prefix > bits(ip)) {
-                return Err(Failure::configured(format!(
+            let prefix = prefix.or(default_prefix.filter(|_| ip.is_ipv4() || !has_ipv4));
+            if prefix.is_some_and(|prefix| prefix > address_bits(ip)) {
+                return Err(Failure::misconfigured(format!(
                     "the prefix length is too large for {ip}"
                 )));
             }
-            wanted.push((ip, prefix));
+            addresses.push((ip, prefix));
         }
-        if wanted.is_empty() {
-            return Err(Failure::configured("'ip' has no address"));
+        if addresses.is_empty() {
+            return Err(Failure::misconfigured("'ip' has no address"));
         }
-        let (nic, label) = nic(call);
+        let (nic, label) = nic_and_label(call);
         Ok(Self {
-            wanted,
+            addresses,
             nic: nic.map(str::to_owned),
-            label: label.or(call.text("iflabel")).map(str::to_owned),
-            broadcast: match call.text("broadcast") {
+            label: label.or(call.param("iflabel")).map(str::to_owned),
+            broadcast: match call.param("broadcast") {
                 None | Some("+") => Broadcast::Last,
                 Some("-") => Broadcast::First,
-                Some(text) => Broadcast::At(text.parse().map_err(|_| {
-                    Failure::configured(format!(
+                Some(text) => Broadcast::Explicit(text.parse().map_err(|_| {
+                    Failure::misconfigured(format!(
                         "'broadcast' must be an address, + or -, not '{text}'"
                     ))
                 })?),
             },
-            preferred_lifetime: match call.text("preferred_lft") {
+            preferred_lifetime: match call.param("preferred_lft") {
                 None | Some("forever") => u32::MAX,
                 Some(text) => text.parse().map_err(|_| {
-                    Failure::configured(format!(
+                    Failure::misconfigured(format!(
                         "'preferred_lft' must be seconds or 'forever', not '{text}'"
                     ))
                 })?,
@@ -81,56 +81,57 @@ impl Settings {
 
     /// The addresses.
     pub fn ips(&self) -> Vec<IpAddr> {
-        self.wanted.iter().map(|(ip, _)| *ip).collect()
+        self.addresses.iter().map(|(ip, _)| *ip).collect()
     }
 }
 
 /// The interface, and a label: IPaddr2 takes `eth0:web` for both.
-pub fn nic(call: &Call) -> (Option<&str>, Option<&str>) {
-    let text = call.text("nic");
+pub fn nic_and_label(call: &AgentCall) -> (Option<&str>, Option<&str>) {
+    let text = call.param("nic");
     text.and_then(|text| text.split_once(':')).map_or((text, None), |(n, l)| (Some(n), Some(l)))
 }
 
 /// The addresses that a stop removes. Invalid ones are skipped, because they were never added.
-pub fn to_remove(call: &Call) -> Vec<IpAddr> {
-    let text = call.text("ip").unwrap_or_default();
-    words(text).filter_map(|word| Some(address(word).ok()?.0)).collect()
+pub fn addresses_to_remove(call: &AgentCall) -> Vec<IpAddr> {
+    let text = call.param("ip").unwrap_or_default();
+    split_list(text).filter_map(|entry| Some(parse_address(entry).ok()?.0)).collect()
 }
 
 impl Broadcast {
     /// The address in the network of `ip`; networks of one or two addresses have none.
-    pub fn of(self, ip: IpAddr, prefix: u8) -> Option<Ipv4Addr> {
+    pub fn address_for(self, ip: IpAddr, prefix: u8) -> Option<Ipv4Addr> {
         let IpAddr::V4(ip) = ip else { return None };
         let hosts = u32::MAX.checked_shr(prefix.into()).unwrap_or(0);
         match self {
             _ if prefix > 30 => None,
             Self::Last => Some((ip.to_bits() | hosts).into()),
             Self::First => Some((ip.to_bits() & !hosts).into()),
-            Self::At(at) => Some(at),
+            Self::Explicit(at) => Some(at),
         }
     }
 }
 
 /// Splits a list at whitespace and commas.
-pub fn words(text: &str) -> impl Iterator<Item = &str> {
-    text.split([' ', ',', '\t', '\n']).filter(|word| !word.is_empty())
+pub fn split_list(text: &str) -> impl Iterator<Item = &str> {
+    text.split([' ', ',', '\t', '\n']).filter(|entry| !entry.is_empty())
 }
 
 /// `10.0.0.5` or `10.0.0.5/24`.
-pub fn address(word: &str) -> Result<(IpAddr, Option<u8>), Failure> {
-    let (ip, prefix) = word.split_once('/').map_or((word, None), |(ip, bits)| (ip, Some(bits)));
-    let ip = ip.parse().map_err(|_| Failure::configured(format!("'{ip}' is not an IP address")))?;
-    Ok((ip, prefix.map(netmask).transpose()?))
+pub fn parse_address(entry: &str) -> Result<(IpAddr, Option<u8>), Failure> {
+    let (ip, prefix) = entry.split_once('/').map_or((entry, None), |(ip, bits)| (ip, Some(bits)));
+    let ip =
+        ip.parse().map_err(|_| Failure::misconfigured(format!("'{ip}' is not an IP address")))?;
+    Ok((ip, prefix.map(parse_netmask).transpose()?))
 }
 
 /// `24` or `255.255.255.0`.
-fn netmask(text: &str) -> Result<u8, Failure> {
+fn parse_netmask(text: &str) -> Result<u8, Failure> {
     let dotted = || {
         let mask = text.parse::<Ipv4Addr>().ok()?.to_bits();
         (mask.leading_ones() + mask.trailing_zeros() == 32).then(|| mask.leading_ones() as u8)
     };
     let wrong = || {
-        Failure::configured(format!(
+        Failure::misconfigured(format!(
             "'{text}' is not a valid netmask: give the prefix length, such as 24"
         ))
     };

@@ -19,18 +19,18 @@ pub struct Host {
 
 impl Host {
     fn new(switch: Option<Arc<Host>>) -> Self {
-        let made = thread::spawn(|| {
+        let creator = thread::spawn(|| {
             unshare(CloneFlags::CLONE_NEWNET).expect("a network namespace");
             File::open("/proc/thread-self/ns/net").expect("its file")
         });
-        let namespace = made.join().expect("a network namespace");
+        let namespace = creator.join().expect("a network namespace");
         let host = Self { namespace, _switch: switch };
-        host.ip("link set lo up");
+        host.run_ip("link set lo up");
         host
     }
 
     /// Runs `work` in this namespace.
-    pub fn on<T: Send>(&self, work: impl FnOnce() -> T + Send) -> T {
+    pub fn in_namespace<T: Send>(&self, work: impl FnOnce() -> T + Send) -> T {
         thread::scope(|scope| {
             let done = scope.spawn(|| {
                 setns(&self.namespace, CloneFlags::CLONE_NEWNET).expect("its namespace");
@@ -41,15 +41,20 @@ impl Host {
     }
 
     /// Runs `ip` with these arguments and returns its output.
-    pub fn ip(&self, words: &str) -> String {
+    pub fn run_ip(&self, args: &str) -> String {
         let mut ip = Command::new("ip");
-        let said = self.on(|| ip.args(words.split(' ')).output().expect("ip is installed"));
-        assert!(said.status.success(), "ip {words}: {}", String::from_utf8_lossy(&said.stderr));
-        String::from_utf8_lossy(&said.stdout).into_owned()
+        let captured =
+            self.in_namespace(|| ip.args(args.split(' ')).output().expect("ip is installed"));
+        assert!(
+            captured.status.success(),
+            "ip {args}: {}",
+            String::from_utf8_lossy(&captured.stderr)
+        );
+        String::from_utf8_lossy(&captured.stdout).into_owned()
     }
 
     /// Calls an agent with these parameters, as a cluster manager does.
-    pub fn agent(&self, agent: &str, action: &str, parameters: &[(&str, &str)]) -> Ended {
+    pub fn run_agent(&self, agent: &str, action: &str, parameters: &[(&str, &str)]) -> AgentResult {
         let mut command = Command::new(env!("CARGO_BIN_EXE_rota-agent"));
         command.args([agent, action]);
         command.env("OCF_RESOURCE_INSTANCE", "tested");
@@ -62,46 +67,47 @@ impl Host {
             let name = if is_variable { (*name).to_owned() } else { format!("OCF_RESKEY_{name}") };
             command.env(name, value);
         }
-        Ended::from(self.on(|| command.output().expect("the agent")))
+        AgentResult::from(self.in_namespace(|| command.output().expect("the agent")))
     }
 }
 
 /// How an action ended.
 #[derive(Debug)]
-pub struct Ended {
+pub struct AgentResult {
     /// The exit code.
     pub code: i32,
     /// The exit reason.
     pub reason: String,
 }
 
-impl From<Output> for Ended {
+impl From<Output> for AgentResult {
     fn from(output: Output) -> Self {
-        let said = String::from_utf8_lossy(&output.stderr);
-        let reason = said.lines().find_map(|line| line.strip_prefix("ocf-exit-reason:"));
+        let captured = String::from_utf8_lossy(&output.stderr);
+        let reason = captured.lines().find_map(|line| line.strip_prefix("ocf-exit-reason:"));
         let code = output.status.code().expect("an exit code");
         Self { code, reason: reason.unwrap_or_default().to_owned() }
     }
 }
 
 /// Hosts with `eth0` on one switch and the addresses 10.0.0.N and 2001:db8::N. `None` without root.
-pub fn hosts<const N: usize>() -> Option<[Host; N]> {
+pub fn create_hosts<const N: usize>() -> Option<[Host; N]> {
     if !nix::unistd::geteuid().is_root() {
         skip::missing("only root can make network namespaces");
         return None;
     }
     let switch = Arc::new(Host::new(None));
-    switch.ip("link add br0 type bridge forward_delay 0");
-    switch.ip("link set br0 up");
+    switch.run_ip("link add br0 type bridge forward_delay 0");
+    switch.run_ip("link set br0 up");
     Some(std::array::from_fn(|index| {
         let number = index + 1;
         let host = Host::new(Some(Arc::clone(&switch)));
-        let place = format!("/proc/{}/fd/{}", std::process::id(), host.namespace.as_raw_fd());
-        switch.ip(&format!("link add port{number} type veth peer name eth0 netns {place}"));
-        switch.ip(&format!("link set port{number} master br0 up"));
-        host.ip("link set eth0 up");
-        host.ip(&format!("address add 10.0.0.{number}/24 dev eth0"));
-        host.ip(&format!("address add 2001:db8::{number}/64 dev eth0 nodad"));
+        let netns_path = format!("/proc/{}/fd/{}", std::process::id(), host.namespace.as_raw_fd());
+        switch
+            .run_ip(&format!("link add port{number} type veth peer name eth0 netns {netns_path}"));
+        switch.run_ip(&format!("link set port{number} master br0 up"));
+        host.run_ip("link set eth0 up");
+        host.run_ip(&format!("address add 10.0.0.{number}/24 dev eth0"));
+        host.run_ip(&format!("address add 2001:db8::{number}/64 dev eth0 nodad"));
         host
     }))
 }

@@ -7,52 +7,52 @@ use std::time::Duration;
 
 use tokio::sync::{Mutex as Turn, Notify};
 
-use super::signals::Signals;
-use super::state::value;
+use super::dbus_signals::SignalListener;
+use super::state::property_value;
 use super::systemctl;
 use crate::drop_in;
 use crate::request::{Action, Request};
 use crate::runner::Config;
 
 /// The timeout of `daemon-reload`.
-const RELOAD_PATIENCE: Duration = Duration::from_secs(90);
+const RELOAD_TIMEOUT: Duration = Duration::from_secs(90);
 
 /// State kept between actions. Clones share it.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Host(Arc<Inner>);
+pub(crate) struct SystemdHost(Arc<Inner>);
 
 #[derive(Debug, Default)]
 struct Inner {
     /// Held during `daemon-reload`.
-    reload: Turn<()>,
+    reload_lock: Turn<()>,
     /// Whether another reload is already queued, which covers all pending changes.
     is_reload_due: AtomicBool,
     /// Units already reported as enabled at boot.
-    at_boot: Mutex<BTreeSet<String>>,
-    signals: Signals,
+    warned_enabled_units: Mutex<BTreeSet<String>>,
+    signals: SignalListener,
 }
 
-impl Host {
+impl SystemdHost {
     /// The listener for systemd's D-Bus signals.
-    pub(crate) fn signals(&self) -> &Signals {
+    pub(crate) fn signals(&self) -> &SignalListener {
         &self.0.signals
     }
 
     /// Installs or removes the unit's drop-in, and reloads systemd in the background.
-    pub(super) fn mark(&self, config: &Config, request: &Request, unit: &str) {
-        let is_left_alone = request.meta.get("is_managed").is_some_and(|value| value == "false");
-        let is_ours = match request.action {
+    pub(super) fn update_drop_in(&self, config: &Config, request: &Request, unit: &str) {
+        let is_unmanaged = request.meta.get("is_managed").is_some_and(|value| value == "false");
+        let wants_drop_in = match request.action {
             Action::Start => true,
             Action::Stop => false,
             // The unit may have been running before the cluster probed it.
-            Action::Monitor if request.is_recurring() && !is_left_alone => true,
+            Action::Monitor if request.is_recurring() && !is_unmanaged => true,
             _ => return,
         };
-        match drop_in::change(&config.units, unit, is_ours) {
+        match drop_in::set_installed(&config.units, unit, wants_drop_in) {
             Ok(false) => {}
             Ok(true) => {
                 let (host, config, request) = (self.clone(), config.clone(), request.clone());
-                tokio::spawn(async move { host.reload(&config, &request).await });
+                tokio::spawn(async move { host.daemon_reload(&config, &request).await });
             }
             Err(error) => {
                 tracing::warn!(%error, unit, "could not install Rota's systemd drop-in file for the unit, so systemd may \
@@ -63,26 +63,26 @@ impl Host {
 
     /// Runs `daemon-reload`. Reloads are coalesced, because each runs all generators while systemd should be starting
     /// services.
-    async fn reload(&self, config: &Config, request: &Request) {
+    async fn daemon_reload(&self, config: &Config, request: &Request) {
         if self.0.is_reload_due.swap(true, Ordering::SeqCst) {
             return;
         }
-        let _turn = self.0.reload.lock().await;
+        let _guard = self.0.reload_lock.lock().await;
         self.0.is_reload_due.store(false, Ordering::SeqCst);
         let never = Notify::new();
-        systemctl(config, request, &["daemon-reload"], RELOAD_PATIENCE, &never).await;
+        systemctl(config, request, &["daemon-reload"], RELOAD_TIMEOUT, &never).await;
     }
 
     /// Warns once about a unit that is enabled at boot, because it would run in addition to the cluster's instance.
-    pub(super) fn complain_of_boot(&self, request: &Request, unit: &str, properties: &str) {
-        let is_enabled =
-            value(properties, "UnitFileState").is_some_and(|state| state.starts_with("enabled"));
+    pub(super) fn warn_if_enabled(&self, request: &Request, unit: &str, properties: &str) {
+        let is_enabled = property_value(properties, "UnitFileState")
+            .is_some_and(|state| state.starts_with("enabled"));
         // A clone is meant to run on many hosts.
         if !is_enabled || request.is_recurring() || request.meta.contains_key("clone_max") {
             return;
         }
-        let mut known = self.0.at_boot.lock().unwrap_or_else(PoisonError::into_inner);
-        if known.insert(unit.to_owned()) {
+        let mut warned = self.0.warned_enabled_units.lock().unwrap_or_else(PoisonError::into_inner);
+        if warned.insert(unit.to_owned()) {
             tracing::warn!(
                 "systemd starts {unit} at boot, outside the cluster's control: run 'systemctl disable {unit}' here"
             );

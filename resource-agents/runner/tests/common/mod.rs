@@ -10,11 +10,11 @@ use rota_test_programs::write_program;
 use tempfile::TempDir;
 
 /// A temporary directory for agents, the journal and the agents' output files.
-pub struct World {
+pub struct RunnerFixture {
     pub dir: TempDir,
 }
 
-impl World {
+impl RunnerFixture {
     pub fn new() -> Self {
         let dir = tempfile::tempdir().expect("temporary directory");
         std::fs::create_dir_all(dir.path().join("ocf/resource.d/test")).expect("agents' directory");
@@ -22,12 +22,12 @@ impl World {
     }
 
     /// Adds `ocf:test:NAME`, a shell script.
-    pub fn agent(&self, name: &str, script: &str) {
-        self.script(&self.path(&format!("ocf/resource.d/test/{name}")), script);
+    pub fn install_agent(&self, name: &str, script: &str) {
+        self.write_script(&self.path(&format!("ocf/resource.d/test/{name}")), script);
     }
 
     /// Writes an executable script.
-    pub fn script(&self, path: &Path, script: &str) {
+    pub fn write_script(&self, path: &Path, script: &str) {
         write_program(path, &format!("#!/bin/sh\ncd {}\n{script}\n", self.dir.path().display()));
     }
 
@@ -58,8 +58,8 @@ impl World {
 }
 
 /// A runner for the agents that are installed on this machine.
-pub fn installed(world: &World) -> Runner {
-    let config = Config { ocf_root: "/usr/lib/ocf".into(), ..world.config() };
+pub fn system_agents_runner(fixture: &RunnerFixture) -> Runner {
+    let config = Config { ocf_root: "/usr/lib/ocf".into(), ..fixture.config() };
     Runner::open(config).expect("runner").0
 }
 
@@ -84,16 +84,16 @@ pub fn request(agent: &str, resource: &str, action: Action) -> Request {
 
 /// Polls until the condition holds.
 #[track_caller]
-pub fn eventually(what: &str, mut fact: impl FnMut() -> bool) {
+pub fn eventually(description: &str, mut condition: impl FnMut() -> bool) {
     let end = Instant::now() + Duration::from_secs(20);
-    while !fact() {
-        assert!(Instant::now() < end, "never happened: {what}");
+    while !condition() {
+        assert!(Instant::now() < end, "never happened: {description}");
         std::thread::sleep(Duration::from_millis(5));
     }
 }
 
 /// Whether a process exists and is not a zombie.
-pub fn alive(pid: &str) -> bool {
+pub fn is_alive(pid: &str) -> bool {
     let stat = std::fs::read_to_string(format!("/proc/{}/stat", pid.trim())).unwrap_or_default();
     stat.rsplit_once(") ").is_some_and(|(_, rest)| !rest.starts_with(['Z', 'X']))
 }

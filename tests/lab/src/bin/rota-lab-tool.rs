@@ -11,40 +11,47 @@ use std::os::unix::net::UnixStream;
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
-use rota_lab::{Cluster, Init, Lab, hostile};
+use rota_lab::{Cluster, Init, Lab, invalid_datagrams};
 
 fn main() -> Result<()> {
     let args: Vec<String> = std::env::args().skip(1).collect();
     match args.iter().map(String::as_str).collect::<Vec<_>>().as_slice() {
-        ["names", port] => names(port.parse()?),
-        ["power", socket, question @ ..] => power(socket, &question.join(" ")),
+        ["names", port] => serve_hostname(port.parse()?),
+        ["power", socket, request @ ..] => send_power_request(socket, &request.join(" ")),
         ["hostile", count, seconds, seed, targets @ ..] => {
             let targets: Result<Vec<_>, _> = targets.iter().map(|target| target.parse()).collect();
             let time = Duration::from_secs(seconds.parse()?);
-            let sent = hostile::attack(&targets?, count.parse()?, time, seed.parse()?)?;
+            let sent = invalid_datagrams::send_invalid_datagrams(
+                &targets?,
+                count.parse()?,
+                time,
+                seed.parse()?,
+            )?;
             println!("{sent}");
             Ok(())
         }
-        ["up", count] => hold(&Lab::up(count.parse()?)?),
-        ["up", count, "systemd"] => hold(&Lab::up_with(count.parse()?, Init::Systemd)?),
+        ["up", count] => run_until_eof(&Lab::start(count.parse()?)?),
+        ["up", count, "systemd"] => {
+            run_until_eof(&Lab::start_with_init(count.parse()?, Init::Systemd)?)
+        }
         ["up", count, "rota"] => {
-            let lab = Lab::up(count.parse()?)?;
-            Cluster::form(&lab)?;
-            hold(&lab)
+            let lab = Lab::start(count.parse()?)?;
+            Cluster::bootstrap(&lab)?;
+            run_until_eof(&lab)
         }
         _ => bail!("usage: rota-lab-tool names | power | hostile | up, see its source"),
     }
 }
 
 /// Prints the lab's directory, power socket and client namespace, then waits for the end of input.
-fn hold(lab: &Lab) -> Result<()> {
+fn run_until_eof(lab: &Lab) -> Result<()> {
     let net = lab.client_net();
     println!("{} {} {}", lab.dir().display(), lab.power_socket().display(), net.display());
     std::io::copy(&mut std::io::stdin(), &mut std::io::sink())?;
     Ok(())
 }
 
-fn names(port: u16) -> Result<()> {
+fn serve_hostname(port: u16) -> Result<()> {
     let name = std::fs::read_to_string("/proc/sys/kernel/hostname")?;
     let listener = TcpListener::bind(("0.0.0.0", port))?;
     for stream in listener.incoming() {
@@ -54,13 +61,13 @@ fn names(port: u16) -> Result<()> {
     Ok(())
 }
 
-fn power(socket: &str, question: &str) -> Result<()> {
+fn send_power_request(socket: &str, request: &str) -> Result<()> {
     let mut stream = UnixStream::connect(socket).context("the lab is gone")?;
-    writeln!(stream, "{question}")?;
+    writeln!(stream, "{request}")?;
     let mut answer = String::new();
     stream.read_to_string(&mut answer)?;
     if answer.trim() == "error" || answer.is_empty() {
-        bail!("{question}: refused");
+        bail!("{request}: refused");
     }
     print!("{}", answer.trim_start());
     Ok(())

@@ -9,7 +9,7 @@ use std::time::Duration;
 use rota_lab::Host;
 
 /// Between two writes of one client.
-const STEP: Duration = Duration::from_millis(100);
+const WRITE_INTERVAL: Duration = Duration::from_millis(100);
 
 /// One writer per host.
 pub struct Writers {
@@ -18,7 +18,7 @@ pub struct Writers {
 }
 
 /// For each writer's attribute, the last acknowledged value and the number of acknowledged writes.
-pub struct Written(BTreeMap<String, (u64, u64)>);
+pub struct AcknowledgedWrites(BTreeMap<String, (u64, u64)>);
 
 impl Writers {
     /// Begins to write, on each host by its own daemon.
@@ -28,28 +28,28 @@ impl Writers {
             .iter()
             .map(|host| {
                 let (host, stop) = (Arc::clone(host), Arc::clone(&stop));
-                std::thread::spawn(move || write(&host, &stop))
+                std::thread::spawn(move || run_writer(&host, &stop))
             })
             .collect();
         Self { stop, threads }
     }
 
     /// Ends all writing.
-    pub fn stop(self) -> Written {
+    pub fn stop(self) -> AcknowledgedWrites {
         self.stop.store(true, Ordering::Relaxed);
         let ended = self.threads.into_iter().map(|thread| thread.join().expect("a writer"));
-        Written(ended.map(|(name, last, count)| (name, (last, count))).collect())
+        AcknowledgedWrites(ended.map(|(name, last, count)| (name, (last, count))).collect())
     }
 }
 
-impl Written {
+impl AcknowledgedWrites {
     /// The number of acknowledged changes.
-    pub fn answered(&self) -> u64 {
+    pub fn count(&self) -> u64 {
         self.0.values().map(|(_, count)| count).sum()
     }
 
     /// The acknowledged writes that `cib` lacks. A higher value is valid, since its reply may have been lost.
-    pub fn lost(&self, cib: &str) -> Vec<String> {
+    pub fn missing_from(&self, cib: &str) -> Vec<String> {
         let there = |name: &str| {
             let pair = format!("name=\"{name}\" value=\"");
             let (_, rest) = cib.split_once(&pair)?;
@@ -65,7 +65,7 @@ impl Written {
     }
 }
 
-fn write(host: &Host, stop: &AtomicBool) -> (String, u64, u64) {
+fn run_writer(host: &Host, stop: &AtomicBool) -> (String, u64, u64) {
     let name = format!("written-by-{}", host.name());
     let (mut last, mut count) = (0, 0);
     for number in 1.. {
@@ -79,7 +79,7 @@ fn write(host: &Host, stop: &AtomicBool) -> (String, u64, u64) {
         if host.sh(&line).is_ok() {
             (last, count) = (number, count + 1);
         }
-        std::thread::sleep(STEP);
+        std::thread::sleep(WRITE_INTERVAL);
     }
     (name, last, count)
 }

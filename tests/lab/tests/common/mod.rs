@@ -2,20 +2,20 @@
 
 use std::time::Duration;
 
-use rota_lab::{Cluster, Lab, NAME_PORT, Probe, VIP};
+use rota_lab::{AvailabilityProbe, Cluster, Lab, NAME_PORT, VIP};
 
-pub mod life;
+pub mod fixture;
 pub mod skip;
 
-pub use skip::skipped;
+pub use skip::should_skip;
 
 /// A cluster with fencing and a virtual IP, a probe of that address, and the name of its host.
-pub fn ready(lab: &Lab) -> (Cluster<'_>, Probe, String) {
-    let cluster = Cluster::form(lab).expect("cluster");
+pub fn start_vip_cluster(lab: &Lab) -> (Cluster<'_>, AvailabilityProbe, String) {
+    let cluster = Cluster::bootstrap(lab).expect("cluster");
     cluster.configure().expect("configuration");
-    cluster.settle(cluster.first().expect("a host")).expect("idle");
+    cluster.settle(cluster.first_powered_host().expect("a host")).expect("idle");
     let address = format!("{VIP}:{NAME_PORT}").parse().expect("address");
     let probe = lab.probe(address).expect("probe");
-    let holder = probe.steady(Duration::from_secs(20)).expect("the address answers");
+    let holder = probe.wait_until_stable(Duration::from_secs(20)).expect("the address answers");
     (cluster, probe, holder)
 }

@@ -5,12 +5,12 @@ use std::time::{Duration, Instant};
 use rota_lab::{Cluster, Host};
 
 /// Splits a command line.
-pub fn words(line: &str) -> Vec<String> {
+pub fn split_args(line: &str) -> Vec<String> {
     line.split_whitespace().map(str::to_owned).collect()
 }
 
 /// Writes to the configuration while `act` runs. Returns the number of writes and the longest latency.
-pub fn write_all_the_time(
+pub fn with_concurrent_writer(
     cluster: &Cluster<'_>,
     host: &Host,
     act: impl FnOnce(),
@@ -22,7 +22,7 @@ pub fn write_all_the_time(
             while stopped.try_recv() == Err(std::sync::mpsc::TryRecvError::Empty) {
                 let begun = Instant::now();
                 let line = format!("property set --force written={count}");
-                cluster.rota(host, &words(&line)).expect("no write fails");
+                cluster.run_rota(host, &split_args(&line)).expect("no write fails");
                 slowest = slowest.max(begun.elapsed());
                 count += 1;
             }

@@ -6,10 +6,10 @@ use std::time::Instant;
 
 use clap::Parser;
 use rota_policy_fuzz::compare;
-use rota_policy_fuzz::generate::document;
-use rota_policy_fuzz::recorded;
+use rota_policy_fuzz::generate::random_cib;
+use rota_policy_fuzz::invariants::{Outcome, check_invariants};
+use rota_policy_fuzz::recorded_suite;
 use rota_policy_fuzz::reduce::reduce;
-use rota_policy_fuzz::trial::{Outcome, trial};
 use rota_policy_fuzz::xml::Element;
 
 /// Random CIBs: planned, checked, executed, compared.
@@ -55,45 +55,49 @@ struct Args {
 }
 
 /// The kind and details of a document's failure or difference, if any. A reduction preserves the kind.
-fn shown(args: &Args, text: &str) -> anyhow::Result<Option<(String, String)>> {
-    let outcome = match trial(text) {
+fn find_failure(args: &Args, text: &str) -> anyhow::Result<Option<(String, String)>> {
+    let outcome = match check_invariants(text) {
         Ok(outcome) => outcome,
         Err(problem) => return Ok(Some((problem.kind(), format!("{problem:?}\n")))),
     };
     match &args.compare {
-        Some(program) => compared(program, text, &outcome),
+        Some(program) => compare_with(program, text, &outcome),
         None => Ok(None),
     }
 }
 
-fn compared(program: &str, text: &str, ours: &Outcome) -> anyhow::Result<Option<(String, String)>> {
-    let theirs = compare::ask(program, text)?;
-    let kind = compare::kind(ours, &theirs);
+fn compare_with(
+    program: &str,
+    text: &str,
+    ours: &Outcome,
+) -> anyhow::Result<Option<(String, String)>> {
+    let theirs = compare::run_crm_simulate(program, text)?;
+    let kind = compare::difference_kind(ours, &theirs);
     Ok(kind.map(|kind| (kind, compare::side_by_side(ours, &theirs))))
 }
 
-fn smaller(args: &Args, document: &Element) -> anyhow::Result<bool> {
-    let Some((kind, _)) = shown(args, &document.text())? else {
+fn minimise(args: &Args, document: &Element) -> anyhow::Result<bool> {
+    let Some((kind, _)) = find_failure(args, &document.to_xml())? else {
         println!("nothing to be seen");
         return Ok(true);
     };
     let small = reduce(
         document,
-        |candidate| matches!(shown(args, &candidate.text()), Ok(Some((now, _))) if now == kind),
+        |candidate| matches!(find_failure(args, &candidate.to_xml()), Ok(Some((now, _))) if now == kind),
     );
-    std::fs::write(&args.output, small.text())?;
+    std::fs::write(&args.output, small.to_xml())?;
     println!("{kind}: {} elements left of {}", small.count(), document.count());
-    if let Some((_, text)) = shown(args, &small.text())? {
+    if let Some((_, text)) = find_failure(args, &small.to_xml())? {
         print!("{text}");
     }
     Ok(false)
 }
 
-fn many(args: &Args) -> anyhow::Result<bool> {
+fn run_seeds(args: &Args) -> anyhow::Result<bool> {
     let began = Instant::now();
     let mut failed = Vec::new();
     for seed in args.from..args.from + args.seeds {
-        match shown(args, &document(seed).text()) {
+        match find_failure(args, &random_cib(seed).to_xml()) {
             Ok(None) => {}
             Ok(Some((kind, text))) => {
                 println!("seed {seed}: {kind}");
@@ -113,15 +117,15 @@ fn many(args: &Args) -> anyhow::Result<bool> {
     Ok(failed.is_empty())
 }
 
-fn recorded(suite: &std::path::Path, case: &str) -> anyhow::Result<bool> {
+fn compare_suite(suite: &std::path::Path, case: &str) -> anyhow::Result<bool> {
     if suite.join("xml").join(format!("{case}.xml")).is_file() {
-        let found = recorded::difference(suite, case)?;
+        let found = recorded_suite::compare_case(suite, case)?;
         if let Some((kind, text)) = &found {
             print!("{kind}\n{text}");
         }
         return Ok(found.is_none());
     }
-    let (count, kinds) = recorded::all(suite, case)?;
+    let (count, kinds) = recorded_suite::compare_all(suite, case)?;
     let mut kinds: Vec<_> = kinds.into_iter().collect();
     kinds.sort_by_key(|(_, names)| std::cmp::Reverse(names.len()));
     for (kind, names) in &kinds {
@@ -132,12 +136,12 @@ fn recorded(suite: &std::path::Path, case: &str) -> anyhow::Result<bool> {
     Ok(differ == 0)
 }
 
-fn tried(suite: &std::path::Path, prefix: &str) -> anyhow::Result<bool> {
-    let names = recorded::names(suite, prefix)?;
+fn check_suite(suite: &std::path::Path, prefix: &str) -> anyhow::Result<bool> {
+    let names = recorded_suite::case_names(suite, prefix)?;
     let mut failed = 0;
     for name in &names {
         let text = std::fs::read_to_string(suite.join("xml").join(format!("{name}.xml")))?;
-        if let Err(problem) = trial(&text) {
+        if let Err(problem) = check_invariants(&text) {
             println!("{name}: {}", problem.kind());
             failed += 1;
         }
@@ -148,27 +152,31 @@ fn tried(suite: &std::path::Path, prefix: &str) -> anyhow::Result<bool> {
 
 fn run(args: &Args) -> anyhow::Result<bool> {
     if let Some(suite) = &args.suite {
-        return if args.trial { tried(suite, &args.case) } else { recorded(suite, &args.case) };
+        return if args.trial {
+            check_suite(suite, &args.case)
+        } else {
+            compare_suite(suite, &args.case)
+        };
     }
     if let Some(seed) = args.print {
-        print!("{}", document(seed).text());
+        print!("{}", random_cib(seed).to_xml());
         return Ok(true);
     }
     if let Some(seed) = args.reduce {
-        return smaller(args, &document(seed));
+        return minimise(args, &random_cib(seed));
     }
     if let Some(file) = &args.file {
         let text = std::fs::read_to_string(file)?;
         if args.reduce_file {
-            return smaller(args, &Element::read(&text)?);
+            return minimise(args, &Element::parse(&text)?);
         }
-        let found = shown(args, &text)?;
+        let found = find_failure(args, &text)?;
         if let Some((kind, text)) = &found {
             print!("{kind}\n{text}");
         }
         return Ok(found.is_none());
     }
-    many(args)
+    run_seeds(args)
 }
 
 fn main() -> ExitCode {

@@ -1,241 +1,261 @@
 //! Generates constraints of all kinds.
 
-use super::{Feature, Maker, Top};
+use super::{CibGenerator, Feature, TopLevelResource};
 use crate::xml::Element;
 
 const ROLES: [&str; 3] = ["Master", "Slave", "Started"];
 
 /// Generates one constraint, if suitable resources exist.
-type Make = fn(&mut Maker) -> Option<Element>;
+type ConstraintGenerator = fn(&mut CibGenerator) -> Option<Element>;
 
 /// All constraints.
-pub(crate) fn section(maker: &mut Maker) -> Element {
+pub(crate) fn constraints_section(generator: &mut CibGenerator) -> Element {
     let mut section = Element::new("constraints");
-    let makers: [(Feature, usize, Make); 7] = [
-        (Feature::Location, 3, location),
-        (Feature::Rules, 2, rule),
-        (Feature::Colocation, 3, colocation),
+    let makers: [(Feature, usize, ConstraintGenerator); 7] = [
+        (Feature::Location, 3, random_location),
+        (Feature::Rules, 2, random_location_rule),
+        (Feature::Colocation, 3, random_colocation),
         (Feature::ColocationSets, 1, colocation_sets),
-        (Feature::Order, 3, order),
+        (Feature::Order, 3, random_order),
         (Feature::OrderSets, 1, order_sets),
-        (Feature::Tickets, 2, ticket),
+        (Feature::Tickets, 2, random_ticket),
     ];
-    for (feature, most, make) in makers {
-        if maker.on(feature) {
-            for _ in 0..maker.rng.between(1, most) {
-                let made = make(maker);
+    for (feature, max_count, make) in makers {
+        if generator.is_enabled(feature) {
+            for _ in 0..generator.rng.between(1, max_count) {
+                let made = make(generator);
                 section.children.extend(made);
             }
         }
     }
-    if maker.on(Feature::OptIn) {
-        let tops: Vec<String> = maker.tops.iter().map(|top| top.id.clone()).collect();
+    if generator.is_enabled(Feature::OptIn) {
+        let tops: Vec<String> = generator.top_level.iter().map(|top| top.id.clone()).collect();
         for top in tops {
-            if maker.rng.chance(80) {
-                let id = maker.id("optin");
-                let element = Element::new("rsc_location").with("id", id).with("rsc", top);
-                section.children.push(element.all(Some(everywhere(maker))));
+            if generator.rng.chance(80) {
+                let id = generator.next_id("optin");
+                let element =
+                    Element::new("rsc_location").with_attr("id", id).with_attr("rsc", top);
+                section.children.push(element.with_children(Some(all_nodes_rule(generator))));
             }
         }
     }
     section
 }
 
-fn everywhere(maker: &mut Maker) -> Element {
-    let (rule, test) = (maker.id("rule"), maker.id("expr"));
-    Element::new("rule").with("id", rule).with("score", 0).holding(
+fn all_nodes_rule(generator: &mut CibGenerator) -> Element {
+    let (rule, test) = (generator.next_id("rule"), generator.next_id("expr"));
+    Element::new("rule").with_attr("id", rule).with_attr("score", 0).with_child(
         Element::new("expression")
-            .with("id", test)
-            .with("attribute", "#uname")
-            .with("operation", "defined"),
+            .with_attr("id", test)
+            .with_attr("attribute", "#uname")
+            .with_attr("operation", "defined"),
     )
 }
 
-fn top(maker: &mut Maker) -> Top {
-    let at = maker.rng.below(maker.tops.len());
-    maker.tops[at].clone()
+fn pick_top_level(generator: &mut CibGenerator) -> TopLevelResource {
+    let at = generator.rng.below(generator.top_level.len());
+    generator.top_level[at].clone()
 }
 
 /// A resource for a constraint: usually a top-level one, sometimes a group member.
-fn target(maker: &mut Maker) -> Top {
-    if maker.rng.chance(12) {
-        let members: Vec<String> = maker
-            .leaves
+fn pick_resource(generator: &mut CibGenerator) -> TopLevelResource {
+    if generator.rng.chance(12) {
+        let members: Vec<String> = generator
+            .primitives
             .iter()
             .filter(|leaf| leaf.clone.is_none() && !leaf.stonith)
             .map(|leaf| leaf.id.clone())
             .collect();
         if !members.is_empty() {
-            let id = maker.rng.pick(&members).clone();
-            return Top { id, promotable: false };
+            let id = generator.rng.pick(&members).clone();
+            return TopLevelResource { id, promotable: false };
         }
     }
-    top(maker)
+    pick_top_level(generator)
 }
 
-fn two(maker: &mut Maker) -> Option<(Top, Top)> {
-    let first = target(maker);
-    let second = (0..5).map(|_| target(maker)).find(|t| {
+fn pick_resource_pair(
+    generator: &mut CibGenerator,
+) -> Option<(TopLevelResource, TopLevelResource)> {
+    let first = pick_resource(generator);
+    let second = (0..5).map(|_| pick_resource(generator)).find(|t| {
         t.id != first.id && !t.id.starts_with(&first.id) && !first.id.starts_with(&t.id)
     })?;
     Some((first, second))
 }
 
-fn role(maker: &mut Maker, of: &Top) -> Option<&'static str> {
-    (of.promotable && maker.rng.chance(60)).then(|| *maker.rng.pick(&ROLES))
+fn pick_role(generator: &mut CibGenerator, resource: &TopLevelResource) -> Option<&'static str> {
+    (resource.promotable && generator.rng.chance(60)).then(|| *generator.rng.pick(&ROLES))
 }
 
-fn location(maker: &mut Maker) -> Option<Element> {
-    let top = target(maker);
-    let node = maker.rng.below(maker.nodes.len());
-    let id = maker.id("location");
-    let mut element = Element::new("rsc_location").with("id", id).with("rsc", &top.id);
-    if let Some(role) = role(maker, &top) {
-        element = element.with("role", role);
+fn random_location(generator: &mut CibGenerator) -> Option<Element> {
+    let top = pick_resource(generator);
+    let node = generator.rng.below(generator.nodes.len());
+    let id = generator.next_id("location");
+    let mut element = Element::new("rsc_location").with_attr("id", id).with_attr("rsc", &top.id);
+    if let Some(role) = pick_role(generator, &top) {
+        element = element.with_attr("role", role);
     }
-    element = element.with("score", maker.score()).with("node", &maker.nodes[node].name);
-    if maker.rng.chance(10) {
-        let how = *maker.rng.pick(&["never", "exclusive"]);
-        element = element.with("resource-discovery", how);
+    element = element
+        .with_attr("score", generator.random_score())
+        .with_attr("node", &generator.nodes[node].name);
+    if generator.rng.chance(10) {
+        let how = *generator.rng.pick(&["never", "exclusive"]);
+        element = element.with_attr("resource-discovery", how);
     }
     Some(element)
 }
 
-fn rule(maker: &mut Maker) -> Option<Element> {
-    let top = top(maker);
-    let (id, rule, test) = (maker.id("location"), maker.id("rule"), maker.id("expr"));
-    let mut made = Element::new("rule").with("id", rule).with("score", maker.score());
-    if let Some(role) = role(maker, &top) {
-        made = made.with("role", role);
+fn random_location_rule(generator: &mut CibGenerator) -> Option<Element> {
+    let top = pick_top_level(generator);
+    let (id, rule, test) =
+        (generator.next_id("location"), generator.next_id("rule"), generator.next_id("expr"));
+    let mut made =
+        Element::new("rule").with_attr("id", rule).with_attr("score", generator.random_score());
+    if let Some(role) = pick_role(generator, &top) {
+        made = made.with_attr("role", role);
     }
-    let mut test = Element::new("expression").with("id", test);
-    test = match maker.rng.below(3) {
-        0 => test.with("attribute", "site").with("operation", "eq").with("value", "north"),
-        1 => test.with("attribute", "site").with("operation", "not_defined"),
+    let mut test = Element::new("expression").with_attr("id", test);
+    test = match generator.rng.below(3) {
+        0 => test
+            .with_attr("attribute", "site")
+            .with_attr("operation", "eq")
+            .with_attr("value", "north"),
+        1 => test.with_attr("attribute", "site").with_attr("operation", "not_defined"),
         _ => test
-            .with("attribute", "load")
-            .with("operation", "gt")
-            .with("type", "number")
-            .with("value", 10),
+            .with_attr("attribute", "load")
+            .with_attr("operation", "gt")
+            .with_attr("type", "number")
+            .with_attr("value", 10),
     };
-    made = made.holding(test);
-    Some(Element::new("rsc_location").with("id", id).with("rsc", &top.id).holding(made))
+    made = made.with_child(test);
+    Some(
+        Element::new("rsc_location").with_attr("id", id).with_attr("rsc", &top.id).with_child(made),
+    )
 }
 
-fn colocation(maker: &mut Maker) -> Option<Element> {
-    let (dependent, primary) = two(maker)?;
-    let id = maker.id("colocation");
-    let mut element = Element::new("rsc_colocation").with("id", id).with("rsc", &dependent.id);
-    element = element.with("with-rsc", &primary.id).with("score", maker.score());
-    if let Some(role) = role(maker, &dependent) {
-        element = element.with("rsc-role", role);
+fn random_colocation(generator: &mut CibGenerator) -> Option<Element> {
+    let (dependent, primary) = pick_resource_pair(generator)?;
+    let id = generator.next_id("colocation");
+    let mut element =
+        Element::new("rsc_colocation").with_attr("id", id).with_attr("rsc", &dependent.id);
+    element =
+        element.with_attr("with-rsc", &primary.id).with_attr("score", generator.random_score());
+    if let Some(role) = pick_role(generator, &dependent) {
+        element = element.with_attr("rsc-role", role);
     }
-    if let Some(role) = role(maker, &primary) {
-        element = element.with("with-rsc-role", role);
+    if let Some(role) = pick_role(generator, &primary) {
+        element = element.with_attr("with-rsc-role", role);
     }
-    if maker.rng.chance(5) {
-        element = element.with("node-attribute", "site");
+    if generator.rng.chance(5) {
+        element = element.with_attr("node-attribute", "site");
     }
-    if maker.rng.chance(5) {
-        element = element.with("influence", "false");
+    if generator.rng.chance(5) {
+        element = element.with_attr("influence", "false");
     }
     Some(element)
 }
 
-/// At least `least` distinct top-level resources in random order.
-fn some(maker: &mut Maker, least: usize) -> Option<Vec<Top>> {
-    let mut rest = maker.tops.clone();
-    let wanted = maker.rng.between(least, 4).min(rest.len());
+/// At least `min_count` distinct top-level resources in random order.
+fn pick_resources(generator: &mut CibGenerator, min_count: usize) -> Option<Vec<TopLevelResource>> {
+    let mut rest = generator.top_level.clone();
+    let wanted = generator.rng.between(min_count, 4).min(rest.len());
     let mut taken = Vec::new();
     while taken.len() < wanted {
-        let at = maker.rng.below(rest.len());
+        let at = generator.rng.below(rest.len());
         taken.push(rest.remove(at));
     }
-    (taken.len() >= least).then_some(taken)
+    (taken.len() >= min_count).then_some(taken)
 }
 
-fn sets(maker: &mut Maker, order: bool) -> Option<Vec<Element>> {
-    let members = some(maker, 2)?;
-    let cut = if maker.rng.chance(50) { members.len() } else { 1 };
+fn random_resource_sets(generator: &mut CibGenerator, order: bool) -> Option<Vec<Element>> {
+    let members = pick_resources(generator, 2)?;
+    let cut = if generator.rng.chance(50) { members.len() } else { 1 };
     let mut sets = Vec::new();
     for part in [&members[..cut], &members[cut..]] {
         if part.is_empty() {
             continue;
         }
-        let id = maker.id("set");
-        let mut set = Element::new("resource_set").with("id", id);
-        if maker.rng.chance(30) {
-            set = set.with("sequential", "false");
-            if order && maker.rng.chance(40) {
-                set = set.with("require-all", "false");
+        let id = generator.next_id("set");
+        let mut set = Element::new("resource_set").with_attr("id", id);
+        if generator.rng.chance(30) {
+            set = set.with_attr("sequential", "false");
+            if order && generator.rng.chance(40) {
+                set = set.with_attr("require-all", "false");
             }
         }
-        if part.iter().all(|top| top.promotable) && maker.rng.chance(50) {
+        if part.iter().all(|top| top.promotable) && generator.rng.chance(50) {
             if order {
-                set = set.with("action", "promote");
+                set = set.with_attr("action", "promote");
             } else {
-                set = set.with("role", "Master");
+                set = set.with_attr("role", "Master");
             }
         }
-        let named = part.iter().map(|top| Element::new("resource_ref").with("id", &top.id));
-        sets.push(set.all(named));
+        let named = part.iter().map(|top| Element::new("resource_ref").with_attr("id", &top.id));
+        sets.push(set.with_children(named));
     }
     Some(sets)
 }
 
-fn colocation_sets(maker: &mut Maker) -> Option<Element> {
-    let sets = sets(maker, false)?;
-    let id = maker.id("colocation");
-    let score = *maker.rng.pick(&["INFINITY", "INFINITY", "100"]);
-    Some(Element::new("rsc_colocation").with("id", id).with("score", score).all(sets))
+fn colocation_sets(generator: &mut CibGenerator) -> Option<Element> {
+    let sets = random_resource_sets(generator, false)?;
+    let id = generator.next_id("colocation");
+    let score = *generator.rng.pick(&["INFINITY", "INFINITY", "100"]);
+    Some(
+        Element::new("rsc_colocation")
+            .with_attr("id", id)
+            .with_attr("score", score)
+            .with_children(sets),
+    )
 }
 
-fn order_sets(maker: &mut Maker) -> Option<Element> {
-    let sets = sets(maker, true)?;
-    let id = maker.id("order");
-    let kind = *maker.rng.pick(&["Mandatory", "Mandatory", "Optional"]);
-    Some(Element::new("rsc_order").with("id", id).with("kind", kind).all(sets))
+fn order_sets(generator: &mut CibGenerator) -> Option<Element> {
+    let sets = random_resource_sets(generator, true)?;
+    let id = generator.next_id("order");
+    let kind = *generator.rng.pick(&["Mandatory", "Mandatory", "Optional"]);
+    Some(Element::new("rsc_order").with_attr("id", id).with_attr("kind", kind).with_children(sets))
 }
 
-fn order(maker: &mut Maker) -> Option<Element> {
-    let (first, then) = two(maker)?;
-    let id = maker.id("order");
-    let mut element = Element::new("rsc_order").with("id", id).with("first", &first.id);
-    element = element.with("then", &then.id);
+fn random_order(generator: &mut CibGenerator) -> Option<Element> {
+    let (first, then) = pick_resource_pair(generator)?;
+    let id = generator.next_id("order");
+    let mut element = Element::new("rsc_order").with_attr("id", id).with_attr("first", &first.id);
+    element = element.with_attr("then", &then.id);
     let kinds = ["Mandatory", "Mandatory", "Mandatory", "Optional", "Optional", "Serialize"];
-    let kind = *maker.rng.pick(&kinds);
-    element = element.with("kind", kind);
-    if kind != "Serialize" && maker.rng.chance(15) {
-        element = element.with("symmetrical", "false");
+    let kind = *generator.rng.pick(&kinds);
+    element = element.with_attr("kind", kind);
+    if kind != "Serialize" && generator.rng.chance(15) {
+        element = element.with_attr("symmetrical", "false");
     }
-    if first.promotable && maker.rng.chance(60) {
-        element = element.with("first-action", *maker.rng.pick(&["promote", "start", "demote"]));
-    } else if maker.rng.chance(4) {
-        element = element.with("first-action", "stop");
+    if first.promotable && generator.rng.chance(60) {
+        element =
+            element.with_attr("first-action", *generator.rng.pick(&["promote", "start", "demote"]));
+    } else if generator.rng.chance(4) {
+        element = element.with_attr("first-action", "stop");
     }
-    if then.promotable && maker.rng.chance(30) {
-        element = element.with("then-action", "promote");
+    if then.promotable && generator.rng.chance(30) {
+        element = element.with_attr("then-action", "promote");
     } else if element.get("first-action").is_some_and(|a| a == "promote" || a == "demote") {
-        element = element.with("then-action", "start");
+        element = element.with_attr("then-action", "start");
     }
-    if first.id != then.id && maker.rng.chance(3) {
-        element = element.with("require-all", "false");
+    if first.id != then.id && generator.rng.chance(3) {
+        element = element.with_attr("require-all", "false");
     }
     Some(element)
 }
 
-fn ticket(maker: &mut Maker) -> Option<Element> {
-    let top = top(maker);
-    let name = *maker.rng.pick(&["ticketA", "ticketB"]);
-    if !maker.tickets.iter().any(|t| t == name) {
-        maker.tickets.push(name.to_owned());
+fn random_ticket(generator: &mut CibGenerator) -> Option<Element> {
+    let top = pick_top_level(generator);
+    let name = *generator.rng.pick(&["ticketA", "ticketB"]);
+    if !generator.tickets.iter().any(|t| t == name) {
+        generator.tickets.push(name.to_owned());
     }
-    let id = maker.id("ticket");
-    let mut element = Element::new("rsc_ticket").with("id", id).with("rsc", &top.id);
-    if top.promotable && maker.rng.chance(40) {
-        element = element.with("rsc-role", "Master");
+    let id = generator.next_id("ticket");
+    let mut element = Element::new("rsc_ticket").with_attr("id", id).with_attr("rsc", &top.id);
+    if top.promotable && generator.rng.chance(40) {
+        element = element.with_attr("rsc-role", "Master");
     }
     let losses = ["stop", "freeze", "demote", "fence"];
-    let loss = losses[maker.rng.below(if top.promotable { 4 } else { 2 })];
-    Some(element.with("ticket", name).with("loss-policy", loss))
+    let loss = losses[generator.rng.below(if top.promotable { 4 } else { 2 })];
+    Some(element.with_attr("ticket", name).with_attr("loss-policy", loss))
 }

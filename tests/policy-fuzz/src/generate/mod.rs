@@ -4,14 +4,16 @@
 //! detail, and small mixtures come up as well as large ones.
 
 mod constraints;
-mod history;
-mod life;
 mod nodes;
+mod operation_history;
 mod options;
 mod resources;
+mod status;
 
 use crate::rng::Rng;
 use crate::xml::Element;
+
+pub use crate::compat::generate_aliases::*;
 
 /// The execution date of all documents, in seconds since 1970.
 pub const NOW: i64 = 1_700_000_000;
@@ -87,17 +89,17 @@ pub enum Feature {
 }
 
 /// How many features there are.
-const FEATURES: u8 = Feature::Twice as u8 + 1;
+const FEATURE_COUNT: u8 = Feature::Twice as u8 + 1;
 
 /// A primitive, or an instance of one, as histories know it.
 #[derive(Clone, Debug)]
-pub(crate) struct Leaf {
+pub(crate) struct PrimitiveSpec {
     /// Its id in the configuration.
     pub id: String,
     /// The ID of its top-level resource, which may be itself.
-    pub top: String,
+    pub top_level_id: String,
     /// Set when it is in a clone.
-    pub clone: Option<Cloned>,
+    pub clone: Option<CloneSettings>,
     /// Parameters, names in order.
     pub params: Vec<(String, String)>,
     /// Recurring monitors: seconds and the role they are for.
@@ -108,7 +110,7 @@ pub(crate) struct Leaf {
 
 /// The settings of the enclosing clone.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Cloned {
+pub(crate) struct CloneSettings {
     /// `globally-unique`.
     pub unique: bool,
     /// Whether there is a promoted role.
@@ -121,7 +123,7 @@ pub(crate) struct Cloned {
 
 /// A top-level resource.
 #[derive(Clone, Debug)]
-pub(crate) struct Top {
+pub(crate) struct TopLevelResource {
     /// Its id.
     pub id: String,
     /// Whether it has a promoted role.
@@ -129,22 +131,22 @@ pub(crate) struct Top {
 }
 
 /// The generator's state for one document.
-pub(crate) struct Maker {
+pub(crate) struct CibGenerator {
     pub rng: Rng,
     features: u64,
     pub nodes: Vec<nodes::Node>,
-    pub leaves: Vec<Leaf>,
-    pub tops: Vec<Top>,
+    pub primitives: Vec<PrimitiveSpec>,
+    pub top_level: Vec<TopLevelResource>,
     pub tickets: Vec<String>,
-    ids: usize,
+    id_counter: usize,
 }
 
-impl Maker {
+impl CibGenerator {
     fn new(seed: u64) -> Self {
         let mut rng = Rng::new(seed);
         let density = *rng.pick(&[8, 15, 25, 40]);
         let mut features = 0;
-        for bit in 0..FEATURES {
+        for bit in 0..FEATURE_COUNT {
             if rng.chance(density) {
                 features |= 1 << bit;
             }
@@ -153,82 +155,82 @@ impl Maker {
             rng,
             features,
             nodes: Vec::new(),
-            leaves: Vec::new(),
-            tops: Vec::new(),
+            primitives: Vec::new(),
+            top_level: Vec::new(),
             tickets: Vec::new(),
-            ids: 0,
+            id_counter: 0,
         }
     }
 
     /// Whether this document uses a feature.
-    pub fn on(&self, feature: Feature) -> bool {
+    pub fn is_enabled(&self, feature: Feature) -> bool {
         self.features & (1 << feature as u8) != 0
     }
 
     /// True with a probability of `percent` if the feature is enabled.
-    pub fn now(&mut self, feature: Feature, percent: usize) -> bool {
-        self.on(feature) && self.rng.chance(percent)
+    pub fn chance_if_enabled(&mut self, feature: Feature, percent: usize) -> bool {
+        self.is_enabled(feature) && self.rng.chance(percent)
     }
 
     /// A new unique ID.
-    pub fn id(&mut self, stem: &str) -> String {
-        self.ids += 1;
-        format!("{stem}-{}", self.ids)
+    pub fn next_id(&mut self, stem: &str) -> String {
+        self.id_counter += 1;
+        format!("{stem}-{}", self.id_counter)
     }
 
     /// An attribute set, or `None` if `pairs` is empty.
-    pub fn pairs(&mut self, set: &str, pairs: &[(String, String)]) -> Option<Element> {
+    pub fn nvset(&mut self, set: &str, pairs: &[(String, String)]) -> Option<Element> {
         if pairs.is_empty() {
             return None;
         }
-        let id = self.id("set");
-        Some(self.pairs_of(set, &id, pairs))
+        let id = self.next_id("set");
+        Some(self.nvset_with_id(set, &id, pairs))
     }
 
     /// An attribute set with this ID.
-    pub fn pairs_of(&mut self, set: &str, id: &str, pairs: &[(String, String)]) -> Element {
-        let mut element = Element::new(set).with("id", id);
+    pub fn nvset_with_id(&mut self, set: &str, id: &str, pairs: &[(String, String)]) -> Element {
+        let mut element = Element::new(set).with_attr("id", id);
         for (name, value) in pairs {
-            let id = self.id("nv");
-            let pair = Element::new("nvpair").with("id", id);
-            element.children.push(pair.with("name", name).with("value", value));
+            let id = self.next_id("nv");
+            let pair = Element::new("nvpair").with_attr("id", id);
+            element.children.push(pair.with_attr("name", name).with_attr("value", value));
         }
         element
     }
 
     /// A random typical score.
-    pub fn score(&mut self) -> &'static str {
+    pub fn random_score(&mut self) -> &'static str {
         let scores = ["INFINITY", "INFINITY", "-INFINITY", "100", "50", "10", "1", "-10", "-50"];
         scores[self.rng.below(scores.len())]
     }
 }
 
 /// The document for a seed. It is deterministic across runs and machines.
-pub fn document(seed: u64) -> Element {
-    let mut maker = Maker::new(seed);
-    let nodes = nodes::section(&mut maker);
-    let resources = resources::section(&mut maker);
-    let constraints = constraints::section(&mut maker);
-    let (quorum, options) = options::section(&mut maker);
-    let defaults = options::defaults(&mut maker);
-    let status = history::section(&mut maker);
+pub fn random_cib(seed: u64) -> Element {
+    let mut generator = CibGenerator::new(seed);
+    let nodes = nodes::nodes_section(&mut generator);
+    let resources = resources::resources_section(&mut generator);
+    let constraints = constraints::constraints_section(&mut generator);
+    let (quorum, options) = options::crm_config_section(&mut generator);
+    let defaults = options::defaults_sections(&mut generator);
+    let status = status::status_section(&mut generator);
     let configuration = Element::new("configuration")
-        .holding(options)
-        .holding(nodes)
-        .holding(resources)
-        .holding(constraints)
-        .all(defaults);
+        .with_child(options)
+        .with_child(nodes)
+        .with_child(resources)
+        .with_child(constraints)
+        .with_children(defaults);
     Element::new("cib")
-        .with("crm_feature_set", "3.16.1")
-        .with("validate-with", "pacemaker-3.7")
-        .with("epoch", 1)
-        .with("num_updates", 0)
-        .with("admin_epoch", 0)
-        .with("have-quorum", u8::from(quorum))
-        .with("dc-uuid", 1)
-        .with("execution-date", NOW)
-        .holding(configuration)
-        .holding(status)
+        .with_attr("crm_feature_set", "3.16.1")
+        .with_attr("validate-with", "pacemaker-3.7")
+        .with_attr("epoch", 1)
+        .with_attr("num_updates", 0)
+        .with_attr("admin_epoch", 0)
+        .with_attr("have-quorum", u8::from(quorum))
+        .with_attr("dc-uuid", 1)
+        .with_attr("execution-date", NOW)
+        .with_child(configuration)
+        .with_child(status)
 }
 
 /// Name and value, owned.

@@ -1,11 +1,11 @@
 //! Generates nodes with their states and attributes.
 
-use super::{Feature, Maker, pair};
+use super::{CibGenerator, Feature, pair};
 use crate::xml::Element;
 
 /// A node's membership state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Standing {
+pub(crate) enum NodeState {
     /// A full member.
     Online,
     /// Shut down gracefully.
@@ -26,62 +26,62 @@ pub(crate) struct Node {
     /// Number and name.
     pub id: usize,
     pub name: String,
-    pub standing: Standing,
+    pub state: NodeState,
 }
 
 /// The nodes of the configuration.
-pub(crate) fn section(maker: &mut Maker) -> Element {
-    let count = *maker.rng.pick(&[2, 3, 3, 3, 4, 4, 5]);
+pub(crate) fn nodes_section(generator: &mut CibGenerator) -> Element {
+    let count = *generator.rng.pick(&[2, 3, 3, 3, 4, 4, 5]);
     let mut section = Element::new("nodes");
     for id in 1..=count {
-        let standing = if id == 1 { Standing::Online } else { standing(maker) };
+        let state = if id == 1 { NodeState::Online } else { random_state(generator) };
         let name = format!("node{id}");
-        let mut node = Element::new("node").with("id", id).with("uname", &name);
-        let attributes = attributes(maker);
-        node = node.all(maker.pairs("instance_attributes", &attributes));
-        if maker.on(Feature::Utilization) {
-            let capacity = [pair("cpu", maker.rng.between(0, 6)), pair("ram", 10)];
-            let named = maker.rng.between(1, 2);
-            node = node.all(maker.pairs("utilization", &capacity[..named]));
+        let mut node = Element::new("node").with_attr("id", id).with_attr("uname", &name);
+        let attributes = random_attributes(generator);
+        node = node.with_children(generator.nvset("instance_attributes", &attributes));
+        if generator.is_enabled(Feature::Utilization) {
+            let capacity = [pair("cpu", generator.rng.between(0, 6)), pair("ram", 10)];
+            let named = generator.rng.between(1, 2);
+            node = node.with_children(generator.nvset("utilization", &capacity[..named]));
         }
-        maker.nodes.push(Node { id, name, standing });
+        generator.nodes.push(Node { id, name, state });
         section.children.push(node);
     }
     section
 }
 
-fn standing(maker: &mut Maker) -> Standing {
-    if maker.now(Feature::Unclean, 30) {
-        Standing::Unclean
-    } else if maker.now(Feature::Offline, 30) {
-        if maker.rng.chance(15) { Standing::Unseen } else { Standing::Offline }
-    } else if maker.now(Feature::Passage, 40) {
-        if maker.rng.chance(50) { Standing::Joining } else { Standing::Leaving }
+fn random_state(generator: &mut CibGenerator) -> NodeState {
+    if generator.chance_if_enabled(Feature::Unclean, 30) {
+        NodeState::Unclean
+    } else if generator.chance_if_enabled(Feature::Offline, 30) {
+        if generator.rng.chance(15) { NodeState::Unseen } else { NodeState::Offline }
+    } else if generator.chance_if_enabled(Feature::Passage, 40) {
+        if generator.rng.chance(50) { NodeState::Joining } else { NodeState::Leaving }
     } else {
-        Standing::Online
+        NodeState::Online
     }
 }
 
-fn attributes(maker: &mut Maker) -> Vec<(String, String)> {
+fn random_attributes(generator: &mut CibGenerator) -> Vec<(String, String)> {
     let mut pairs = Vec::new();
-    if maker.now(Feature::Standby, 30) {
+    if generator.chance_if_enabled(Feature::Standby, 30) {
         pairs.push(pair("standby", "on"));
     }
-    if maker.now(Feature::Maintenance, 15) {
+    if generator.chance_if_enabled(Feature::Maintenance, 15) {
         pairs.push(pair("maintenance", "true"));
     }
-    if maker.now(Feature::Rules, 60) {
-        pairs.push(pair("site", maker.rng.pick(&["north", "south"])));
+    if generator.chance_if_enabled(Feature::Rules, 60) {
+        pairs.push(pair("site", generator.rng.pick(&["north", "south"])));
     }
-    if maker.now(Feature::Rules, 30) {
-        pairs.push(pair("load", maker.rng.between(1, 3) * 10));
+    if generator.chance_if_enabled(Feature::Rules, 30) {
+        pairs.push(pair("load", generator.rng.between(1, 3) * 10));
     }
     pairs
 }
 
-impl Standing {
+impl NodeState {
     /// What the status says: `in_ccm`, `crmd`, `join`, `expected`.
-    pub(crate) const fn words(self) -> [&'static str; 4] {
+    pub(crate) const fn status_attributes(self) -> [&'static str; 4] {
         match self {
             Self::Online | Self::Leaving => ["true", "online", "member", "member"],
             Self::Offline | Self::Unseen => ["false", "offline", "down", "down"],

@@ -4,12 +4,12 @@ use std::process::ExitCode;
 use std::time::Instant;
 
 use clap::Parser;
-use rota_sim::bugs::Bug;
-use rota_sim::chaos::Profile;
+use rota_sim::chaos::FaultProfile;
 use rota_sim::clock::SECOND;
+use rota_sim::injected_bugs::InjectedBug;
 use rota_sim::remotes;
-use rota_sim::run::{Plan, run};
-use rota_sim::setup::Setup;
+use rota_sim::run::{RunOptions, run};
+use rota_sim::setup::ClusterSetup;
 
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
@@ -96,7 +96,7 @@ struct Args {
     #[arg(long)]
     drivers: bool,
     /// All hosts run a program of this level.
-    #[arg(long, default_value_t = rota_node::level::LEVEL)]
+    #[arg(long, default_value_t = rota_node::level::LATEST)]
     level: u32,
     /// Remote and guest nodes, with faults of their own.
     #[arg(long, conflicts_with = "rough")]
@@ -109,17 +109,20 @@ struct Args {
     device_per_host: bool,
     /// Put this bug into each world.
     #[arg(long)]
-    bug: Option<Bug>,
+    bug: Option<InjectedBug>,
     /// End after so many failing seeds.
     #[arg(long, default_value_t = 1)]
     failures: u64,
 }
 
-fn plan(args: &Args, seed: u64) -> Plan {
+fn run_options(args: &Args, seed: u64) -> RunOptions {
     let (mut setup, mut profile) = if args.rough {
-        (Setup::rough(seed).with_habits(seed), Profile::rough(seed))
+        (
+            ClusterSetup::extended_from_seed(seed).with_agent_options(seed),
+            FaultProfile::extended_from_seed(seed),
+        )
     } else {
-        (Setup::of_seed(seed), Profile::of_seed(seed))
+        (ClusterSetup::from_seed(seed), FaultProfile::from_seed(seed))
     };
     setup.hosts = args.hosts.unwrap_or(setup.hosts);
     setup.witness = args.witness;
@@ -129,20 +132,20 @@ fn plan(args: &Args, seed: u64) -> Plan {
     profile.hasty = args.hasty;
     profile.drivers = args.drivers;
     if args.tangled {
-        setup = setup.tangled(seed);
+        setup = setup.with_extra_constraints(seed);
     }
     setup.supplies = args.supplies;
     if args.short_logs {
-        setup = setup.with_short_logs(seed);
+        setup = setup.with_frequent_snapshots(seed);
     }
     if args.moving {
-        (setup, profile) = (setup.with_a_migrant(), profile.moving());
+        (setup, profile) = (setup.with_migratable(), profile.with_migrations());
     }
     if args.meddling {
-        (setup, profile) = (setup.with_a_primary(), profile.meddling());
+        (setup, profile) = (setup.with_promotable(), profile.with_role_interference());
     }
     if args.disks {
-        profile = profile.bad_disks();
+        profile = profile.with_disk_faults();
     }
     if args.segregated {
         setup = setup.segregated(seed);
@@ -153,7 +156,7 @@ fn plan(args: &Args, seed: u64) -> Plan {
     }
     let (setup, profile) = (Some(setup), Some(profile));
     let until = args.until.map(|second| (second * SECOND as f64) as u64);
-    Plan {
+    RunOptions {
         verbose: args.verbose,
         bug: args.bug,
         level: args.level,
@@ -162,7 +165,7 @@ fn plan(args: &Args, seed: u64) -> Plan {
         profile,
         until,
         lost_after: args.lost_after.map(std::time::Duration::from_millis),
-        ..Plan::of(seed, args.minutes)
+        ..RunOptions::new(seed, args.minutes)
     }
 }
 
@@ -174,10 +177,13 @@ fn cpu_seconds() -> f64 {
 }
 
 /// Prints the CPU time of each phase, for all members and remote nodes together.
-fn measure(args: &Args) -> ExitCode {
+fn measure_fleets(args: &Args) -> ExitCode {
     for &hosts in &args.fleets {
-        let fleet =
-            remotes::Fleet { hosts, device_per_host: args.device_per_host, ..Default::default() };
+        let fleet = remotes::RemoteFleet {
+            hosts,
+            device_per_host: args.device_per_host,
+            ..Default::default()
+        };
         let mut since = cpu_seconds();
         let figures = remotes::scale::run(&fleet, false, |phase| {
             let began = std::mem::replace(&mut since, cpu_seconds());
@@ -194,32 +200,36 @@ fn measure(args: &Args) -> ExitCode {
 fn main() -> ExitCode {
     let args = Args::parse();
     if !args.fleets.is_empty() {
-        return measure(&args);
+        return measure_fleets(&args);
     }
     let (from, seeds) = args.seed.map_or((args.from, args.seeds), |seed| (seed, 1));
     let began = Instant::now();
-    let (mut events, mut plans, mut fenced, mut promises, mut views) = (0, 0, 0, 0, 0);
+    let (mut events, mut plans, mut fenced, mut acked_writes, mut views) = (0, 0, 0, 0, 0);
     let mut failed = Vec::new();
     let (mut calm, mut not_admitted) = ((0, 0), 0);
     for seed in from..from + seeds {
-        let outcome = if args.remotes { remotes::run } else { run }(&plan(&args, seed));
+        let outcome = if args.remotes { remotes::run } else { run }(&run_options(&args, seed));
         let world = &outcome.world;
         events += world.events;
         plans += world.checks.plans;
         fenced += world.checks.fenced;
         not_admitted += world.checks.not_admitted;
         views += world.checks.views;
-        promises += world.checks.promises();
-        let since = world.since_calm().unwrap_or_default();
+        acked_writes += world.checks.acked_write_count();
+        let since = world.activity_since_heal().unwrap_or_default();
         calm = (since.0.max(calm.0), since.1.max(calm.1));
         if args.cib
             && let Some(cib) = world.cib()
         {
             println!("{}", rota_cib::xml::write(cib));
-            let leader =
-                world.leaders().first().and_then(|(place, _)| world.hosts[*place].daemon.as_ref());
-            for (key, row) in
-                leader.and_then(|it| it.node.state().table()).iter().flat_map(|it| it.rows())
+            let leader = world
+                .leaders()
+                .first()
+                .and_then(|(host_index, _)| world.hosts[*host_index].daemon.as_ref());
+            for (key, row) in leader
+                .and_then(|it| it.node.state().instance_table())
+                .iter()
+                .flat_map(|it| it.rows())
             {
                 let pending: Vec<_> = row.pending.iter().map(|it| it.op).collect();
                 let (roles, probe, migration) = (row.settled, row.probe_due, row.migration);
@@ -231,7 +241,7 @@ fn main() -> ExitCode {
         }
         if let Some(violation) = &outcome.violation {
             if !args.verbose {
-                print!("{}", outcome.tail(args.tail));
+                print!("{}", outcome.log_tail(args.tail));
             }
             println!("seed {seed} FAILED: {}", violation.what);
             failed.push(seed);
@@ -244,7 +254,7 @@ fn main() -> ExitCode {
         }
     }
     println!(
-        "{events} events, {plans} plans, {fenced} proofs, {views} views, {promises} promises, \
+        "{events} events, {plans} plans, {fenced} proofs, {views} views, {acked_writes} promises, \
          {not_admitted} actions not admitted, at most {calm:?} plans and calls in the calm, {:.1} s; failed: {failed:?}",
         began.elapsed().as_secs_f64()
     );

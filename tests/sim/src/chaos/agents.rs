@@ -2,30 +2,34 @@
 
 use rota_ids::Text;
 
-use crate::admin::Deed;
-use crate::agents::Trick;
-use crate::chaos::Undo;
-use crate::pieces::Piece;
-use crate::world::{What, World};
+use crate::admin::AdminAction;
+use crate::agents::AgentFault;
+use crate::chaos::FaultEvent;
+use crate::resources::ResourceSpec;
+use crate::world::{SimEvent, World};
 
 impl World {
-    pub(super) fn strike_agents(&mut self, host: usize) {
+    pub(super) fn inject_agent_fault(&mut self, host: usize) {
         if self.setup.pieces.is_some() {
-            return self.strike_rough_agents(host);
+            return self.inject_extended_agent_fault(host);
         }
-        let leaves: Vec<Text> =
-            self.setup.unique().into_iter().chain(self.setup.everywhere()).collect();
-        let resource = leaves[self.rng.index(leaves.len())].clone();
+        let primitives: Vec<Text> = self
+            .setup
+            .singleton_resources()
+            .into_iter()
+            .chain(self.setup.cloned_resources())
+            .collect();
+        let resource = primitives[self.rng.index(primitives.len())].clone();
         if self.rng.chance(400) {
             // It dies wherever it is.
-            for host in self.active(&resource) {
-                self.tell(format!("* {resource} dies on {}", self.name(host)));
-                self.hosts[host].run.services.leave(&resource);
+            for host in self.active_hosts(&resource) {
+                self.log(format!("* {resource} dies on {}", self.name(host)));
+                self.hosts[host].run.services.deactivate(&resource);
             }
             return;
         }
-        let tricks = [Trick::Fail, Trick::Hang, Trick::Lie, Trick::Slow];
-        let trick = tricks[self.rng.index(tricks.len())];
+        let faults = [AgentFault::Fail, AgentFault::Hang, AgentFault::Lie, AgentFault::Slow];
+        let fault = faults[self.rng.index(faults.len())];
         let operations: &[&str] = if self.setup.promotable().is_some_and(|pg| *pg == resource) {
             &["start", "stop", "monitor", "monitor", "promote", "demote"]
         } else if resource == "vm" {
@@ -34,43 +38,44 @@ impl World {
             &["start", "stop", "monitor", "monitor"]
         };
         let operation = operations[self.rng.index(operations.len())];
-        self.tell(format!(
-            "* next {operation} of {resource} on {} will {trick:?}",
-            self.name(host)
-        ));
-        let tricks = &mut self.hosts[host].run.services.tricks;
-        tricks.insert((resource, operation.into()), trick);
+        self.log(format!("* next {operation} of {resource} on {} will {fault:?}", self.name(host)));
+        let faults = &mut self.hosts[host].run.services.tricks;
+        faults.insert((resource, operation.into()), fault);
     }
 
-    pub(crate) fn strike_rough_agents(&mut self, host: usize) {
-        let leaves: Vec<Text> =
-            self.setup.unique().into_iter().chain(self.setup.everywhere()).collect();
-        let resource = leaves[self.rng.index(leaves.len())].clone();
+    pub(crate) fn inject_extended_agent_fault(&mut self, host: usize) {
+        let primitives: Vec<Text> = self
+            .setup
+            .singleton_resources()
+            .into_iter()
+            .chain(self.setup.cloned_resources())
+            .collect();
+        let resource = primitives[self.rng.index(primitives.len())].clone();
         if self.rng.chance(350) {
-            for host in self.active(&resource) {
+            for host in self.active_hosts(&resource) {
                 self.kill_service(host, &resource);
             }
             return;
         }
         if self.rng.chance(60) {
-            return self.strike_package(&resource);
+            return self.inject_broken_agent(&resource);
         }
-        let is_literal = |piece: &Piece| piece.habits.literal;
-        let piece = self.setup.pieces.as_ref().and_then(|pieces| pieces.of(&resource));
-        if piece.is_some_and(is_literal) && self.rng.chance(60) {
-            return self.strike_host_for(&resource, host);
+        let is_literal = |spec: &ResourceSpec| spec.habits.literal;
+        let spec = self.setup.pieces.as_ref().and_then(|specs| specs.find_by_primitive(&resource));
+        if spec.is_some_and(is_literal) && self.rng.chance(60) {
+            return self.remove_prerequisite(&resource, host);
         }
-        let tricks = [
-            Trick::Fail,
-            Trick::Hang,
-            Trick::Lie,
-            Trick::Slow,
-            Trick::Slow,
-            Trick::Error,
-            Trick::Pretend,
-            Trick::Degraded,
+        let faults = [
+            AgentFault::Fail,
+            AgentFault::Hang,
+            AgentFault::Lie,
+            AgentFault::Slow,
+            AgentFault::Slow,
+            AgentFault::Error,
+            AgentFault::Pretend,
+            AgentFault::Degraded,
         ];
-        let trick = tricks[self.rng.index(tricks.len())];
+        let fault = faults[self.rng.index(faults.len())];
         let operations = [
             "start",
             "stop",
@@ -85,62 +90,65 @@ impl World {
         ];
         let operation = operations[self.rng.index(operations.len())];
         let everywhere = self.rng.chance(150);
-        for place in 0..self.hosts.len() {
-            if everywhere || place == host {
-                self.trick(place, &resource, operation, trick);
+        for host_index in 0..self.hosts.len() {
+            if everywhere || host_index == host {
+                self.inject_one_shot_fault(host_index, &resource, operation, fault);
             }
         }
     }
 
     /// Removes a service's prerequisite from a host. A running instance continues.
-    fn strike_host_for(&mut self, resource: &Text, host: usize) {
-        self.tell(format!("* {} is not fit for {resource}", self.name(host)));
+    fn remove_prerequisite(&mut self, resource: &Text, host: usize) {
+        self.log(format!("* {} is not fit for {resource}", self.name(host)));
         let broken = &mut self.hosts[host].run.services.broken;
         for operation in ["start", "monitor"] {
-            broken.insert((resource.clone(), operation.into()), Trick::Unfit);
+            broken.insert((resource.clone(), operation.into()), AgentFault::Unfit);
         }
-        let span = self.some_while();
-        self.later(span, What::Undo(Undo::Packages));
+        let duration = self.random_duration();
+        self.schedule(duration, SimEvent::Undo(FaultEvent::Packages));
     }
 
     /// Breaks an agent on all hosts. If its stop is broken, the resource is also disabled.
-    fn strike_package(&mut self, resource: &str) {
+    fn inject_broken_agent(&mut self, resource: &str) {
         let operation =
             ["start", "stop", "stop", "monitor", "promote", "notify"][self.rng.index(6)];
-        let trick = [Trick::Fail, Trick::Error, Trick::Hang][self.rng.index(3)];
-        self.break_package(resource, operation, trick);
-        let span = self.some_while();
-        self.later(span, What::Undo(Undo::Packages));
-        let piece = self.setup.pieces.as_ref().and_then(|pieces| pieces.place_of(resource));
-        if let Some(piece) = piece.filter(|_| operation == "stop") {
-            self.administer(Deed::Disable(piece, true));
-            self.later(2 * span, What::Admin(Deed::Disable(piece, false)));
+        let fault = [AgentFault::Fail, AgentFault::Error, AgentFault::Hang][self.rng.index(3)];
+        self.break_agent_everywhere(resource, operation, fault);
+        let duration = self.random_duration();
+        self.schedule(duration, SimEvent::Undo(FaultEvent::Packages));
+        let spec = self.setup.pieces.as_ref().and_then(|specs| specs.index_of(resource));
+        if let Some(spec) = spec.filter(|_| operation == "stop") {
+            self.run_admin_action(AdminAction::Disable(spec, true));
+            self.schedule(2 * duration, SimEvent::Admin(AdminAction::Disable(spec, false)));
         }
     }
 
     /// Injects a fault into the next run of this operation on a host.
-    pub fn trick(&mut self, host: usize, resource: &str, operation: &str, trick: Trick) {
-        self.tell(format!(
-            "* next {operation} of {resource} on {} will {trick:?}",
-            self.name(host)
-        ));
-        let tricks = &mut self.hosts[host].run.services.tricks;
-        tricks.insert((resource.into(), operation.into()), trick);
+    pub fn inject_one_shot_fault(
+        &mut self,
+        host: usize,
+        resource: &str,
+        operation: &str,
+        fault: AgentFault,
+    ) {
+        self.log(format!("* next {operation} of {resource} on {} will {fault:?}", self.name(host)));
+        let faults = &mut self.hosts[host].run.services.tricks;
+        faults.insert((resource.into(), operation.into()), fault);
     }
 
     /// Injects a fault into every run of this operation on all hosts.
-    pub fn break_package(&mut self, resource: &str, operation: &str, trick: Trick) {
-        self.tell(format!("* every {operation} of {resource} will {trick:?}"));
+    pub fn break_agent_everywhere(&mut self, resource: &str, operation: &str, fault: AgentFault) {
+        self.log(format!("* every {operation} of {resource} will {fault:?}"));
         for host in &mut self.hosts {
-            host.run.services.broken.insert((resource.into(), operation.into()), trick);
+            host.run.services.broken.insert((resource.into(), operation.into()), fault);
         }
     }
 
     /// A service dies on a host.
     pub fn kill_service(&mut self, host: usize, resource: &str) {
-        self.tell(format!("* {resource} dies on {}", self.name(host)));
+        self.log(format!("* {resource} dies on {}", self.name(host)));
         let resource = Text::from(resource);
-        self.hosts[host].run.services.leave(&resource);
-        self.harmed(host, &resource);
+        self.hosts[host].run.services.deactivate(&resource);
+        self.record_failure(host, &resource);
     }
 }

@@ -2,53 +2,55 @@
 
 use rota_node::message::Message;
 
-use crate::chaos::Undo;
-use crate::world::{Loses, What, World, seconds};
+use crate::chaos::FaultEvent;
+use crate::world::{DropFilter, SimEvent, World, seconds};
 
 /// The largest message that passes with a wrong MTU.
-const PASSES: usize = 1_300;
+const BROKEN_MTU_BYTES: usize = 1_300;
 
 impl World {
     /// Drops some messages, but no heartbeats.
-    pub(crate) fn strike_post(&mut self, host: usize) {
+    pub(crate) fn inject_message_loss(&mut self, host: usize) {
         if self.rng.chance(250) {
-            return self.strike_kind_of_letters();
+            return self.drop_random_message_type();
         }
-        let span = self.some_while();
+        let duration = self.random_duration();
         let other = (host + 1 + self.rng.index(self.hosts.len() - 1)) % self.hosts.len();
         let all = self.rng.chance(400);
         let cut = self.rng.chance(500);
         let both = self.rng.chance(600);
-        let what = if cut { "no letters" } else { "no long letters" };
+        let description = if cut { "no letters" } else { "no long letters" };
         let peers = if all { "others".to_owned() } else { self.name(other).to_string() };
-        self.tell(format!("* {what} from {} to {peers}, both ways: {both}", self.name(host)));
+        self.log(format!("* {description} from {} to {peers}, both ways: {both}", self.name(host)));
         for peer in (0..self.hosts.len()).filter(|p| *p != host && (all || *p == other)) {
             let ways = if both { vec![(host, peer), (peer, host)] } else { vec![(host, peer)] };
             for (from, to) in ways {
-                let post = self.net.post(from, to);
-                post.cut = cut;
-                post.longest = if cut { usize::MAX } else { PASSES };
-                self.later(span, What::Undo(Undo::Post(from, to)));
+                let faults = self.net.message_faults_mut(from, to);
+                faults.cut = cut;
+                faults.longest = if cut { usize::MAX } else { BROKEN_MTU_BYTES };
+                self.schedule(duration, SimEvent::Undo(FaultEvent::Post(from, to)));
             }
         }
-        self.note_outsiders();
+        self.record_fenceable_hosts();
     }
 
     /// Drops all messages of one type.
-    fn strike_kind_of_letters(&mut self) {
-        let kinds: [(&str, Loses); 6] = [
-            ("proposals", |letter| matches!(letter, Message::Propose(_) | Message::Ask(_))),
-            ("orders", |letter| matches!(letter, Message::Order(_))),
-            ("receipts of orders", |letter| matches!(letter, Message::OrderTaken(_))),
-            ("answers to a new DC", |letter| matches!(letter, Message::Synced { .. })),
-            ("orders to fence devices", |letter| matches!(letter, Message::RunDevice(_))),
-            ("answers of fence devices", |letter| matches!(letter, Message::DeviceReplied { .. })),
+    fn drop_random_message_type(&mut self) {
+        let kinds: [(&str, DropFilter); 6] = [
+            ("proposals", |message| matches!(message, Message::Propose(_) | Message::Ask(_))),
+            ("orders", |message| matches!(message, Message::Order(_))),
+            ("receipts of orders", |message| matches!(message, Message::OrderTaken(_))),
+            ("answers to a new DC", |message| matches!(message, Message::Synced { .. })),
+            ("orders to fence devices", |message| matches!(message, Message::RunDevice(_))),
+            ("answers of fence devices", |message| {
+                matches!(message, Message::DeviceReplied { .. })
+            }),
         ];
-        let (name, is_it) = kinds[self.rng.index(kinds.len())];
-        let span = self.some_while();
-        self.tell(format!("* {name} get lost for {:.3} s", seconds(span)));
-        self.loses = Some(is_it);
-        self.note_outsiders();
-        self.later(span, What::Undo(Undo::Kinds));
+        let (name, filter) = kinds[self.rng.index(kinds.len())];
+        let duration = self.random_duration();
+        self.log(format!("* {name} get lost for {:.3} s", seconds(duration)));
+        self.loses = Some(filter);
+        self.record_fenceable_hosts();
+        self.schedule(duration, SimEvent::Undo(FaultEvent::Kinds));
     }
 }

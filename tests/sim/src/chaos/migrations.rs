@@ -2,22 +2,22 @@
 
 use rota_transition::ResourceOp;
 
-use crate::admin::Deed;
-use crate::agents::Trick;
-use crate::chaos::Undo;
-use crate::client::Step;
+use crate::admin::AdminAction;
+use crate::agents::AgentFault;
+use crate::chaos::FaultEvent;
+use crate::client::ClientAction;
 use crate::clock::{MS, SECOND};
-use crate::pieces::{Kind, Piece};
-use crate::setup::Setup;
-use crate::world::{What, World};
+use crate::resources::{ResourceKind, ResourceSpec};
+use crate::setup::ClusterSetup;
+use crate::world::{SimEvent, World};
 
-impl Setup {
+impl ClusterSetup {
     /// The same with a service that migrates, if it has none.
-    pub fn with_a_migrant(mut self) -> Self {
-        if let Some(pieces) = &mut self.pieces
-            && pieces.pieces.iter().all(|piece| piece.kind != Kind::Migrating)
+    pub fn with_migratable(mut self) -> Self {
+        if let Some(specs) = &mut self.pieces
+            && specs.pieces.iter().all(|spec| spec.kind != ResourceKind::Migrating)
         {
-            pieces.pieces.push(Piece::plain("vm", Kind::Migrating));
+            specs.pieces.push(ResourceSpec::new("vm", ResourceKind::Migrating));
         }
         self
     }
@@ -25,83 +25,96 @@ impl Setup {
 
 impl World {
     /// Which piece migrates.
-    fn migrant(&self) -> Option<usize> {
-        self.setup.pieces.as_ref()?.place_of("vm")
+    fn migratable_index(&self) -> Option<usize> {
+        self.setup.pieces.as_ref()?.index_of("vm")
     }
 
     /// Moves the migratable resource off its host.
-    pub(super) fn strike_migrant(&mut self) {
-        let (Some(piece), Some(&source)) = (self.migrant(), self.active("vm").first()) else {
+    pub(super) fn trigger_migration(&mut self) {
+        let (Some(resource_index), Some(&source)) =
+            (self.migratable_index(), self.active_hosts("vm").first())
+        else {
             return;
         };
-        let tricks = [Trick::Slow, Trick::Slow, Trick::Slow, Trick::Lie, Trick::Fail, Trick::Hang];
-        let trick = tricks[self.rng.index(tricks.len())];
-        self.trick(source, "vm", "migrate_to", trick);
+        let faults = [
+            AgentFault::Slow,
+            AgentFault::Slow,
+            AgentFault::Slow,
+            AgentFault::Lie,
+            AgentFault::Fail,
+            AgentFault::Hang,
+        ];
+        let fault = faults[self.rng.index(faults.len())];
+        self.inject_one_shot_fault(source, "vm", "migrate_to", fault);
         let seconds = i64::try_from(self.rng.between(3, 30)).unwrap_or(1);
-        self.administer(Deed::Ban(piece, source, seconds));
+        self.run_admin_action(AdminAction::Ban(resource_index, source, seconds));
     }
 
     /// Schedules faults when a migration begins.
-    pub(crate) fn aim_at_migration(&mut self, source: usize, op: &ResourceOp) {
+    pub(crate) fn schedule_migration_faults(&mut self, source: usize, op: &ResourceOp) {
         if self.profile.moves == 0
-            || self.now < crate::run::FOUNDING
+            || self.now < crate::run::BOOTSTRAP_TIMEOUT
             || op.operation != "migrate_to"
         {
             return;
         }
-        let Some(target) = op.migrate_target.as_ref().and_then(|name| self.place_named(name))
+        let Some(target) = op.migrate_target.as_ref().and_then(|name| self.index_by_name(name))
         else {
             return;
         };
         for _ in 0..self.rng.below(4) {
             let within = [100 * MS, 2 * SECOND, 5 * SECOND][self.rng.index(3)];
             let soon = self.rng.between(0, within);
-            self.later(soon, What::Undo(Undo::Migration(source, target)));
+            self.schedule(soon, SimEvent::Undo(FaultEvent::Migration(source, target)));
         }
     }
 
     /// Has the resource probed on its target before it arrives, and may ban it from there.
-    fn look_early(&mut self, piece: usize, target: usize) {
+    fn probe_migration_target(&mut self, resource_index: usize, target: usize) {
         if self.rng.chance(500) {
-            self.administer(Deed::Ban(piece, target, 60));
+            self.run_admin_action(AdminAction::Ban(resource_index, target, 60));
         }
-        self.trick(target, "vm", "monitor", Trick::Hasty);
-        self.administer(Deed::Refresh(piece));
+        self.inject_one_shot_fault(target, "vm", "monitor", AgentFault::Hasty);
+        self.run_admin_action(AdminAction::Refresh(resource_index));
     }
 
-    pub(super) fn strike_migration(&mut self, source: usize, target: usize) {
-        let Some(piece) = self.migrant().filter(|_| !self.calm) else { return };
+    pub(super) fn inject_migration_fault(&mut self, source: usize, target: usize) {
+        let Some(resource_index) = self.migratable_index().filter(|_| !self.calm) else { return };
         let host = if self.rng.chance(500) { source } else { target };
         if self.profile.hasty && self.rng.chance(600) {
-            self.look_early(piece, target);
+            self.probe_migration_target(resource_index, target);
         }
-        let span = self.some_while();
+        let duration = self.random_duration();
         match self.rng.below(13) {
-            0 => self.strike_power(host),
-            1 => self.strike_daemon(host),
-            2 => self.strike_pause(host),
-            3 => self.strike_cut(host),
-            4 => (0..self.hosts.len()).for_each(|host| self.strike_cut(host)),
-            5 => self.strike_dc(),
-            6 => self.strike_admin(host),
+            0 => self.inject_power_cut(host),
+            1 => self.inject_daemon_crash(host),
+            2 => self.inject_pause(host),
+            3 => self.inject_network_cut(host),
+            4 => (0..self.hosts.len()).for_each(|host| self.inject_network_cut(host)),
+            5 => self.inject_dc_fault(),
+            6 => self.inject_admin_action(host),
             7 => {
-                self.client_step(Step::Leave(host));
-                self.later(span + 5 * SECOND, What::Undo(Undo::Return(host)));
+                self.run_client_action(ClientAction::Leave(host));
+                self.schedule(duration + 5 * SECOND, SimEvent::Undo(FaultEvent::Return(host)));
             }
-            8 => self.administer(Deed::Refresh(piece)),
-            9 => self.administer(Deed::Ban(piece, target, 20)),
+            8 => self.run_admin_action(AdminAction::Refresh(resource_index)),
+            9 => self.run_admin_action(AdminAction::Ban(resource_index, target, 20)),
             10 => {
-                self.administer(Deed::Maintenance(true));
-                self.later(span, What::Admin(Deed::Maintenance(false)));
+                self.run_admin_action(AdminAction::Maintenance(true));
+                self.schedule(duration, SimEvent::Admin(AdminAction::Maintenance(false)));
             }
             11 => {
-                self.administer(Deed::Disable(piece, true));
-                self.later(span, What::Admin(Deed::Disable(piece, false)));
+                self.run_admin_action(AdminAction::Disable(resource_index, true));
+                self.schedule(
+                    duration,
+                    SimEvent::Admin(AdminAction::Disable(resource_index, false)),
+                );
             }
             _ => {
                 let operation = ["migrate_from", "stop", "monitor"][self.rng.index(3)];
-                let trick = [Trick::Fail, Trick::Hang, Trick::Slow][self.rng.index(3)];
-                self.trick(host, "vm", operation, trick);
+                let fault =
+                    [AgentFault::Fail, AgentFault::Hang, AgentFault::Slow][self.rng.index(3)];
+                self.inject_one_shot_fault(host, "vm", operation, fault);
             }
         }
     }

@@ -4,17 +4,17 @@ use rota_cib::change::{Change, Configure};
 use rota_executor::remote::Gateway;
 
 use super::RemoteHost;
-use super::streams::address;
+use super::streams::remote_address;
 use crate::clock::SECOND;
-use crate::setup::{edits_of, primitive, promotable};
+use crate::setup::{edits_from_xml, primitive_xml, promotable_xml};
 use crate::world::World;
 
 /// The fence device of all remote hosts, or the prefix of their separate devices.
-pub const DEVICE: &str = "fence-remotes";
+pub const FENCE_DEVICE_ID: &str = "fence-remotes";
 
 /// The remote hosts `r1`…, the guests `g1`… in the resources `vm1`…, and what runs on them.
 #[derive(Clone, Debug, Default)]
-pub struct Fleet {
+pub struct RemoteFleet {
     /// How many hosts. Each runs an instance of the clone `nova`.
     pub hosts: usize,
     /// How many guests. Each is preferred by one resource: `in1`….
@@ -29,78 +29,82 @@ pub struct Fleet {
     pub parameters: Vec<(&'static str, &'static str)>,
 }
 
-fn set(element: &str, id: &str, pairs: &[(&str, &str)]) -> String {
+fn nvset_xml(element: &str, id: &str, pairs: &[(&str, &str)]) -> String {
     let pairs = pairs
         .iter()
         .map(|(name, value)| format!("<nvpair id='{id}-{name}' name='{name}' value='{value}'/>"));
     format!("<{element} id='{id}'>{}</{element}>", pairs.collect::<String>())
 }
 
-fn device(id: &str, hosts: &str) -> String {
+fn fence_device_xml(id: &str, hosts: &str) -> String {
     let pairs = [("pcmk_host_list", hosts), ("pcmk_off_timeout", "8s"), ("pcmk_on_timeout", "8s")];
-    let parameters = set("instance_attributes", &format!("{id}-i"), &pairs);
+    let parameters = nvset_xml("instance_attributes", &format!("{id}-i"), &pairs);
     format!("<primitive id='{id}' class='stonith' type='fence_rota_sim'>{parameters}</primitive>")
 }
 
-fn ban(id: &str, subject: &str, comparison: &str, kind: &str) -> String {
+fn ban_xml(id: &str, subject: &str, comparison: &str, kind: &str) -> String {
     format!(
         "<rsc_location id='{id}' {subject} resource-discovery='never'><rule id='{id}-rule' score='-INFINITY'>\
          <expression id='{id}-kind' attribute='#kind' operation='{comparison}' value='{kind}'/></rule></rsc_location>"
     )
 }
 
-impl Fleet {
-    fn document(&self, on_members: &[String]) -> String {
+impl RemoteFleet {
+    fn cib_xml(&self, on_members: &[String]) -> String {
         let (mut resources, mut constraints) = (String::new(), String::new());
         let names: Vec<String> = (1..=self.hosts).map(|n| format!("r{n}")).collect();
         for (at, name) in names.iter().enumerate() {
             let (server, networks) =
-                (address(at, 0).to_string(), format!("storage:{}", address(at, 1)));
+                (remote_address(at, 0).to_string(), format!("storage:{}", remote_address(at, 1)));
             let pairs = [
                 [("server", server.as_str()), ("networks", &networks)].as_slice(),
                 &self.parameters,
             ]
             .concat();
-            let parameters = set("instance_attributes", &format!("{name}-i"), &pairs);
+            let parameters = nvset_xml("instance_attributes", &format!("{name}-i"), &pairs);
             resources += &format!(
                 "<primitive id='{name}' class='ocf' provider='pacemaker' type='remote'>{parameters}</primitive>"
             );
         }
         if self.device_per_host {
-            resources.extend(names.iter().map(|name| device(&format!("{DEVICE}-{name}"), name)));
+            resources.extend(
+                names
+                    .iter()
+                    .map(|name| fence_device_xml(&format!("{FENCE_DEVICE_ID}-{name}"), name)),
+            );
         } else {
-            resources += &device(DEVICE, &names.join(" "));
+            resources += &fence_device_xml(FENCE_DEVICE_ID, &names.join(" "));
         }
-        resources += &format!("<clone id='nova-clone'>{}</clone>", primitive("nova", 10_000));
-        constraints += &ban("nova-at", "rsc='nova-clone'", "ne", "remote");
+        resources += &format!("<clone id='nova-clone'>{}</clone>", primitive_xml("nova", 10_000));
+        constraints += &ban_xml("nova-at", "rsc='nova-clone'", "ne", "remote");
         let prefers = |id: &str, node: &str| {
             format!("<rsc_location id='{id}-prefers' rsc='{id}' node='{node}' score='100'/>")
         };
         for n in 1..=self.services {
-            resources += &primitive(&format!("svc{n}"), 2_000);
+            resources += &primitive_xml(&format!("svc{n}"), 2_000);
             constraints += &prefers(&format!("svc{n}"), &format!("r{n}"));
         }
         for n in 1..=self.guests {
-            let meta = set(
+            let meta = nvset_xml(
                 "meta_attributes",
                 &format!("vm{n}-meta"),
                 &[("remote-node", &format!("g{n}")), ("remote-connect-timeout", "20s")],
             );
-            resources += &primitive(&format!("vm{n}"), 3_000)
+            resources += &primitive_xml(&format!("vm{n}"), 3_000)
                 .replace("<operations>", &(meta + "<operations>"));
-            resources += &primitive(&format!("in{n}"), 2_000);
+            resources += &primitive_xml(&format!("in{n}"), 2_000);
             constraints += &prefers(&format!("in{n}"), &format!("g{n}"));
         }
         if self.promotable {
-            resources += &promotable("rdb");
-            constraints += &ban("rdb-at", "rsc='rdb-clone'", "ne", "remote");
+            resources += &promotable_xml("rdb");
+            constraints += &ban_xml("rdb-at", "rsc='rdb-clone'", "ne", "remote");
             constraints += "<rsc_location id='rdb-role' rsc='rdb-clone'><rule id='rdb-role-rule' role='Promoted' score='100'>\
                  <expression id='rdb-role-kind' attribute='#kind' operation='eq' value='remote'/></rule></rsc_location>";
         }
         constraints.extend(
             on_members
                 .iter()
-                .map(|id| ban(&format!("{id}-at"), &format!("rsc='{id}'"), "ne", "cluster")),
+                .map(|id| ban_xml(&format!("{id}-at"), &format!("rsc='{id}'"), "ne", "cluster")),
         );
         format!(
             "<cib><configuration><resources>{resources}</resources><constraints>{constraints}</constraints></configuration></cib>"
@@ -111,8 +115,8 @@ impl Fleet {
 impl World {
     /// Defines remote nodes in a running cluster, and powers their hosts on. The cluster's own resources stay on
     /// the members.
-    pub fn add_remotes(&mut self, fleet: &Fleet) {
-        let members = (0..self.hosts.len()).map(|place| self.member(place));
+    pub fn add_remotes(&mut self, fleet: &RemoteFleet) {
+        let members = (0..self.hosts.len()).map(|host_index| self.member(host_index));
         let gateways: Vec<_> =
             members.map(|member| Gateway { node: member.id, addresses: member.links }).collect();
         let hosts = (1..=fleet.hosts).map(|n| (format!("r{n}"), None));
@@ -139,15 +143,17 @@ impl World {
             .map(|it| it.id().to_string())
             .filter(|id| !id.starts_with("fence-"))
             .collect();
-        let edits = edits_of(&fleet.document(&on_members));
-        self.change(Change::Configure(Configure { edits, ..Configure::default() }));
-        (0..fleet.hosts).for_each(|at| self.remote_on(at, SECOND));
+        let edits = edits_from_xml(&fleet.cib_xml(&on_members));
+        self.submit_change(Change::Configure(Configure { edits, ..Configure::default() }));
+        (0..fleet.hosts).for_each(|at| self.power_on_remote(at, SECOND));
     }
 
     /// What keeps the remote nodes and their resources from being fully available.
-    pub fn remotes_unsettled(&self) -> Option<String> {
-        let leader =
-            self.leaders().first().and_then(|(place, _)| self.hosts[*place].daemon.as_ref());
+    pub fn remote_convergence_problem(&self) -> Option<String> {
+        let leader = self
+            .leaders()
+            .first()
+            .and_then(|(host_index, _)| self.hosts[*host_index].daemon.as_ref());
         let Some(state) = leader.map(|daemon| daemon.node.state()) else {
             return Some("there is no leader".into());
         };
@@ -163,14 +169,14 @@ impl World {
             self.remotes
                 .exclusive
                 .iter()
-                .find(|id| self.holders(id).is_empty())
+                .find(|id| self.active_nodes(id).is_empty())
                 .map(|id| format!("{id} is not active"))
         };
         let demoted = || {
             self.remotes
                 .promotable
                 .iter()
-                .find(|id| self.primaries(id).is_empty())
+                .find(|id| self.promoted_nodes(id).is_empty())
                 .map(|id| format!("{id} is not promoted"))
         };
         host.or_else(stopped).or_else(demoted)

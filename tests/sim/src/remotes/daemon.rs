@@ -1,85 +1,99 @@
 //! What `rota-remoted` does around its state machine.
 
-use rota_executor::remote::{Action, RemoteNode};
+use rota_executor::remote::{RemoteEffect, RemoteNode};
 use rota_ids::{BootId, Incarnation, StartId};
 use rota_node::{Now, RunId};
 
-use super::Step;
-use crate::agents::{Begun, RunState};
+use super::RemoteEvent;
+use crate::agents::{RunState, StartedRun};
 use crate::clock::{self, Clock, MS, Time};
-use crate::world::{What, World};
+use crate::world::{SimEvent, World};
 
 impl World {
     /// Kills the daemon of a remote node, and starts it again after a while. Agents keep running.
-    pub fn crash_remote(&mut self, at: usize, again_after: Time) {
-        let Some(boot) = self.remotes.hosts[at].boot else { return };
-        self.tell(format!("* daemon of {} is killed", self.remotes.hosts[at].name));
-        self.end_remote_daemon(at);
-        self.later(again_after, What::Remote(Step::Start(at, boot)));
+    pub fn crash_remote(&mut self, remote_index: usize, restart_delay: Time) {
+        let Some(boot) = self.remotes.hosts[remote_index].boot else { return };
+        self.log(format!("* daemon of {} is killed", self.remotes.hosts[remote_index].name));
+        self.end_remote_daemon(remote_index);
+        self.schedule(restart_delay, SimEvent::Remote(RemoteEvent::Start(remote_index, boot)));
     }
 
     /// Sends the daemon of a remote node SIGTERM.
-    pub fn shut_down_remote(&mut self, at: usize) {
-        self.tell(format!("* daemon of {} is shut down", self.remotes.hosts[at].name));
-        self.with_remote(at, |node, _| node.leave());
+    pub fn shut_down_remote(&mut self, remote_index: usize) {
+        self.log(format!("* daemon of {} is shut down", self.remotes.hosts[remote_index].name));
+        self.step_remote(remote_index, |node, _| node.begin_shutdown());
     }
 
-    fn end_remote_daemon(&mut self, at: usize) {
-        self.close_stream(at);
-        self.remotes.hosts[at].daemon = None;
+    fn end_remote_daemon(&mut self, remote_index: usize) {
+        self.close_stream(remote_index);
+        self.remotes.hosts[remote_index].daemon = None;
     }
 
-    pub(super) fn start_remote(&mut self, at: usize, boot: BootId) {
-        let host = &mut self.remotes.hosts[at];
+    pub(super) fn start_remote(&mut self, remote_index: usize, boot: BootId) {
+        let host = &mut self.remotes.hosts[remote_index];
         if host.daemon.is_some() {
             return;
         }
-        host.starts += 1;
-        let own = (host.name.clone(), Incarnation { boot, start: StartId(host.starts) });
-        host.daemon =
-            Some(RemoteNode::new(own, host.saved.clone(), host.gateways.clone(), "sim".into()));
+        host.daemon_starts += 1;
+        let own = (host.name.clone(), Incarnation { boot, start: StartId(host.daemon_starts) });
+        host.daemon = Some(RemoteNode::new(
+            own,
+            host.saved_state.clone(),
+            host.gateways.clone(),
+            "sim".into(),
+        ));
         let runs = host.services.runs.clone();
-        self.with_remote(at, |node, now| {
+        self.step_remote(remote_index, |node, now| {
             node.resume(now, &runs.keys().copied().collect());
             for (run, found) in runs {
                 if let RunState::Ended(outcome) = found.state {
-                    node.call_ended(now, run, outcome);
+                    node.on_call_finished(now, run, outcome);
                 }
             }
         });
     }
 
-    pub(super) fn wake_remote(&mut self, at: usize) {
+    pub(super) fn wake_remote(&mut self, remote_index: usize) {
         let now = self.now;
-        if self.remotes.hosts[at].wakes_at.take_if(|time| *time <= now).is_some() {
-            self.with_remote(at, |_, _| {});
+        if self.remotes.hosts[remote_index].wakes_at.take_if(|time| *time <= now).is_some() {
+            self.step_remote(remote_index, |_, _| {});
         }
     }
 
-    pub(super) fn remote_agent_ends(&mut self, at: usize, run: RunId) {
-        let services = &mut self.remotes.hosts[at].services;
+    pub(super) fn finish_remote_agent(&mut self, remote_index: usize, run: RunId) {
+        let services = &mut self.remotes.hosts[remote_index].services;
         if matches!(services.runs.get(&run).map(|it| &it.state), Some(RunState::Running { .. })) {
-            let next = services.end(&mut self.rng, self.now, run);
-            self.remote_agent_ended(at, run, next);
+            let next = services.finish_run(&mut self.rng, self.now, run);
+            self.report_remote_agent_result(remote_index, run, next);
         }
     }
 
-    fn remote_agent_ended(&mut self, at: usize, run: RunId, next: Option<Begun>) {
-        self.remote_agent_begun(at, next);
+    fn report_remote_agent_result(
+        &mut self,
+        remote_index: usize,
+        run: RunId,
+        next: Option<StartedRun>,
+    ) {
+        self.on_remote_agent_started(remote_index, next);
         if let Some(RunState::Ended(outcome)) =
-            self.remotes.hosts[at].services.runs.get(&run).map(|it| it.state.clone())
+            self.remotes.hosts[remote_index].services.runs.get(&run).map(|it| it.state.clone())
         {
-            self.with_remote(at, |node, now| node.call_ended(now, run, outcome));
+            self.step_remote(remote_index, |node, now| node.on_call_finished(now, run, outcome));
         }
     }
 
-    fn remote_agent_begun(&mut self, at: usize, begun: Option<Begun>) {
-        let Some((begun, boot)) = begun.zip(self.remotes.hosts[at].boot) else { return };
-        self.later(begun.takes, What::Remote(Step::AgentEnds(at, boot, begun.run)));
-        if self.remotes.hosts[at]
+    fn on_remote_agent_started(&mut self, remote_index: usize, started: Option<StartedRun>) {
+        let Some((started, boot)) = started.zip(self.remotes.hosts[remote_index].boot) else {
+            return;
+        };
+        self.schedule(
+            started.takes,
+            SimEvent::Remote(RemoteEvent::AgentEnds(remote_index, boot, started.run)),
+        );
+        if self.remotes.hosts[remote_index]
             .services
             .runs
-            .get(&begun.run)
+            .get(&started.run)
             .is_some_and(|run| run.op.operation != "monitor")
         {
             self.check_remote_instances();
@@ -87,55 +101,59 @@ impl World {
     }
 
     /// Gives the daemon an input, if it runs, and performs what follows.
-    pub(super) fn with_remote(&mut self, at: usize, input: impl FnOnce(&mut RemoteNode, Now)) {
+    pub(super) fn step_remote(
+        &mut self,
+        remote_index: usize,
+        input: impl FnOnce(&mut RemoteNode, Now),
+    ) {
         let clock = Clock::new(0, 0);
-        let now = Now { moment: clock.local(self.now), wall: clock::wall(self.now, 0) };
-        let host = &mut self.remotes.hosts[at];
+        let now = Now { moment: clock.to_local(self.now), wall: clock::wall_clock(self.now, 0) };
+        let host = &mut self.remotes.hosts[remote_index];
         let (Some(node), Some(boot)) = (&mut host.daemon, host.boot) else { return };
         input(node, now);
         let actions = node.advance(now);
-        let wake = clock.when(node.next_wake()).max(self.now + MS);
+        let wake = clock.to_sim_time(node.next_wake()).max(self.now + MS);
         if host.wakes_at.is_none_or(|known| known > wake) {
             host.wakes_at = Some(wake);
-            self.later(wake - self.now, What::Remote(Step::Wake(at, boot)));
+            self.schedule(wake - self.now, SimEvent::Remote(RemoteEvent::Wake(remote_index, boot)));
         }
         let mut cancelled = Vec::new();
         for action in actions {
             match action {
-                Action::Cancel(run) => cancelled.push((
+                RemoteEffect::Cancel(run) => cancelled.push((
                     run,
-                    self.remotes.hosts[at].services.cancel(&mut self.rng, self.now, run),
+                    self.remotes.hosts[remote_index].services.cancel(&mut self.rng, self.now, run),
                 )),
-                other => self.perform(at, other),
+                other => self.execute_remote_action(remote_index, other),
             }
         }
         for (run, (_, next)) in cancelled.into_iter().filter(|(_, (was_running, _))| *was_running) {
-            self.remote_agent_ended(at, run, next);
+            self.report_remote_agent_result(remote_index, run, next);
         }
     }
 
-    fn perform(&mut self, at: usize, action: Action) {
-        let host = &mut self.remotes.hosts[at];
+    fn execute_remote_action(&mut self, remote_index: usize, action: RemoteEffect) {
+        let host = &mut self.remotes.hosts[remote_index];
         let name = host.name.clone();
         match action {
-            Action::Save(saved) => host.saved = Some(*saved),
-            Action::Call(run, op) => {
+            RemoteEffect::Save(saved) => host.saved_state = Some(*saved),
+            RemoteEffect::Call(run, op) => {
                 let line = (op.interval == 0).then(|| format!("{name}: begins {}", op.key));
                 self.remotes.starts += usize::from(op.operation == "start");
-                let begun = host.services.ask(&mut self.rng, self.now, run, *op);
-                line.into_iter().for_each(|line| self.tell(line));
-                self.remote_agent_begun(at, begun);
+                let started = host.services.enqueue(&mut self.rng, self.now, run, *op);
+                line.into_iter().for_each(|line| self.log(line));
+                self.on_remote_agent_started(remote_index, started);
             }
-            Action::Cancel(_) => {}
-            Action::Forget(run) => drop(host.services.runs.remove(&run)),
-            Action::Connect(gateway) => self.open_stream(at, gateway.node),
-            Action::Disconnect => self.close_stream(at),
-            Action::Send(message) => self.send_to_gateway(at, message),
-            Action::Configure(directory) => host.gateways = directory.gateways,
-            Action::Log(notice) => self.tell(format!("{name}: {notice:?}")),
-            Action::Exit => {
-                self.tell(format!("* daemon of {name} has exited"));
-                self.end_remote_daemon(at);
+            RemoteEffect::Cancel(_) => {}
+            RemoteEffect::Forget(run) => drop(host.services.runs.remove(&run)),
+            RemoteEffect::Connect(gateway) => self.open_stream(remote_index, gateway.node),
+            RemoteEffect::Disconnect => self.close_stream(remote_index),
+            RemoteEffect::Send(message) => self.send_to_gateway(remote_index, message),
+            RemoteEffect::Configure(directory) => host.gateways = directory.gateways,
+            RemoteEffect::Log(notice) => self.log(format!("{name}: {notice:?}")),
+            RemoteEffect::Exit => {
+                self.log(format!("* daemon of {name} has exited"));
+                self.end_remote_daemon(remote_index);
             }
         }
     }

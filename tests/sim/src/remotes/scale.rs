@@ -1,15 +1,17 @@
 //! A large fleet: it joins, idles, loses a gateway, and then loses 15 % of its hosts at once.
 
-use super::Fleet;
-use crate::chaos::Profile;
+use super::RemoteFleet;
+use crate::chaos::FaultProfile;
 use crate::clock::{MS, SECOND, Time};
-use crate::pieces::{Kind, Piece};
-use crate::setup::Setup;
+use crate::resources::{ResourceKind, ResourceSpec};
+use crate::setup::ClusterSetup;
 use crate::world::World;
+
+pub use crate::compat::remotes_scale_aliases::*;
 
 /// What was observed.
 #[derive(Debug, Default)]
-pub struct Figures {
+pub struct ScaleMetrics {
     /// Log entries during a minute without faults.
     pub idle_entries: u64,
     /// Starts on remote nodes after the power cut of a gateway.
@@ -25,54 +27,64 @@ pub struct Figures {
 /// The checkers that copy or compare the whole cluster state cost more than the cluster itself, so a
 /// measurement leaves them out with `is_checked = false`.
 pub fn run(
-    fleet: &Fleet,
+    fleet: &RemoteFleet,
     is_checked: bool,
     mut phase: impl FnMut(&str),
-) -> Result<Figures, String> {
-    let mut world =
-        World::new(7, Setup::of_pieces(vec![Piece::plain("vip", Kind::Single)], Vec::new()));
-    (world.profile, world.planning_max) = (Profile::CALM, 10 * MS);
-    (world.checks.compares_states, world.expect.on) = (is_checked, is_checked);
-    world.found();
-    world.run_till(60 * SECOND, |world| world.client.configured && world.active("vip").len() == 1);
+) -> Result<ScaleMetrics, String> {
+    let mut world = World::new(
+        7,
+        ClusterSetup::from_resources(
+            vec![ResourceSpec::new("vip", ResourceKind::Single)],
+            Vec::new(),
+        ),
+    );
+    (world.profile, world.planning_max) = (FaultProfile::NO_FAULTS, 10 * MS);
+    (world.checks.compares_states, world.expect.enabled) = (is_checked, is_checked);
+    world.bootstrap();
+    world.run_until_true(60 * SECOND, |world| {
+        world.client.configured && world.active_hosts("vip").len() == 1
+    });
     phase("found");
     world.add_remotes(fleet);
     settle(&mut world, 600 * SECOND)?;
-    world.run_till(600 * SECOND, is_idle);
+    world.run_until_true(600 * SECOND, is_idle);
     world.run_for(20 * SECOND);
     phase("join");
-    let before = applied(&world);
+    let before = max_applied_index(&world);
     world.run_for(60 * SECOND);
-    let mut figures = Figures { idle_entries: applied(&world) - before, ..Figures::default() };
+    let mut metrics = ScaleMetrics {
+        idle_entries: max_applied_index(&world) - before,
+        ..ScaleMetrics::default()
+    };
     phase("idle");
     let (starts, holder) =
-        (world.remotes.starts, world.active("vip").first().copied().unwrap_or_default());
+        (world.remotes.starts, world.active_hosts("vip").first().copied().unwrap_or_default());
     world.power_off(holder);
     world.run_for(30 * SECOND);
     settle(&mut world, 60 * SECOND)?;
-    figures.restarts = world.remotes.starts - starts;
+    metrics.restarts = world.remotes.starts - starts;
     phase("gateway loss");
-    (0..fleet.hosts * 15 / 100).for_each(|at| world.remote_off(at));
+    (0..fleet.hosts * 15 / 100).for_each(|at| world.power_off_remote(at));
     world.run_for(60 * SECOND);
     phase("mass loss");
     let state = world
         .leaders()
         .first()
-        .and_then(|(place, _)| world.hosts[*place].daemon.as_ref())
+        .and_then(|(host_index, _)| world.hosts[*host_index].daemon.as_ref())
         .map(|it| it.node.state());
     let losses =
         state.into_iter().flat_map(|state| state.remotes()).filter_map(|remote| remote.loss);
-    figures.paused =
-        losses.filter(|loss| loss.response == rota_node::remotes::Response::Pause).count();
-    figures.fenced = world.remotes.fenced;
-    world.violation.map_or(Ok(figures), |violation| Err(violation.what))
+    metrics.paused =
+        losses.filter(|loss| loss.response == rota_node::remotes::LossResponse::Pause).count();
+    metrics.fenced = world.remotes.fenced;
+    world.violation.map_or(Ok(metrics), |violation| Err(violation.what))
 }
 
-fn settle(world: &mut World, patience: Time) -> Result<(), String> {
-    let deadline = world.now + patience;
-    while let Some(what) = world.remotes_unsettled() {
+fn settle(world: &mut World, timeout: Time) -> Result<(), String> {
+    let deadline = world.now + timeout;
+    while let Some(description) = world.remote_convergence_problem() {
         if world.now >= deadline || world.violation.is_some() {
-            return Err(format!("{what}; {:?}", world.violation));
+            return Err(format!("{description}; {:?}", world.violation));
         }
         world.run_for(SECOND);
     }
@@ -80,11 +92,14 @@ fn settle(world: &mut World, patience: Time) -> Result<(), String> {
 }
 
 fn is_idle(world: &World) -> bool {
-    let dc = world.leaders().first().and_then(|(place, _)| world.hosts[*place].daemon.as_ref());
+    let dc = world
+        .leaders()
+        .first()
+        .and_then(|(host_index, _)| world.hosts[*host_index].daemon.as_ref());
     dc.is_some_and(|daemon| daemon.node.is_idle())
 }
 
-fn applied(world: &World) -> u64 {
+fn max_applied_index(world: &World) -> u64 {
     let daemons = world.hosts.iter().filter_map(|host| host.daemon.as_ref());
-    daemons.map(|daemon| daemon.node.replica().applied().0).max().unwrap_or_default()
+    daemons.map(|daemon| daemon.node.replica().applied_index().0).max().unwrap_or_default()
 }

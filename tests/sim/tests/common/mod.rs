@@ -1,33 +1,33 @@
 //! Shared setup and assertions for the scenario tests.
 
 use rota_cib::change::{Change, Configure, Edit};
-use rota_sim::chaos::Profile;
+use rota_sim::chaos::FaultProfile;
 use rota_sim::clock::{SECOND, Time};
-use rota_sim::pieces::{Piece, Tie};
-use rota_sim::setup::Setup;
+use rota_sim::resources::{Dependency, ResourceSpec};
+use rota_sim::setup::ClusterSetup;
 use rota_sim::world::World;
 
 /// A settled cluster without random faults.
-pub fn stands(setup: Setup) -> World {
-    stands_at(rota_node::level::LEVEL, setup)
+pub fn settled_world(setup: ClusterSetup) -> World {
+    settled_world_at(rota_node::level::LATEST, setup)
 }
 
 /// The same at this feature level. Older levels have the bugs that later ones fixed.
-pub fn stands_at(level: u32, setup: Setup) -> World {
+pub fn settled_world_at(level: u32, setup: ClusterSetup) -> World {
     let mut world = World::new(7, setup);
     world.hosts.iter_mut().for_each(|host| host.level = level);
-    world.profile = Profile::CALM;
+    world.profile = FaultProfile::NO_FAULTS;
     world.settles = 25 * SECOND;
-    world.found();
-    let stands = world.run_till(60 * SECOND, |world| world.client.configured);
-    assert!(stands, "the cluster was not founded");
+    world.bootstrap();
+    let is_configured = world.run_until_true(60 * SECOND, |world| world.client.configured);
+    assert!(is_configured, "the cluster was not founded");
     world.run_for(30 * SECOND);
-    peace(&world);
+    assert_healthy(&world);
     world
 }
 
 /// The last lines of the simulation log, for failure messages. `ROTA_SIM_TAIL` sets how many (default 100).
-pub fn tail(world: &World) -> String {
+pub fn log_tail(world: &World) -> String {
     let count = std::env::var("ROTA_SIM_TAIL").ok().and_then(|count| count.parse().ok());
     let lines = world.story.iter().rev().take(count.unwrap_or(100)).rev();
     lines.map(|(at, line)| format!("{:>9.3} {line}\n", *at as f64 / 1e9)).collect()
@@ -35,32 +35,37 @@ pub fn tail(world: &World) -> String {
 
 /// Asserts that there is no violation.
 #[track_caller]
-pub fn fine(world: &World) {
+pub fn assert_no_violation(world: &World) {
     let found = world.violation.as_ref().map(|violation| violation.what.as_str());
-    assert!(found.is_none(), "{found:?}\n{}", tail(world));
+    assert!(found.is_none(), "{found:?}\n{}", log_tail(world));
 }
 
 /// Asserts that there is no violation and the cluster is healthy.
 #[track_caller]
-pub fn peace(world: &World) {
-    fine(world);
-    let unrest = world.unrest(0);
-    assert!(unrest.is_none(), "{unrest:?}\n{}", tail(world));
+pub fn assert_healthy(world: &World) {
+    assert_no_violation(world);
+    let problem = world.convergence_problem(0);
+    assert!(problem.is_none(), "{problem:?}\n{}", log_tail(world));
 }
 
 /// Asserts that a condition holds within this time.
 #[track_caller]
-pub fn until(world: &mut World, patience: Time, what: &str, is_so: impl FnMut(&World) -> bool) {
-    let came = world.run_till(patience, is_so);
-    fine(world);
-    assert!(came, "{what}\n{}", tail(world));
+pub fn assert_within(
+    world: &mut World,
+    timeout: Time,
+    failure_message: &str,
+    predicate: impl FnMut(&World) -> bool,
+) {
+    let reached = world.run_until_true(timeout, predicate);
+    assert_no_violation(world);
+    assert!(reached, "{failure_message}\n{}", log_tail(world));
 }
 
 /// The only host on which a resource is active.
 #[track_caller]
-pub fn place(world: &World, resource: &str) -> usize {
-    let active = world.active(resource);
-    assert_eq!(active.len(), 1, "{resource} is active {} times\n{}", active.len(), tail(world));
+pub fn sole_host(world: &World, resource: &str) -> usize {
+    let active = world.active_hosts(resource);
+    assert_eq!(active.len(), 1, "{resource} is active {} times\n{}", active.len(), log_tail(world));
     active[0]
 }
 
@@ -71,12 +76,12 @@ pub fn power_losses(world: &World, since: Time) -> usize {
 }
 
 /// Three hosts on which these services run.
-pub fn cluster(pieces: Vec<Piece>, ties: Vec<Tie>) -> World {
-    stands(Setup::of_pieces(pieces, ties))
+pub fn cluster(specs: Vec<ResourceSpec>, dependencies: Vec<Dependency>) -> World {
+    settled_world(ClusterSetup::from_resources(specs, dependencies))
 }
 
 /// Isolates or reconnects a host.
-pub fn cut_off(world: &mut World, host: usize, cut: bool) {
+pub fn set_isolated(world: &mut World, host: usize, cut: bool) {
     for other in (0..world.hosts.len()).filter(|other| *other != host) {
         world.net.cut(host, other, cut);
         world.net.cut(other, host, cut);
@@ -84,7 +89,7 @@ pub fn cut_off(world: &mut World, host: usize, cut: bool) {
 }
 
 /// Adds constraints, given as XML.
-pub fn constrain(world: &mut World, constraints: &str) {
+pub fn add_constraints(world: &mut World, constraints: &str) {
     let document = format!(
         "<cib><configuration><constraints>{constraints}</constraints></configuration></cib>"
     );
@@ -93,13 +98,13 @@ pub fn constrain(world: &mut World, constraints: &str) {
     let mut after = before.clone();
     after.constraints.extend(more);
     let edits: Vec<Edit> = rota_cib::change::diff(&before, &after);
-    world.change(Change::Configure(Configure { edits, ..Configure::default() }));
+    world.submit_change(Change::Configure(Configure { edits, ..Configure::default() }));
 }
 
 /// The last feature level at which actions are sent as messages, as in a cluster that is being upgraded.
-pub const LEGACY: u32 = rota_node::level::INSTANCES - 1;
+pub const LEGACY_LEVEL: u32 = rota_node::level::INSTANCE_TABLE - 1;
 
-/// [`cluster`] at the [`LEGACY`] level, for tests that lose or forge such messages.
-pub fn legacy_cluster(pieces: Vec<Piece>, ties: Vec<Tie>) -> World {
-    stands_at(LEGACY, Setup::of_pieces(pieces, ties))
+/// [`cluster`] at the [`LEGACY_LEVEL`] level, for tests that lose or forge such messages.
+pub fn legacy_cluster(specs: Vec<ResourceSpec>, dependencies: Vec<Dependency>) -> World {
+    settled_world_at(LEGACY_LEVEL, ClusterSetup::from_resources(specs, dependencies))
 }

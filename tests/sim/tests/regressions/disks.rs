@@ -1,7 +1,7 @@
 //! Disks that stall, are full or fail their syncs.
 
 use rota_node::disk::{DiskReport, LostLog, SavedConfiguration};
-use rota_node::level::LEVEL;
+use rota_node::level::LATEST;
 use rota_node::{Node, Now, RestoreError};
 use rota_sim::disk::SimDisk;
 use rota_sim::world::World;
@@ -11,30 +11,30 @@ use super::*;
 type Fault = fn(&mut World, usize);
 
 const FAULTS: [Fault; 3] =
-    [World::disk_stalls, |world, host| world.disk_full(host, true), World::disk_fails_syncs];
+    [World::stall_disk, |world, host| world.set_disk_full(host, true), World::fail_disk_syncs];
 
 /// A follower, the DC, a majority without and with the DC, and all nodes.
-const VICTIMS: [&[usize]; 5] = [&[N2], &[N1], &[N2, N3], &[N1, N2], &[N1, N2, N3]];
+const FAULTY_HOST_SETS: [&[usize]; 5] = [&[N2], &[N1], &[N2, N3], &[N1, N2], &[N1, N2, N3]];
 
 impl Scenario {
     fn break_disks(&mut self, hosts: &[usize], fault: Fault) {
         hosts.iter().for_each(|host| fault(self, *host));
-        self.command(Step::Change);
+        self.command(ClientAction::Change);
     }
 
     fn repair_disks(&mut self) {
-        (0..self.hosts.len()).for_each(|host| self.disk_recovers(host));
+        (0..self.hosts.len()).for_each(|host| self.repair_disk(host));
     }
 
     fn node(&mut self, host: usize) -> &mut Node<SimDisk> {
         &mut self.hosts[host].daemon.as_mut().unwrap().node
     }
 
-    fn commits(&mut self) -> bool {
+    fn can_commit(&mut self) -> bool {
         self.client.done.clear();
-        self.command(Step::Change);
+        self.command(ClientAction::Change);
         self.run_for(SECOND);
-        self.client.done.contains(&Step::Change)
+        self.client.done.contains(&ClientAction::Change)
     }
 
     /// Fails if a host has lost power, or a resource was stopped or demoted.
@@ -44,27 +44,34 @@ impl Scenario {
             ["loses its power", "_stop_0", "_demote_0"].iter().any(|it| line.contains(it))
         };
         let harm = self.story.iter().find(|(at, line)| *at >= since && is_harm(line));
-        assert!(harm.is_none(), "{harm:?}\n{}", crate::common::tail(self));
+        assert!(harm.is_none(), "{harm:?}\n{}", crate::common::log_tail(self));
     }
 }
 
-fn survives_every_fault(setup: &Setup) {
-    check_at(LEVEL, setup, |s| {
-        s.place("db", N2)?;
+fn assert_survives_disk_faults(setup: &ClusterSetup) {
+    check_scenario_at(LATEST, setup, |s| {
+        s.move_resource("db", N2)?;
         let (since, all) = (s.now, s.hosts.len());
-        for hosts in VICTIMS.into_iter().filter(|hosts| hosts.iter().all(|host| *host < all)) {
+        for hosts in
+            FAULTY_HOST_SETS.into_iter().filter(|hosts| hosts.iter().all(|host| *host < all))
+        {
             for (fault, seconds) in [(0, 5), (0, 60), (1, 20), (2, 5)] {
                 s.break_disks(hosts, FAULTS[fault]);
                 s.run_for((seconds - 1) * SECOND);
                 s.client.refused.clear();
                 let has_majority = 2 * hosts.len() < all;
-                assert_eq!(s.commits(), has_majority, "{hosts:?}\n{}", crate::common::tail(s));
+                assert_eq!(
+                    s.can_commit(),
+                    has_majority,
+                    "{hosts:?}\n{}",
+                    crate::common::log_tail(s)
+                );
                 let names_cause =
-                    |it: &(Step, rota_ids::Text)| it.1.contains("can write their Raft log");
+                    |it: &(ClientAction, rota_ids::Text)| it.1.contains("can write their Raft log");
                 assert_eq!(s.client.refused.iter().any(names_cause), !has_majority);
                 s.repair_disks();
                 s.run_for(2 * SECOND);
-                assert!(s.commits(), "{hosts:?}\n{}", crate::common::tail(s));
+                assert!(s.can_commit(), "{hosts:?}\n{}", crate::common::log_tail(s));
                 s.assert_undisturbed(since);
             }
         }
@@ -72,43 +79,49 @@ fn survives_every_fault(setup: &Setup) {
     });
 }
 
-fn services() -> Setup {
-    Setup::of_pieces(vec![db(), pg()], Vec::new())
+fn db_and_pg_setup() -> ClusterSetup {
+    ClusterSetup::from_resources(vec![db_primitive(), promotable_pg()], Vec::new())
 }
 
 #[test]
 fn bad_disks_fence_and_stop_nothing() {
-    survives_every_fault(&services());
+    assert_survives_disk_faults(&db_and_pg_setup());
 }
 
 #[test]
 fn bad_disks_trigger_no_watchdog() {
-    survives_every_fault(&Setup { watchdog_s: Some(10), ..services() });
+    assert_survives_disk_faults(&ClusterSetup { watchdog_s: Some(10), ..db_and_pg_setup() });
 }
 
 #[test]
 fn bad_disks_stop_nothing_in_a_pair_or_without_fencing() {
-    survives_every_fault(&Setup { hosts: 2, ..services() });
-    survives_every_fault(&Setup { fences: false, ..services() });
+    assert_survives_disk_faults(&ClusterSetup { hosts: 2, ..db_and_pg_setup() });
+    assert_survives_disk_faults(&ClusterSetup { fences: false, ..db_and_pg_setup() });
 }
 
 /// The checkers fail the run if a resource is ever active twice.
 #[test]
 fn an_isolated_node_is_replaced_safely_while_disks_stall() {
-    for (hosts, isolated) in VICTIMS.into_iter().flat_map(|hosts| [(hosts, N1), (hosts, N2)]) {
+    for (hosts, isolated) in
+        FAULTY_HOST_SETS.into_iter().flat_map(|hosts| [(hosts, N1), (hosts, N2)])
+    {
         for watchdog_s in [None, Some(10)] {
-            check_at(LEVEL, &Setup { watchdog_s, ..with(db()) }, |s| {
-                s.place("db", isolated)?;
-                watchdog_s.inspect(|_| s.break_fencing());
-                s.break_disks(hosts, World::disk_stalls);
-                s.run_for(4 * SECOND);
-                s.isolate(isolated);
-                s.run_for(20 * SECOND);
-                assert!(!s.active("db").contains(&isolated));
-                s.repair_disks();
-                s.assert_soon(|s| s.active("db").iter().any(|host| *host != isolated));
-                Ok(())
-            });
+            check_scenario_at(
+                LATEST,
+                &ClusterSetup { watchdog_s, ..setup_with(db_primitive()) },
+                |s| {
+                    s.move_resource("db", isolated)?;
+                    watchdog_s.inspect(|_| s.break_fencing());
+                    s.break_disks(hosts, World::stall_disk);
+                    s.run_for(4 * SECOND);
+                    s.isolate(isolated);
+                    s.run_for(20 * SECOND);
+                    assert!(!s.active_hosts("db").contains(&isolated));
+                    s.repair_disks();
+                    s.assert_soon(|s| s.active_hosts("db").iter().any(|host| *host != isolated));
+                    Ok(())
+                },
+            );
         }
     }
 }
@@ -116,9 +129,9 @@ fn an_isolated_node_is_replaced_safely_while_disks_stall() {
 #[test]
 fn a_majority_that_cannot_elect_a_leader_keeps_its_resources() {
     for hosts in [&[N2][..], &[N3], &[N2, N3]] {
-        check_at(LEVEL, &with(db()), |s| {
-            s.place("db", N2)?;
-            hosts.iter().for_each(|host| s.disk_stalls(*host));
+        check_scenario_at(LATEST, &setup_with(db_primitive()), |s| {
+            s.move_resource("db", N2)?;
+            hosts.iter().for_each(|host| s.stall_disk(*host));
             s.power_off(N1);
             let since = s.now + 1;
             s.run_for(60 * SECOND);
@@ -133,18 +146,18 @@ fn a_majority_that_cannot_elect_a_leader_keeps_its_resources() {
 #[test]
 fn a_node_that_cannot_write_still_recovers_its_resources() {
     for (host, short_logs) in [(N1, None), (N2, None), (N2, Some((20, 2)))] {
-        check(&Setup { short_logs, ..with(db()) }, |s| {
-            s.place("db", host)?;
+        check_scenario(&ClusterSetup { short_logs, ..setup_with(db_primitive()) }, |s| {
+            s.move_resource("db", host)?;
             let boot = s.hosts[host].boot;
             s.break_disks(&[host], FAULTS[1]);
             // More than Raft sends without an acknowledgement.
-            assert!((0..80).all(|_| s.commits()));
+            assert!((0..80).all(|_| s.can_commit()));
             if host != N1 {
                 s.crash(host, 50 * MS);
             }
             s.kill_service(host, "db");
-            s.assert_soon(|s| s.active("db") == [host]);
-            assert_eq!(s.hosts[host].boot, boot, "{}", crate::common::tail(s));
+            s.assert_soon(|s| s.active_hosts("db") == [host]);
+            assert_eq!(s.hosts[host].boot, boot, "{}", crate::common::log_tail(s));
             Ok(())
         });
     }
@@ -153,15 +166,15 @@ fn a_node_that_cannot_write_still_recovers_its_resources() {
 #[test]
 fn one_of_two_is_fenced_when_its_disk_blocks_a_recovery() {
     for (stalled, holder) in [(N1, N1), (N1, N2), (N2, N1), (N2, N2)] {
-        check_at(LEVEL, &Setup { hosts: 2, ..with(db()) }, |s| {
-            s.place("db", holder)?;
+        check_scenario_at(LATEST, &ClusterSetup { hosts: 2, ..setup_with(db_primitive()) }, |s| {
+            s.move_resource("db", holder)?;
             let (healthy, boot) = (1 - stalled, s.hosts[1 - stalled].boot);
-            s.break_disks(&[stalled], World::disk_stalls);
+            s.break_disks(&[stalled], World::stall_disk);
             s.kill_service(holder, "db");
-            s.assert_soon(|s| s.active("db") == [healthy]);
+            s.assert_soon(|s| s.active_hosts("db") == [healthy]);
             s.assert_not_fenced(&[healthy]);
             // The fenced node boots with the same disk, and must not block commits again.
-            assert!((0..8).all(|_| s.commits()), "{}", crate::common::tail(s));
+            assert!((0..8).all(|_| s.can_commit()), "{}", crate::common::log_tail(s));
             assert_eq!(s.hosts[healthy].boot, boot);
             Ok(())
         });
@@ -171,12 +184,12 @@ fn one_of_two_is_fenced_when_its_disk_blocks_a_recovery() {
 #[test]
 fn one_of_two_can_shut_down_with_a_dead_disk() {
     for host in [N1, N2] {
-        check_at(LEVEL, &Setup { hosts: 2, ..with(db()) }, |s| {
-            s.place("db", host)?;
-            s.break_disks(&[host], World::disk_fails_syncs);
-            s.command(Step::Leave(host));
-            s.assert_soon(|s| s.hosts[host].departed && s.active("db").is_empty());
-            s.assert_soon(|s| s.active("db") == [1 - host]);
+        check_scenario_at(LATEST, &ClusterSetup { hosts: 2, ..setup_with(db_primitive()) }, |s| {
+            s.move_resource("db", host)?;
+            s.break_disks(&[host], World::fail_disk_syncs);
+            s.command(ClientAction::Leave(host));
+            s.assert_soon(|s| s.hosts[host].departed && s.active_hosts("db").is_empty());
+            s.assert_soon(|s| s.active_hosts("db") == [1 - host]);
             Ok(())
         });
     }
@@ -186,13 +199,13 @@ fn one_of_two_can_shut_down_with_a_dead_disk() {
 #[test]
 fn changes_after_a_failed_sync_survive_a_boot() {
     for restarts in [false, true] {
-        check_at(LEVEL, &with(db()), |s| {
-            s.break_disks(&[N1, N2, N3], World::disk_fails_syncs);
+        check_scenario_at(LATEST, &setup_with(db_primitive()), |s| {
+            s.break_disks(&[N1, N2, N3], World::fail_disk_syncs);
             s.run_for(3 * SECOND);
             (0..3).filter(|_| restarts).for_each(|host| s.crash(host, 50 * MS));
             s.repair_disks();
             s.run_for(5 * SECOND);
-            assert!(s.commits(), "{}", crate::common::tail(s));
+            assert!(s.can_commit(), "{}", crate::common::log_tail(s));
             (0..3).for_each(|host| s.power_off(host));
             Ok(())
         });
@@ -201,20 +214,20 @@ fn changes_after_a_failed_sync_survive_a_boot() {
 
 #[test]
 fn a_restore_finds_running_resources_and_is_accepted_by_one_node_only() {
-    check_at(LEVEL, &services(), |s| {
-        s.place("db", N3)?;
+    check_scenario_at(LATEST, &db_and_pg_setup(), |s| {
+        s.move_resource("db", N3)?;
         let saved = s.node(N1).state().without_status();
         let at = s.node(N1).replica().last_position();
         let restore = |s: &mut Scenario, host: usize| {
             let (moment, wall) =
-                (s.hosts[host].clock.local(s.now), rota_sim::clock::wall(s.now, 0));
+                (s.hosts[host].clock.to_local(s.now), rota_sim::clock::wall_clock(s.now, 0));
             s.node(host).restore_configuration(Now { moment, wall }, saved.clone(), at)
         };
         assert!(matches!(restore(s, N1), Err(RestoreError::HasLog(_))));
         let boots: Vec<_> = s.hosts.iter().map(|host| host.boot).collect();
         for host in [N1, N2, N3] {
-            s.daemon_gone(host);
-            s.hosts[host].disk.log.lose(5_000_000);
+            s.terminate_daemon(host);
+            s.hosts[host].disk.log.wipe(5_000_000);
         }
         for host in [N1, N2, N3] {
             s.start_daemon(host);
@@ -231,7 +244,11 @@ fn a_restore_finds_running_resources_and_is_accepted_by_one_node_only() {
         s.hosts[N1].run.services.active.insert("db".into());
         restore(s, N2).unwrap();
         s.run_for(20 * SECOND);
-        assert!(s.commits() && s.active("db") == [N3] && s.node(N2).members().voters.len() == 3);
+        assert!(
+            s.can_commit()
+                && s.active_hosts("db") == [N3]
+                && s.node(N2).members().voters.len() == 3
+        );
         assert!(s.hosts.iter().map(|host| host.boot).eq(boots));
         Ok(())
     });

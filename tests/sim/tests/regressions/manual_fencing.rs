@@ -1,7 +1,7 @@
 //! Manual fencing requests that overlap with each other, or with the scheduler's fencing.
 
 use super::*;
-use crate::common::tail;
+use crate::common::log_tail;
 
 /// Asserts that the pending fencing completes, with never more than one host off.
 fn assert_one_at_a_time(s: &mut Scenario) {
@@ -9,26 +9,28 @@ fn assert_one_at_a_time(s: &mut Scenario) {
     for _ in 0..9_000 {
         s.run_for(10 * MS);
         let off = hosts.clone().filter(|host| !s.is_on(*host)).count();
-        assert!(off <= 1, "{off} hosts are off\n{}", tail(s));
+        assert!(off <= 1, "{off} hosts are off\n{}", log_tail(s));
     }
     s.assert_soon(|s| hosts.clone().all(|host| s.is_member(host)));
-    s.assert_soon(|s| s.dc_has(|state| state.fence_requests().next().is_none()));
+    s.assert_soon(|s| s.dc_state_matches(|state| state.fence_requests().next().is_none()));
 }
 
 /// Submits requests as `(origin, target)`, and asserts how many nodes are fenced.
 fn check_requests(hosts: usize, requests: &[(usize, usize)], fenced: usize) {
-    check(&Setup { hosts, ..with(db()) }, |s| {
+    check_scenario(&ClusterSetup { hosts, ..setup_with(db_primitive()) }, |s| {
         let boots: Vec<_> = s.hosts.iter().map(|host| host.boot).collect();
         let rebooted =
             |s: &Scenario| (0..hosts).filter(|at| s.hosts[*at].boot != boots[*at]).count();
-        s.hosts.iter_mut().for_each(|host| host.card = Mood::Slow);
+        s.hosts.iter_mut().for_each(|host| host.card = BmcBehaviour::Slow);
         for &(origin, target) in requests {
-            s.client_asks_to_reboot(origin, target);
-            s.until(|s| s.dc_has(|state| state.fence_request(&s.name(target)).is_some()))?;
+            s.request_reboot(origin, target);
+            s.until(|s| {
+                s.dc_state_matches(|state| state.fence_request(&s.name(target)).is_some())
+            })?;
         }
         require(rebooted(s) == 0)?;
         assert_one_at_a_time(s);
-        assert_eq!(rebooted(s), fenced, "{hosts} hosts, {requests:?}\n{}", tail(s));
+        assert_eq!(rebooted(s), fenced, "{hosts} hosts, {requests:?}\n{}", log_tail(s));
         Ok(())
     });
 }
@@ -56,13 +58,13 @@ fn slow_requests_of_one_node_are_executed_in_turn() {
 
 #[test]
 fn a_request_waits_for_the_fencing_after_a_failed_stop() {
-    check(&with(db()), |s| {
-        s.place("db", N2)?;
-        s.hosts.iter_mut().for_each(|host| host.card = Mood::Slow);
-        s.trick(N2, "db", "stop", Trick::Fail);
+    check_scenario(&setup_with(db_primitive()), |s| {
+        s.move_resource("db", N2)?;
+        s.hosts.iter_mut().for_each(|host| host.card = BmcBehaviour::Slow);
+        s.inject_one_shot_fault(N2, "db", "stop", AgentFault::Fail);
         s.prefer("db", N1);
         s.until_power_off_sent(N2)?;
-        s.client_asks_to_reboot(N1, N3);
+        s.request_reboot(N1, N3);
         assert_one_at_a_time(s);
         Ok(())
     });
@@ -70,15 +72,15 @@ fn a_request_waits_for_the_fencing_after_a_failed_stop() {
 
 #[test]
 fn a_failing_request_neither_blocks_nor_overlaps_a_recovery() {
-    check(&with(db()), |s| {
-        s.place("db", N2)?;
-        s.hosts[N3].card = Mood::Refusing;
-        s.client_asks_to_reboot(N1, N3);
+    check_scenario(&setup_with(db_primitive()), |s| {
+        s.move_resource("db", N2)?;
+        s.hosts[N3].card = BmcBehaviour::Refusing;
+        s.request_reboot(N1, N3);
         s.run_for(10 * SECOND);
-        s.trick(N2, "db", "stop", Trick::Fail);
+        s.inject_one_shot_fault(N2, "db", "stop", AgentFault::Fail);
         s.prefer("db", N1);
         s.assert_soon(|s| !s.is_on(N2));
-        s.hosts[N3].card = Mood::Good;
+        s.hosts[N3].card = BmcBehaviour::Good;
         assert_one_at_a_time(s);
         Ok(())
     });

@@ -5,9 +5,9 @@
 
 mod disks;
 mod fencing;
+mod manual_actions;
 mod manual_fencing;
 mod migration;
-mod operator;
 mod promotion;
 mod quorum;
 mod restart;
@@ -15,60 +15,67 @@ mod scenario;
 mod shutdown;
 mod transition;
 
-use rota_node::Story;
+use rota_node::LogEvent;
 use rota_node::message::Message;
-use rota_sim::admin::Deed;
-use rota_sim::agents::Trick;
-use rota_sim::chaos::Undo;
-use rota_sim::client::Step;
+use rota_sim::admin::AdminAction;
+use rota_sim::agent_models::AgentModel;
+use rota_sim::agents::AgentFault;
+use rota_sim::bmc::BmcBehaviour;
+use rota_sim::chaos::FaultEvent;
+use rota_sim::client::ClientAction;
 use rota_sim::clock::{MS, SECOND};
-use rota_sim::fence::Mood;
-use rota_sim::pieces::{Kind, Piece, Tie};
-use rota_sim::script::Character;
-use rota_sim::setup::Setup;
-use rota_sim::world::What;
+use rota_sim::resources::{Dependency, ResourceKind, ResourceSpec};
+use rota_sim::setup::ClusterSetup;
+use rota_sim::world::SimEvent;
 
-use scenario::{N1, N2, N3, Reached, Scenario, check, check_at, check_fixed_at, require};
+use scenario::{
+    N1, N2, N3, Scenario, StepResult, check_fixed_at, check_scenario, check_scenario_at, require,
+};
 
 /// A resource whose slow operations take 16 seconds.
-fn resource(id: &'static str, kind: Kind) -> Piece {
-    Piece { timeout_s: 20, ..Piece::plain(id, kind) }
+fn resource(id: &'static str, kind: ResourceKind) -> ResourceSpec {
+    ResourceSpec { timeout_s: 20, ..ResourceSpec::new(id, kind) }
 }
 
-fn db() -> Piece {
-    resource("db", Kind::Single)
+fn db_primitive() -> ResourceSpec {
+    resource("db", ResourceKind::Single)
 }
 
-fn vm() -> Piece {
-    resource("vm", Kind::Migrating)
+fn migratable_vm() -> ResourceSpec {
+    resource("vm", ResourceKind::Migrating)
 }
 
 /// A promotable clone with notifications, whose agent can reload.
-fn pg() -> Piece {
-    let mut pg = Piece { timeout_s: 20, ..Piece::promotable("pg", Character::Stateful) };
+fn promotable_pg() -> ResourceSpec {
+    let mut pg =
+        ResourceSpec { timeout_s: 20, ..ResourceSpec::promotable("pg", AgentModel::Stateful) };
     pg.habits.reloads = true;
     pg
 }
 
 /// Three nodes with one resource.
-fn with(piece: Piece) -> Setup {
-    Setup::of_pieces(vec![piece], Vec::new())
+fn setup_with(spec: ResourceSpec) -> ClusterSetup {
+    ClusterSetup::from_resources(vec![spec], Vec::new())
 }
 
 /// Three nodes with two resources, of which the second starts after the first.
-fn ordered(first: Piece, then: Piece, colocation: Option<&'static str>) -> Setup {
-    let tie = Tie { first: 0, then: 1, order: Some("Mandatory"), colocation };
-    Setup::of_pieces(vec![first, then], vec![tie])
+fn ordered_setup(
+    first: ResourceSpec,
+    then: ResourceSpec,
+    colocation: Option<&'static str>,
+) -> ClusterSetup {
+    let dependency = Dependency { first: 0, then: 1, order: Some("Mandatory"), colocation };
+    ClusterSetup::from_resources(vec![first, then], vec![dependency])
 }
 
 /// Three nodes on which `app` starts after `db`.
-fn db_and_app() -> Setup {
-    ordered(db(), resource("app", Kind::Single), None)
+fn db_and_app() -> ClusterSetup {
+    ordered_setup(db_primitive(), resource("app", ResourceKind::Single), None)
 }
 
 /// `db` with a monitor for the stopped role, and this `on-fail` for its monitors.
-fn monitored_when_stopped(on_fail: &'static str) -> Piece {
-    let mut db = Piece { on_fail: vec![("monitor", on_fail)], ..db() };
+fn monitored_when_stopped(on_fail: &'static str) -> ResourceSpec {
+    let mut db = ResourceSpec { on_fail: vec![("monitor", on_fail)], ..db_primitive() };
     db.habits.watched_off_s = Some(7);
     db
 }

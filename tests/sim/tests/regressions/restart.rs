@@ -4,8 +4,8 @@ use super::*;
 
 #[test]
 fn a_new_incarnation_ignores_requests_for_the_previous_one() {
-    check(&with(db()), |s| {
-        s.place("db", N3)?;
+    check_scenario(&setup_with(db_primitive()), |s| {
+        s.move_resource("db", N3)?;
         s.break_fencing();
         s.loses = Some(|message| matches!(message, Message::Order(_)));
         s.prefer("db", N2);
@@ -19,58 +19,58 @@ fn a_new_incarnation_ignores_requests_for_the_previous_one() {
         s.loses = None;
         s.prefer("db", N1);
         s.until(|s| s.is_member(N2))?;
-        s.assert_soon(|s| s.active("db") == [N1]);
+        s.assert_soon(|s| s.active_hosts("db") == [N1]);
         Ok(())
     });
 }
 
 #[test]
 fn a_restarted_daemon_reports_the_first_result_of_a_monitor() {
-    check(&with(db()), |s| {
+    check_scenario(&setup_with(db_primitive()), |s| {
         s.begin_slow_start(N2)?;
-        s.trick(N2, "db", "monitor", Trick::Slow);
+        s.inject_one_shot_fault(N2, "db", "monitor", AgentFault::Slow);
         s.until_running(N2, "db", "monitor")?;
         s.crash(N2, 50 * MS);
         s.until(|s| s.is_member(N2))?;
         require(s.is_running(N2, "db", "monitor"))?;
-        s.assert_soon(|s| s.unrest(0).is_none());
+        s.assert_soon(|s| s.convergence_problem(0).is_none());
         Ok(())
     });
 }
 
 #[test]
 fn a_new_dc_waits_for_the_action_that_it_runs_for_the_old_dc() {
-    check(&with(db()), |s| {
+    check_scenario(&setup_with(db_primitive()), |s| {
         s.begin_slow_start(N2)?;
         s.prefer("db", N3);
         s.run_for(SECOND);
         s.power_off(N1);
         require(s.until_new_dc()? == N2 && s.is_running(N2, "db", "start"))?;
-        s.assert_soon(|s| s.active("db") == [N3]);
+        s.assert_soon(|s| s.active_hosts("db") == [N3]);
         Ok(())
     });
 }
 
 #[test]
 fn a_start_is_not_duplicated_when_the_dc_loses_its_runtime_state() {
-    check(&with(db()), |s| {
+    check_scenario(&setup_with(db_primitive()), |s| {
         s.begin_slow_start(N1)?;
         s.break_fencing();
         s.prefer("db", N3);
         s.run_for(SECOND);
         s.lose_runtime_state(N1, 200 * MS);
-        require(s.active("db") == [N1])?;
+        require(s.active_hosts("db") == [N1])?;
         s.until_new_dc()?;
-        s.assert_soon(|s| s.active("db") == [N3]);
+        s.assert_soon(|s| s.active_hosts("db") == [N3]);
         Ok(())
     });
 }
 
 #[test]
 fn a_node_that_resynchronises_its_log_is_not_fenced_by_the_next_dc() {
-    check(&Setup { hosts: 5, ..with(db()) }, |s| {
+    check_scenario(&ClusterSetup { hosts: 5, ..setup_with(db_primitive()) }, |s| {
         s.crash(N3, 200 * MS);
-        s.hosts[N3].disk.log.lose(1_000_000);
+        s.hosts[N3].disk.log.wipe(1_000_000);
         s.until(|s| s.hosts[N3].daemon.is_some())?;
         s.crash(N1, 200 * MS);
         let boot = s.hosts[N3].boot;
@@ -84,8 +84,8 @@ fn a_node_that_resynchronises_its_log_is_not_fenced_by_the_next_dc() {
 
 #[test]
 fn lost_runtime_state_is_probed_even_after_a_second_restart() {
-    check(&with(db()), |s| {
-        s.place("db", N2)?;
+    check_scenario(&setup_with(db_primitive()), |s| {
+        s.move_resource("db", N2)?;
         s.break_fencing();
         s.isolate(N2);
         s.lose_runtime_state(N2, 50 * MS);
@@ -97,43 +97,43 @@ fn lost_runtime_state_is_probed_even_after_a_second_restart() {
         s.until(|s| s.is_member(N2))?;
         s.run_for(10 * SECOND);
         s.kill_service(N2, "db");
-        s.assert_soon(|s| s.active("db").len() == 1);
+        s.assert_soon(|s| s.active_hosts("db").len() == 1);
         Ok(())
     });
 }
 
 #[test]
 fn a_node_without_runtime_state_probes_after_it_installs_a_snapshot() {
-    let setup = Setup { short_logs: Some((5, 1)), ..with(db()) };
-    check(&setup, |s| {
-        s.place("db", N2)?;
+    let setup = ClusterSetup { short_logs: Some((5, 1)), ..setup_with(db_primitive()) };
+    check_scenario(&setup, |s| {
+        s.move_resource("db", N2)?;
         s.break_fencing();
         // Heartbeats pass, so the node becomes a member while its log falls behind.
-        s.net.post(N1, N2).cut = true;
+        s.net.message_faults_mut(N1, N2).cut = true;
         s.lose_runtime_state(N2, 50 * MS);
         s.until(|s| s.is_member(N2))?;
         for _ in 0..20 {
-            s.administer(Deed::Maintenance(false));
-            s.command(Step::Change);
+            s.run_admin_action(AdminAction::Maintenance(false));
+            s.command(ClientAction::Change);
             s.run_for(20 * MS);
         }
         let bounds = |host: usize| rota_replica::LogStore::bounds(&s.hosts[host].disk.log);
         require(bounds(N1).first > bounds(N2).last + 1)?;
-        s.net.post(N1, N2).cut = false;
+        s.net.message_faults_mut(N1, N2).cut = false;
         s.run_for(3 * SECOND);
         s.crash(N1, SECOND);
         s.until_new_dc()?;
         s.kill_service(N2, "db");
-        s.assert_soon(|s| s.active("db").len() == 1);
+        s.assert_soon(|s| s.active_hosts("db").len() == 1);
         Ok(())
     });
 }
 
 #[test]
 fn a_start_is_not_reported_again_after_its_stop() {
-    check(&with(db()), |s| {
-        s.place("db", N2)?;
-        s.place("db", N3)?;
+    check_scenario(&setup_with(db_primitive()), |s| {
+        s.move_resource("db", N2)?;
+        s.move_resource("db", N3)?;
         s.break_fencing();
         // Result numbers start again from zero.
         s.lose_runtime_state(N2, 50 * MS);
@@ -147,7 +147,7 @@ fn a_start_is_not_reported_again_after_its_stop() {
         }
         s.reconnect(N2);
         s.until(|s| s.is_member(N2))?;
-        s.assert_soon(|s| s.active("db") == [N2]);
+        s.assert_soon(|s| s.active_hosts("db") == [N2]);
         Ok(())
     });
 }

@@ -7,15 +7,15 @@
 use std::ops::{Deref, DerefMut, RangeInclusive};
 use std::panic::Location;
 
-use rota_node::level::LEVEL;
+use rota_node::level::LATEST;
 use rota_node::state::ClusterState;
 use rota_sim::agents::RunState;
-use rota_sim::chaos::Profile;
+use rota_sim::chaos::FaultProfile;
 use rota_sim::clock::Time;
 use rota_sim::world::World;
 
 use super::*;
-use crate::common::{LEGACY, constrain, cut_off, tail};
+use crate::common::{LEGACY_LEVEL, add_constraints, log_tail, set_isolated};
 
 /// The node that is the DC when a script starts.
 pub const N1: usize = 0;
@@ -27,26 +27,30 @@ const SEEDS: RangeInclusive<u64> = 1..=40;
 const TIMEOUT: Time = 60 * SECOND;
 
 /// The error is the step of the script whose condition did not hold.
-pub type Reached<T = ()> = Result<T, &'static Location<'static>>;
+pub type StepResult<T = ()> = Result<T, &'static Location<'static>>;
 
 /// A running cluster without random faults.
 pub struct Scenario {
     world: World,
     /// The score of the last location preference. Each new one overrides the earlier ones.
-    score: u32,
+    last_location_score: u32,
 }
 
-/// [`check_at`] with and without the instance table.
+/// [`check_scenario_at`] with and without the instance table.
 #[track_caller]
-pub fn check(setup: &Setup, script: impl Fn(&mut Scenario) -> Reached) {
-    check_at(LEVEL, setup, &script);
-    check_at(LEGACY, setup, &script);
+pub fn check_scenario(setup: &ClusterSetup, script: impl Fn(&mut Scenario) -> StepResult) {
+    check_scenario_at(LATEST, setup, &script);
+    check_scenario_at(LEGACY_LEVEL, setup, &script);
 }
 
 /// Asserts that the scenario occurs at this feature level, that no checker objects, and that the cluster
 /// recovers.
 #[track_caller]
-pub fn check_at(level: u32, setup: &Setup, script: impl Fn(&mut Scenario) -> Reached) {
+pub fn check_scenario_at(
+    level: u32,
+    setup: &ClusterSetup,
+    script: impl Fn(&mut Scenario) -> StepResult,
+) {
     let mut last_miss = String::new();
     for seed in SEEDS {
         let (world, reached) = run(seed, level, setup, &script);
@@ -54,32 +58,32 @@ pub fn check_at(level: u32, setup: &Setup, script: impl Fn(&mut Scenario) -> Rea
             world.violation.is_none(),
             "level {level}, seed {seed}: {:?}\n{}",
             world.violation,
-            tail(&world)
+            log_tail(&world)
         );
         let Err(step) = reached else { return };
         println!("seed {seed} missed the condition at {step}");
-        last_miss = tail(&world);
+        last_miss = log_tail(&world);
     }
     panic!("the scenario occurred in 0 runs at level {level}\n{last_miss}");
 }
 
-/// Like [`check`], and also asserts that the feature level before `level` shows the violation.
+/// Like [`check_scenario`], and also asserts that the feature level before `level` shows the violation.
 #[track_caller]
 pub fn check_fixed_at(
     level: u32,
     violation: &str,
-    setup: &Setup,
-    script: impl Fn(&mut Scenario) -> Reached,
+    setup: &ClusterSetup,
+    script: impl Fn(&mut Scenario) -> StepResult,
 ) {
-    check(setup, &script);
+    check_scenario(setup, &script);
     let mut last = String::new();
     for seed in SEEDS {
         let (old, _) = run(seed, level - 1, setup, &script);
         if old.violation.as_ref().is_some_and(|found| found.what.contains(violation)) {
-            let (new, _) = run(seed, LEVEL, setup, &script);
-            return assert!(new.violation.is_none(), "seed {seed}\n{}", tail(&new));
+            let (new, _) = run(seed, LATEST, setup, &script);
+            return assert!(new.violation.is_none(), "seed {seed}\n{}", log_tail(&new));
         }
-        last = tail(&old);
+        last = log_tail(&old);
     }
     panic!("level {} does not show '{violation}'\n{last}", level - 1);
 }
@@ -87,14 +91,14 @@ pub fn check_fixed_at(
 fn run(
     seed: u64,
     level: u32,
-    setup: &Setup,
-    script: &impl Fn(&mut Scenario) -> Reached,
-) -> (World, Reached) {
+    setup: &ClusterSetup,
+    script: &impl Fn(&mut Scenario) -> StepResult,
+) -> (World, StepResult) {
     let mut world = World::new(seed, setup.clone());
     world.hosts.iter_mut().for_each(|host| host.level = level);
-    world.profile = Profile::CALM;
+    world.profile = FaultProfile::NO_FAULTS;
     world.reports = Some(Vec::new());
-    let mut s = Scenario { world, score: 0 };
+    let mut s = Scenario { world, last_location_score: 0 };
     let reached = s.create_cluster().and_then(|()| script(&mut s));
     if reached.is_ok() {
         // The checkers get time before the repair, whose cleanups could hide a wrong state.
@@ -103,16 +107,16 @@ fn run(
     if reached.is_ok() && s.violation.is_none() {
         s.heal();
         s.run_for(60 * SECOND);
-        s.run_till(90 * SECOND, |world| world.unrest(5 * SECOND).is_none());
-        s.check_peace(5 * SECOND);
+        s.run_until_true(90 * SECOND, |world| world.convergence_problem(5 * SECOND).is_none());
+        s.check_converged(5 * SECOND);
     }
     (s.world, reached)
 }
 
 /// A condition of the scenario that must hold now.
 #[track_caller]
-pub fn require(holds: bool) -> Reached {
-    if holds { Ok(()) } else { Err(Location::caller()) }
+pub fn require(condition: bool) -> StepResult {
+    if condition { Ok(()) } else { Err(Location::caller()) }
 }
 
 impl Deref for Scenario {
@@ -133,9 +137,9 @@ impl DerefMut for Scenario {
 impl Scenario {
     /// Waits for a condition of the scenario.
     #[track_caller]
-    pub fn until(&mut self, holds: impl Fn(&Self) -> bool) -> Reached {
+    pub fn until(&mut self, condition: impl Fn(&Self) -> bool) -> StepResult {
         let deadline = self.now + TIMEOUT;
-        while !holds(self) {
+        while !condition(self) {
             require(self.now < deadline && self.violation.is_none())?;
             self.run_for(MS);
         }
@@ -144,14 +148,14 @@ impl Scenario {
 
     /// Waits for an outcome that the cluster must produce. Missing it fails the test.
     #[track_caller]
-    pub fn assert_soon(&mut self, holds: impl Fn(&Self) -> bool) {
-        if let Err(step) = self.until(holds) {
-            self.violated(format!("the outcome expected at {step} did not occur"));
+    pub fn assert_soon(&mut self, condition: impl Fn(&Self) -> bool) {
+        if let Err(step) = self.until(condition) {
+            self.record_violation(format!("the outcome expected at {step} did not occur"));
         }
     }
 
     #[track_caller]
-    pub fn until_idle(&mut self) -> Reached {
+    pub fn until_idle(&mut self) -> StepResult {
         self.run_for(SECOND);
         self.until(|s| {
             s.dc().and_then(|dc| s.hosts[dc].daemon.as_ref()).is_some_and(|d| d.node.is_idle())
@@ -159,55 +163,58 @@ impl Scenario {
     }
 
     #[track_caller]
-    pub fn until_running(&mut self, host: usize, resource: &str, operation: &str) -> Reached {
+    pub fn until_running(&mut self, host: usize, resource: &str, operation: &str) -> StepResult {
         self.until(|s| s.is_running(host, resource, operation))
     }
 
     /// Waits until the operation has begun and ended.
     #[track_caller]
-    pub fn until_ended(&mut self, host: usize, resource: &str, operation: &str) -> Reached {
+    pub fn until_ended(&mut self, host: usize, resource: &str, operation: &str) -> StepResult {
         self.until_running(host, resource, operation)?;
         self.until(|s| !s.is_running(host, resource, operation))
     }
 
     /// Waits for the next such report, and returns the node that made it.
     #[track_caller]
-    pub fn until_reported(&mut self, is_it: impl Fn(&Story) -> bool) -> Reached<usize> {
+    pub fn until_reported(&mut self, predicate: impl Fn(&LogEvent) -> bool) -> StepResult<usize> {
         self.reports = Some(Vec::new());
         let reporter = |s: &Self| {
-            s.reports.iter().flatten().find(|(_, story)| is_it(story)).map(|(host, _)| *host)
+            s.reports.iter().flatten().find(|(_, event)| predicate(event)).map(|(host, _)| *host)
         };
         self.until(|s| reporter(s).is_some())?;
         Ok(reporter(self).unwrap())
     }
 
     #[track_caller]
-    pub fn until_planned(&mut self) -> Reached {
-        self.until_reported(|story| matches!(story, Story::Planned { .. })).map(drop)
+    pub fn until_planned(&mut self) -> StepResult {
+        self.until_reported(|event| matches!(event, LogEvent::Planned { .. })).map(drop)
     }
 
     /// Waits until the DC requests this operation, such as `db_start_0`.
     #[track_caller]
-    pub fn until_requested(&mut self, operation: &str) -> Reached {
-        self.until_reported(|story| matches!(story, Story::Ordered { key, .. } if key == operation))
-            .map(drop)
+    pub fn until_requested(&mut self, operation: &str) -> StepResult {
+        self.until_reported(
+            |event| matches!(event, LogEvent::Ordered { key, .. } if key == operation),
+        )
+        .map(drop)
     }
 
     /// Waits until a node takes over as DC, and returns it.
     #[track_caller]
-    pub fn until_new_dc(&mut self) -> Reached<usize> {
-        self.until_reported(|story| matches!(story, Story::InCharge { .. }))
+    pub fn until_new_dc(&mut self) -> StepResult<usize> {
+        self.until_reported(|event| matches!(event, LogEvent::InCharge { .. }))
     }
 
     /// Waits until a power-off command is on its way to the target's BMC, and returns the sender.
     #[track_caller]
-    pub fn until_power_off_sent(&mut self, target: usize) -> Reached<usize> {
+    pub fn until_power_off_sent(&mut self, target: usize) -> StepResult<usize> {
         let sender = |s: &Self| {
-            s.scheduled().find_map(|what| match what {
-                What::CardActs(card)
-                    if card.target == target && card.order.action == rota_fencing::Action::Off =>
+            s.scheduled().find_map(|event| match event {
+                SimEvent::CardActs(command)
+                    if command.target == target
+                        && command.order.action == rota_fencing::Action::Off =>
                 {
-                    Some(card.executor)
+                    Some(command.executor)
                 }
                 _ => None,
             })
@@ -227,15 +234,15 @@ impl Scenario {
         })
     }
 
-    /// Whether the resource was started with the parameters of the first [`Deed::Edit`].
-    pub fn runs_edited(&self, host: usize, resource: &str) -> bool {
+    /// Whether the resource was started with the parameters of the first [`AdminAction::Edit`].
+    pub fn runs_with_new_params(&self, host: usize, resource: &str) -> bool {
         let edition = self.hosts[host].run.services.editions.get(resource);
-        self.active(resource).contains(&host) && edition.is_some_and(|edition| edition == "2")
+        self.active_hosts(resource).contains(&host) && edition.is_some_and(|edition| edition == "2")
     }
 
     /// Whether a transition is being computed.
     pub fn is_planning(&self) -> bool {
-        self.scheduled().any(|what| matches!(what, What::Planned(..)))
+        self.scheduled().any(|event| matches!(event, SimEvent::Planned(..)))
     }
 
     /// Whether this node's copy of the configuration has `maintenance-mode`.
@@ -247,7 +254,7 @@ impl Scenario {
 
     /// Whether the cluster runs without the instance table.
     pub fn is_legacy(&self) -> bool {
-        self.hosts[N1].level <= LEGACY
+        self.hosts[N1].level <= LEGACY_LEVEL
     }
 
     /// The leader of the newest term.
@@ -256,21 +263,21 @@ impl Scenario {
     }
 
     /// Whether there is a DC and its replicated state is so.
-    pub fn dc_has(&self, holds: impl Fn(&ClusterState) -> bool) -> bool {
+    pub fn dc_state_matches(&self, condition: impl Fn(&ClusterState) -> bool) -> bool {
         let daemon = self.dc().and_then(|dc| self.hosts[dc].daemon.as_ref());
-        daemon.is_some_and(|daemon| holds(daemon.node.state()))
+        daemon.is_some_and(|daemon| condition(daemon.node.state()))
     }
 
     /// Whether the current incarnation of a node is in the DC's membership.
     pub fn is_member(&self, host: usize) -> bool {
         let host = &self.hosts[host];
         let Some(daemon) = &host.daemon else { return false };
-        self.dc_has(|state| state.view.members.get(&host.id) == Some(&daemon.life))
+        self.dc_state_matches(|state| state.view.members.get(&host.id) == Some(&daemon.life))
     }
 
     /// Whether the DC's membership has no incarnation of a node.
     pub fn is_lost(&self, host: usize) -> bool {
-        self.dc_has(|state| !state.view.members.contains_key(&self.hosts[host].id))
+        self.dc_state_matches(|state| !state.view.members.contains_key(&self.hosts[host].id))
     }
 
     pub fn has_quorum(&self, host: usize) -> bool {
@@ -292,36 +299,36 @@ impl Scenario {
 
 /// Faults and commands.
 impl Scenario {
-    fn create_cluster(&mut self) -> Reached {
-        self.found();
+    fn create_cluster(&mut self) -> StepResult {
+        self.bootstrap();
         self.until(|s| s.client.configured)?;
         // The allowances for a cold start must have expired.
         self.run_for(25 * SECOND);
-        require(self.unrest(0).is_none() && self.dc() == Some(N1))
+        require(self.convergence_problem(0).is_none() && self.dc() == Some(N1))
     }
 
-    pub fn command(&mut self, step: Step) {
-        self.later(0, What::Client(step));
+    pub fn command(&mut self, step: ClientAction) {
+        self.schedule(0, SimEvent::Client(step));
     }
 
     /// Makes every BMC refuse commands, so that lost nodes survive.
     pub fn break_fencing(&mut self) {
-        self.hosts.iter_mut().for_each(|host| host.card = Mood::Refusing);
+        self.hosts.iter_mut().for_each(|host| host.card = BmcBehaviour::Refusing);
     }
 
     pub fn isolate(&mut self, host: usize) {
-        cut_off(self, host, true);
-        self.note_outsiders();
+        set_isolated(self, host, true);
+        self.record_fenceable_hosts();
     }
 
     pub fn reconnect(&mut self, host: usize) {
-        cut_off(self, host, false);
+        set_isolated(self, host, false);
     }
 
     /// Shuts a node down gracefully.
     #[track_caller]
-    pub fn shut_down(&mut self, host: usize) -> Reached {
-        self.command(Step::Leave(host));
+    pub fn shut_down(&mut self, host: usize) -> StepResult {
+        self.command(ClientAction::Leave(host));
         self.until(|s| s.hosts[host].departed)
     }
 
@@ -336,9 +343,9 @@ impl Scenario {
     }
 
     fn add_location(&mut self, subject: &str, host: usize) {
-        self.score = 2 * self.score + 100;
-        let (node, score) = (self.name(host), self.score);
-        constrain(
+        self.last_location_score = 2 * self.last_location_score + 100;
+        let (node, score) = (self.name(host), self.last_location_score);
+        add_constraints(
             self,
             &format!("<rsc_location id='prefer-{score}' {subject} node='{node}' score='{score}'/>"),
         );
@@ -346,35 +353,40 @@ impl Scenario {
 
     /// Moves a resource and waits until the cluster is idle.
     #[track_caller]
-    pub fn place(&mut self, resource: &str, host: usize) -> Reached {
+    pub fn move_resource(&mut self, resource: &str, host: usize) -> StepResult {
         self.prefer(resource, host);
-        self.until(|s| s.active(resource) == [host])?;
+        self.until(|s| s.active_hosts(resource) == [host])?;
         self.until_idle()
     }
 
     /// The same for the promoted role of `pg`.
     #[track_caller]
-    pub fn place_primary(&mut self, host: usize) -> Reached {
+    pub fn move_primary(&mut self, host: usize) -> StepResult {
         self.prefer_primary(host);
-        self.until(|s| s.promoted("pg") == [host])?;
+        self.until(|s| s.promoted_hosts("pg") == [host])?;
         self.until_idle()
     }
 
     /// Returns when a slow start of `db` has begun on the host.
     #[track_caller]
-    pub fn begin_slow_start(&mut self, host: usize) -> Reached {
-        self.place("db", if host == N1 { N2 } else { N1 })?;
-        self.trick(host, "db", "start", Trick::Slow);
+    pub fn begin_slow_start(&mut self, host: usize) -> StepResult {
+        self.move_resource("db", if host == N1 { N2 } else { N1 })?;
+        self.inject_one_shot_fault(host, "db", "start", AgentFault::Slow);
         self.prefer("db", host);
         self.until_running(host, "db", "start")
     }
 
     /// Returns when a migration of `vm` has begun. Network faults do not interrupt it.
     #[track_caller]
-    pub fn begin_migration(&mut self, source: usize, target: usize, trick: Trick) -> Reached {
+    pub fn begin_migration(
+        &mut self,
+        source: usize,
+        target: usize,
+        fault: AgentFault,
+    ) -> StepResult {
         self.net.migrates_apart = true;
-        self.place("vm", source)?;
-        self.trick(source, "vm", "migrate_to", trick);
+        self.move_resource("vm", source)?;
+        self.inject_one_shot_fault(source, "vm", "migrate_to", fault);
         self.prefer("vm", target);
         self.until_running(source, "vm", "migrate_to")?;
         // The record of the migration has then reached all nodes.
@@ -388,7 +400,7 @@ impl Scenario {
         let before = boots(self);
         self.run_for(30 * SECOND);
         if boots(self) != before {
-            self.violated("a healthy node was fenced");
+            self.record_violation("a healthy node was fenced");
         }
     }
 }
@@ -396,14 +408,16 @@ impl Scenario {
 #[test]
 #[should_panic(expected = "the scenario occurred in 0 runs")]
 fn a_scenario_that_does_not_occur_fails() {
-    check(&Setup { hosts: 1, ..with(db()) }, |s| require(!s.is_on(N1)));
+    check_scenario(&ClusterSetup { hosts: 1, ..setup_with(db_primitive()) }, |s| {
+        require(!s.is_on(N1))
+    });
 }
 
 #[test]
 #[should_panic(expected = "the outcome expected at")]
 fn a_missing_outcome_fails() {
-    check(&with(db()), |s| {
-        s.assert_soon(|s| s.active("db").is_empty());
+    check_scenario(&setup_with(db_primitive()), |s| {
+        s.assert_soon(|s| s.active_hosts("db").is_empty());
         Ok(())
     });
 }

@@ -1,6 +1,6 @@
 //! Source files, without their own tests.
 
-mod formats;
+mod serde_formats;
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -10,17 +10,17 @@ use syn::visit::{self, Visit};
 
 /// What the rules look at in one file.
 #[derive(Default)]
-pub struct Source {
+pub struct SourceFile {
     /// Its path below the top.
     pub name: String,
     /// Functions and their lines.
-    pub functions: Vec<(String, usize)>,
+    pub function_lengths: Vec<(String, usize)>,
     /// Everything it names, as far as it is written out.
-    pub paths: Vec<String>,
+    pub referenced_paths: Vec<String>,
     /// Its renaming imports.
     pub aliases: Vec<Alias>,
     /// Its types that are read from bytes: a line for each, and for each of their variants and fields.
-    pub formats: Vec<String>,
+    pub serde_formats: Vec<String>,
 }
 
 /// `use prefix::name as alias`.
@@ -32,23 +32,28 @@ pub struct Alias {
 }
 
 /// The `compat` modules of all crates.
-pub fn compat_sources() -> Vec<Source> {
-    rust_files(&top()).iter().filter(|file| is_compat(file)).map(|file| source(file)).collect()
+pub fn compat_sources() -> Vec<SourceFile> {
+    rust_files(&repo_root())
+        .iter()
+        .filter(|file| is_compat(file))
+        .map(|file| parse_source(file))
+        .collect()
 }
 
 /// Whether a file belongs to a crate's `compat` module.
 pub fn is_compat(file: &Path) -> bool {
-    file.with_extension("").ancestors().any(|path| path.ends_with("src/compat"))
+    file.with_extension("").ancestors().any(|path| path.ends_with("src/crm_tools"))
 }
 
 /// The project's top directory.
-pub fn top() -> PathBuf {
+pub fn repo_root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").canonicalize().expect("the top")
 }
 
 /// All sources below a directory.
-pub fn sources(directory: &Path) -> Vec<Source> {
-    let mut found: Vec<Source> = rust_files(directory).iter().map(|path| source(path)).collect();
+pub fn parse_sources(directory: &Path) -> Vec<SourceFile> {
+    let mut found: Vec<SourceFile> =
+        rust_files(directory).iter().map(|path| parse_source(path)).collect();
     found.sort_by(|a, b| a.name.cmp(&b.name));
     found
 }
@@ -69,11 +74,11 @@ pub fn rust_files(directory: &Path) -> Vec<PathBuf> {
 }
 
 /// Parses one file.
-pub fn source(path: &Path) -> Source {
+pub fn parse_source(path: &Path) -> SourceFile {
     let text = fs::read_to_string(path).expect("a source");
     let file = syn::parse_file(&text).unwrap_or_else(|why| panic!("{}: {why}", path.display()));
-    let name = path.strip_prefix(top()).expect("below the top").display().to_string();
-    let mut source = Source { name, ..Source::default() };
+    let name = path.strip_prefix(repo_root()).expect("below the top").display().to_string();
+    let mut source = SourceFile { name, ..SourceFile::default() };
     source.visit_file(&file);
     source
 }
@@ -85,32 +90,36 @@ fn is_test(attributes: &[syn::Attribute]) -> bool {
     })
 }
 
-fn lines(item: &impl Spanned) -> usize {
+fn line_count(item: &impl Spanned) -> usize {
     let span = item.span();
     span.end().line + 1 - span.start().line
 }
 
-impl Source {
-    fn use_tree(&mut self, before: &str, tree: &syn::UseTree) {
+impl SourceFile {
+    fn collect_use_paths(&mut self, prefix: &str, tree: &syn::UseTree) {
         match tree {
             syn::UseTree::Path(path) => {
-                self.use_tree(&format!("{before}{}::", path.ident), &path.tree);
+                self.collect_use_paths(&format!("{prefix}{}::", path.ident), &path.tree);
             }
-            syn::UseTree::Name(name) => self.paths.push(format!("{before}{}", name.ident)),
+            syn::UseTree::Name(name) => {
+                self.referenced_paths.push(format!("{prefix}{}", name.ident))
+            }
             syn::UseTree::Rename(import) => {
-                self.paths.push(format!("{before}{}", import.ident));
+                self.referenced_paths.push(format!("{prefix}{}", import.ident));
                 let (name, alias) = (import.ident.to_string(), import.rename.to_string());
-                self.aliases.push(Alias { prefix: before.to_owned(), name, alias });
+                self.aliases.push(Alias { prefix: prefix.to_owned(), name, alias });
             }
-            syn::UseTree::Glob(_) => self.paths.push(before.trim_end_matches(':').to_owned()),
+            syn::UseTree::Glob(_) => {
+                self.referenced_paths.push(prefix.trim_end_matches(':').to_owned())
+            }
             syn::UseTree::Group(group) => {
-                group.items.iter().for_each(|tree| self.use_tree(before, tree));
+                group.items.iter().for_each(|tree| self.collect_use_paths(prefix, tree));
             }
         }
     }
 }
 
-impl<'ast> Visit<'ast> for Source {
+impl<'ast> Visit<'ast> for SourceFile {
     fn visit_item_mod(&mut self, module: &'ast syn::ItemMod) {
         if !is_test(&module.attrs) {
             visit::visit_item_mod(self, module);
@@ -118,27 +127,27 @@ impl<'ast> Visit<'ast> for Source {
     }
 
     fn visit_item_fn(&mut self, function: &'ast syn::ItemFn) {
-        self.functions.push((function.sig.ident.to_string(), lines(&function.block)));
+        self.function_lengths.push((function.sig.ident.to_string(), line_count(&function.block)));
         visit::visit_item_fn(self, function);
     }
 
     fn visit_impl_item_fn(&mut self, function: &'ast syn::ImplItemFn) {
-        self.functions.push((function.sig.ident.to_string(), lines(&function.block)));
+        self.function_lengths.push((function.sig.ident.to_string(), line_count(&function.block)));
         visit::visit_impl_item_fn(self, function);
     }
 
     fn visit_item(&mut self, item: &'ast syn::Item) {
-        self.formats.extend(formats::of(item));
+        self.serde_formats.extend(serde_formats::describe_format(item));
         visit::visit_item(self, item);
     }
 
     fn visit_item_use(&mut self, item: &'ast syn::ItemUse) {
-        self.use_tree("", &item.tree);
+        self.collect_use_paths("", &item.tree);
     }
 
     fn visit_path(&mut self, path: &'ast syn::Path) {
         let names: Vec<String> = path.segments.iter().map(|s| s.ident.to_string()).collect();
-        self.paths.push(names.join("::"));
+        self.referenced_paths.push(names.join("::"));
         visit::visit_path(self, path);
     }
 }

@@ -10,15 +10,17 @@ use crate::error::Error;
 use crate::host::input;
 use crate::output::quote;
 
-const TIMING: &str =
+pub use crate::compat::commands_cluster_import_corosync_aliases::*;
+
+const TIMING_ADVICE: &str =
     "Rota detects a lost node after 0.4 s; change that with 'rota cluster timing TIME'";
-const MAJORITY: &str = "quorum is always a majority of all nodes";
-const ONE_VOTE: &str = "each node has one vote";
+const MAJORITY_ADVICE: &str = "quorum is always a majority of all nodes";
+const ONE_VOTE_ADVICE: &str = "each node has one vote";
 
 /// Options that are not imported: the path, the value that needs no warning, and advice.
-const NOT_HONOURED: [(&str, &str, &str); 10] = [
-    ("totem.token", "", TIMING),
-    ("totem.consensus", "", TIMING),
+const IGNORED_OPTIONS: [(&str, &str, &str); 10] = [
+    ("totem.token", "", TIMING_ADVICE),
+    ("totem.consensus", "", TIMING_ADVICE),
     (
         "totem.link_mode",
         "passive",
@@ -29,26 +31,26 @@ const NOT_HONOURED: [(&str, &str, &str); 10] = [
         "",
         "set it with: rota cluster link update LINK options link_priority=N",
     ),
-    ("quorum.expected_votes", "", ONE_VOTE),
+    ("quorum.expected_votes", "", ONE_VOTE_ADVICE),
     (
         "quorum.wait_for_all",
         "0",
         "Rota starts resources once a majority is present, and fences the nodes that have not \
          joined within 20 s",
     ),
-    ("quorum.last_man_standing", "0", MAJORITY),
-    ("quorum.auto_tie_breaker", "0", MAJORITY),
+    ("quorum.last_man_standing", "0", MAJORITY_ADVICE),
+    ("quorum.auto_tie_breaker", "0", MAJORITY_ADVICE),
     (
         "quorum.device.model",
         "",
         "instead, let the quorum device's host join as a witness: rota cluster join … --witness",
     ),
-    ("nodelist.node.quorum_votes", "1", ONE_VOTE),
+    ("nodelist.node.quorum_votes", "1", ONE_VOTE_ADVICE),
 ];
 
 /// A parsed corosync.conf.
 #[derive(Debug, Default)]
-pub struct Conf {
+pub struct CorosyncConf {
     /// All values by path, such as `totem.token`.
     values: Vec<(String, String)>,
     /// The entries of the node list.
@@ -57,20 +59,22 @@ pub struct Conf {
     pub remarks: Vec<String>,
 }
 
-impl Conf {
+impl CorosyncConf {
     /// Reads a file, and completes its node list from the CIB.
     pub(super) fn read(path: &str, cib: &Config) -> Result<Self, Error> {
-        let bytes = input::small(path).map_err(|error| Error::File(format!("{path}: {error}")))?;
+        let bytes = input::read_small_file(path)
+            .map_err(|error| Error::File(format!("{path}: {error}")))?;
         // Comments may be in any encoding.
-        let text =
-            input::lines(&bytes).unwrap_or_else(|_| String::from_utf8_lossy(&bytes).into_owned());
-        let mut conf = Self::parse(&text)
-            .map_err(|why| Error::File(format!("{path} is not a valid corosync.conf: {why}")))?;
-        conf.complete(cib);
+        let text = input::decode_text(&bytes)
+            .unwrap_or_else(|_| String::from_utf8_lossy(&bytes).into_owned());
+        let mut conf = Self::parse(&text).map_err(|reason| {
+            Error::File(format!("{path} is not a valid corosync.conf: {reason}"))
+        })?;
+        conf.fill_nodes_from_cib(cib);
         Ok(conf)
     }
 
-    fn complete(&mut self, cib: &Config) {
+    fn fill_nodes_from_cib(&mut self, cib: &Config) {
         let members =
             Vec::from_iter(cib.nodes.iter().filter(|node| node.kind != Some(NodeKind::Remote)));
         if self.nodes.is_empty() {
@@ -109,7 +113,7 @@ impl Conf {
                 node.entry("name".to_owned()).or_insert_with(|| known.uname.to_string());
             }
         }
-        let listed: BTreeSet<String> = self.names().map(str::to_lowercase).collect();
+        let listed: BTreeSet<String> = self.node_names().map(str::to_lowercase).collect();
         let configured: BTreeSet<String> =
             members.iter().map(|node| node.uname.to_lowercase()).collect();
         for name in listed.symmetric_difference(&configured) {
@@ -156,49 +160,49 @@ impl Conf {
     }
 
     /// A line for each option that has no effect here.
-    pub(super) fn not_honoured(&self) -> impl Iterator<Item = String> {
-        NOT_HONOURED.iter().filter_map(|(option, harmless, here)| {
+    pub(super) fn ignored_option_warnings(&self) -> impl Iterator<Item = String> {
+        IGNORED_OPTIONS.iter().filter_map(|(option, harmless, advice)| {
             let (_, value) =
                 self.values.iter().find(|(name, value)| name == option && value != harmless)?;
-            Some(format!("no effect: Corosync's {option}={value}: {here}"))
+            Some(format!("no effect: Corosync's {option}={value}: {advice}"))
         })
     }
 
     /// The hosts' names.
-    pub(super) fn names(&self) -> impl Iterator<Item = &str> {
-        self.nodes.iter().filter_map(name_of)
+    pub(super) fn node_names(&self) -> impl Iterator<Item = &str> {
+        self.nodes.iter().filter_map(node_name)
     }
 
     /// The commands that make a cluster of the same hosts on the same networks.
-    pub fn founding(&self) -> Vec<String> {
+    pub fn setup_commands(&self) -> Vec<String> {
         let named = self.values.iter().find(|(name, _)| name == "totem.cluster_name");
         let cluster = quote(named.map_or("NAME", |(_, value)| value));
-        let line = |(place, name)| match place {
-            0 => format!("{name}# rota cluster init {cluster} {}", self.host(name)),
-            _ => format!("{name}# {}", self.joining(name)),
+        let line = |(index, name)| match index {
+            0 => format!("{name}# rota cluster init {cluster} {}", self.host_options(name)),
+            _ => format!("{name}# {}", self.join_command(name)),
         };
-        self.names().enumerate().map(line).collect()
+        self.node_names().enumerate().map(line).collect()
     }
 
     /// The command by which a host joins.
-    pub(super) fn joining(&self, name: &str) -> String {
-        format!("rota cluster join LINE {}", self.host(name))
+    pub(super) fn join_command(&self, name: &str) -> String {
+        format!("rota cluster join LINE {}", self.host_options(name))
     }
 
-    fn host(&self, name: &str) -> String {
-        let said = self.nodes.iter().filter(|node| name_of(node) == Some(name)).flatten();
-        let rings = said.filter(|(key, _)| key.starts_with("ring") && key.ends_with("_addr"));
-        rings.fold(format!("--node {}", quote(name)), |words, (_, address)| {
+    fn host_options(&self, name: &str) -> String {
+        let entries = self.nodes.iter().filter(|node| node_name(node) == Some(name)).flatten();
+        let rings = entries.filter(|(key, _)| key.starts_with("ring") && key.ends_with("_addr"));
+        rings.fold(format!("--node {}", quote(name)), |options, (_, address)| {
             match address.parse::<IpAddr>() {
-                Ok(_) => format!("{words} --link {address}"),
-                Err(_) => format!("{words} --link ADDRESS-OF-{}", quote(address)),
+                Ok(_) => format!("{options} --link {address}"),
+                Err(_) => format!("{options} --link ADDRESS-OF-{}", quote(address)),
             }
         })
     }
 }
 
 /// Before Corosync 3 a host was called by its first address.
-fn name_of(node: &BTreeMap<String, String>) -> Option<&str> {
+fn node_name(node: &BTreeMap<String, String>) -> Option<&str> {
     node.get("name").or_else(|| node.get("ring0_addr")).map(String::as_str)
 }
 
@@ -213,7 +217,7 @@ mod tests {
     #[test]
     fn node_names_and_link_order_are_kept() {
         assert_eq!(
-            Conf::parse(CONF).unwrap().founding(),
+            CorosyncConf::parse(CONF).unwrap().setup_commands(),
             [
                 "a# rota cluster init shop --node a --link 10.0.0.1 --link fd00::1",
                 "b# rota cluster join LINE --node b --link ADDRESS-OF-b"
@@ -223,19 +227,20 @@ mod tests {
 
     #[test]
     fn only_options_that_change_behaviour_are_reported() {
-        let said: Vec<String> = Conf::parse(CONF).unwrap().not_honoured().collect();
+        let entries: Vec<String> =
+            CorosyncConf::parse(CONF).unwrap().ignored_option_warnings().collect();
         assert!(
-            matches!(&said[..], [a, b] if a.contains("token=5000") && b.contains("--witness")),
-            "{said:?}"
+            matches!(&entries[..], [a, b] if a.contains("token=5000") && b.contains("--witness")),
+            "{entries:?}"
         );
     }
 
     #[test]
     fn invalid_files_are_refused() {
-        for (text, why) in
+        for (text, reason) in
             [("<cib/>", "line 1"), ("a: b\n}", "line 2"), ("totem {", "not closed"), ("", "empty")]
         {
-            assert!(Conf::parse(text).unwrap_err().contains(why), "{text}");
+            assert!(CorosyncConf::parse(text).unwrap_err().contains(reason), "{text}");
         }
     }
 }

@@ -8,38 +8,50 @@ use std::collections::BTreeMap;
 
 use rota_cib::nvset::{NvPair, NvSet};
 use rota_cib::{Config, Text};
-use rota_fencing::several::NODE_NAME;
+use rota_fencing::multi_host::NODE_NAME;
 use rota_fencing::{Device, Targets};
 use rota_fencing_devices::redfish;
 use rota_ids::NodeName;
 
-use super::mentions::{MAP, primitives};
+use super::references::{HOST_MAP_PARAM, primitives_mut};
 use crate::error::Error;
 
 /// Edits `after` so that `new` has the plugs of `old`, and all other nodes keep theirs.
 ///
 /// # Errors
 /// When that cannot be done.
-pub(super) fn keep(before: &Config, after: &mut Config, old: &str, new: &str) -> Result<(), Error> {
-    let (then, now) = (devices(before, old), devices(after, new));
-    for (id, device) in &then {
-        let is_same = |now: &Device| plug(now, new) == plug(device, old);
-        if let Some(plug) = plug(device, old).filter(|_| !now.get(id).is_some_and(is_same)) {
-            add(after, device, &format!("{new}:{plug}"));
-            keep_implicit(after, device, old);
+pub(super) fn preserve_plugs(
+    before: &Config,
+    after: &mut Config,
+    old: &str,
+    new: &str,
+) -> Result<(), Error> {
+    let (previous, current) =
+        (resolve_fence_devices(before, old), resolve_fence_devices(after, new));
+    for (id, device) in &previous {
+        let is_same = |current: &Device| plug_for_node(current, new) == plug_for_node(device, old);
+        if let Some(plug) =
+            plug_for_node(device, old).filter(|_| !current.get(id).is_some_and(is_same))
+        {
+            add_host_map_entry(after, device, &format!("{new}:{plug}"));
+            pin_redfish_nodename(after, device, old);
         }
     }
-    let now = devices(after, new);
-    let is_kept = |then: &Device, now: &Device| {
-        let mut others = named(then).chain(named(now)).filter(|name| ![old, new].contains(name));
-        std::mem::discriminant(&then.targets) == std::mem::discriminant(&now.targets)
-            && plug(now, new) == plug(then, old)
-            && others.all(|name| plug(now, name) == plug(then, name))
+    let current = resolve_fence_devices(after, new);
+    let is_preserved = |previous: &Device, current: &Device| {
+        let mut others = mapped_nodes(previous)
+            .chain(mapped_nodes(current))
+            .filter(|name| ![old, new].contains(name));
+        std::mem::discriminant(&previous.targets) == std::mem::discriminant(&current.targets)
+            && plug_for_node(current, new) == plug_for_node(previous, old)
+            && others.all(|name| plug_for_node(current, name) == plug_for_node(previous, name))
     };
-    match then.iter().find(|(id, then)| !now.get(*id).is_some_and(|now| is_kept(then, now))) {
+    match previous.iter().find(|(id, previous)| {
+        !current.get(*id).is_some_and(|current| is_preserved(previous, current))
+    }) {
         Some((id, _)) => Err(Error::Refused(format!(
             "cannot rename the node: the fence device {id} selects the plug by node name, so it would switch a \
-             different plug afterwards. Nothing was changed; first set {MAP} on that device to map node {old} to \
+             different plug afterwards. Nothing was changed; first set {HOST_MAP_PARAM} on that device to map node {old} to \
              its plug"
         ))),
         None => Ok(()),
@@ -47,10 +59,10 @@ pub(super) fn keep(before: &Config, after: &mut Config, old: &str, new: &str) ->
 }
 
 /// All devices, disabled ones included, in a cluster that has `node`.
-fn devices(config: &Config, node: &str) -> BTreeMap<Text, Device> {
+fn resolve_fence_devices(config: &Config, node: &str) -> BTreeMap<Text, Device> {
     let mut config = config.clone();
     config.nodes.push(rota_cib::node::Node { uname: node.into(), ..Default::default() });
-    primitives(&mut config).for_each(|primitive| primitive.meta.clear());
+    primitives_mut(&mut config).for_each(|primitive| primitive.meta.clear());
     let all = rota_fencing::config::devices(
         &config,
         crate::host::clock::now(),
@@ -60,7 +72,7 @@ fn devices(config: &Config, node: &str) -> BTreeMap<Text, Device> {
 }
 
 /// The plug name that the device would be given for a node.
-fn plug(device: &Device, node: &str) -> Option<Text> {
+fn plug_for_node(device: &Device, node: &str) -> Option<Text> {
     let node = NodeName::from(node);
     match device.targets {
         Targets::Listed(_) => Some(device.aliases.get(&node).unwrap_or(&node.0).clone()),
@@ -68,7 +80,7 @@ fn plug(device: &Device, node: &str) -> Option<Text> {
     }
 }
 
-fn named(device: &Device) -> impl Iterator<Item = &str> {
+fn mapped_nodes(device: &Device) -> impl Iterator<Item = &str> {
     let names = match &device.targets {
         Targets::Static(names) | Targets::Any(names) | Targets::Asked(names) => names,
         Targets::Listed(_) => &device.aliases,
@@ -77,24 +89,27 @@ fn named(device: &Device) -> impl Iterator<Item = &str> {
 }
 
 /// Adds an entry to all maps of a device, or gives it one.
-fn add(config: &mut Config, device: &Device, entry: &str) {
-    let Some(own) = primitives(config).find(|one| one.id == device.id.0) else { return };
-    let pairs = own.parameters.iter_mut().flat_map(|set| &mut set.pairs);
-    let maps = pairs.filter(|pair| pair.name.as_deref() == Some(MAP));
+fn add_host_map_entry(config: &mut Config, device: &Device, entry: &str) {
+    let Some(primitive) = primitives_mut(config).find(|one| one.id == device.id.0) else { return };
+    let pairs = primitive.parameters.iter_mut().flat_map(|set| &mut set.pairs);
+    let maps = pairs.filter(|pair| pair.name.as_deref() == Some(HOST_MAP_PARAM));
     let maps: Vec<&mut Text> = maps.filter_map(|pair| pair.value.as_mut()).collect();
     if !maps.is_empty() {
         return maps.into_iter().for_each(|map| *map = format!("{map};{entry}").into());
     }
-    if own.parameters.is_empty() {
-        let id = Some(format!("{}-instance_attributes", own.id).into());
-        own.parameters.push(NvSet { id, ..NvSet::default() });
+    if primitive.parameters.is_empty() {
+        let id = Some(format!("{}-instance_attributes", primitive.id).into());
+        primitive.parameters.push(NvSet { id, ..NvSet::default() });
     }
     // A map alone would restrict the device to the mapped hosts.
-    let asks = matches!(device.targets, Targets::Listed(_))
-        && own.parameters.iter().all(|set| set.get(CHECK).is_none());
-    let Some(set) = own.parameters.first_mut() else { return };
-    for (name, value) in [(MAP, entry)].into_iter().chain(asks.then_some((CHECK, "dynamic-list"))) {
-        let id = Some(format!("{}-{name}", set.id.as_ref().unwrap_or(&own.id)).into());
+    let needs_dynamic_list = matches!(device.targets, Targets::Listed(_))
+        && primitive.parameters.iter().all(|set| set.get(HOST_CHECK_PARAM).is_none());
+    let Some(set) = primitive.parameters.first_mut() else { return };
+    for (name, value) in [(HOST_MAP_PARAM, entry)]
+        .into_iter()
+        .chain(needs_dynamic_list.then_some((HOST_CHECK_PARAM, "dynamic-list")))
+    {
+        let id = Some(format!("{}-{name}", set.id.as_ref().unwrap_or(&primitive.id)).into());
         set.pairs.push(NvPair {
             id,
             name: Some(name.into()),
@@ -106,12 +121,14 @@ fn add(config: &mut Config, device: &Device, entry: &str) {
 
 /// A Redfish plug must name a system unless it equals `nodename`. The old name was only a default, and must not
 /// become binding through the map.
-fn keep_implicit(config: &mut Config, device: &Device, old: &str) {
+fn pin_redfish_nodename(config: &mut Config, device: &Device, old: &str) {
     if device.agent != redfish::NAME || device.params.iter().any(|(name, _)| name == NODE_NAME) {
         return;
     }
-    let own = primitives(config).find(|one| one.id == device.id.0);
-    let Some(set) = own.and_then(|own| own.parameters.first_mut()) else { return };
+    let primitive = primitives_mut(config).find(|one| one.id == device.id.0);
+    let Some(set) = primitive.and_then(|primitive| primitive.parameters.first_mut()) else {
+        return;
+    };
     let id = Some(format!("{}-{NODE_NAME}", set.id.as_ref().unwrap_or(&device.id.0)).into());
     set.pairs.push(NvPair {
         id,
@@ -121,19 +138,19 @@ fn keep_implicit(config: &mut Config, device: &Device, old: &str) {
     });
 }
 
-const CHECK: &str = "pcmk_host_check";
+const HOST_CHECK_PARAM: &str = "pcmk_host_check";
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn sets(of: &str, sets: &[&str]) -> String {
+    fn attribute_sets_xml(owner: &str, sets: &[&str]) -> String {
         let set = |(number, pairs): (usize, &&str)| {
             let pairs = pairs.split('|').filter_map(|pair| pair.split_once('=')).map(|(name, value)| {
-                format!(r#"<nvpair id="{of}{number}{name}" name="pcmk_host_{name}" value="{value}"/>"#)
+                format!(r#"<nvpair id="{owner}{number}{name}" name="pcmk_host_{name}" value="{value}"/>"#)
             });
             format!(
-                r#"<instance_attributes id="{of}{number}">{}</instance_attributes>"#,
+                r#"<instance_attributes id="{owner}{number}">{}</instance_attributes>"#,
                 pairs.collect::<String>()
             )
         };
@@ -141,19 +158,23 @@ mod tests {
     }
 
     /// The plugs of m1, n2 and n11 after n1 has become m1; none if that is refused.
-    fn plugs(template: &[&str], own: &[&str]) -> Option<String> {
+    fn plugs_after_rename(template: &[&str], primitive: &[&str]) -> Option<String> {
         let document = format!(
             r#"<cib><configuration><resources><template id="t" class="stonith" type="fence_x">{}</template>
             <primitive id="f" template="t">{}</primitive></resources></configuration></cib>"#,
-            sets("t", template),
-            sets("f", own)
+            attribute_sets_xml("t", template),
+            attribute_sets_xml("f", primitive)
         );
         let before = rota_cib::xml::read(document.as_bytes()).expect("a CIB").config;
         let mut after = before.clone();
-        super::super::mentions::rename(&mut after, "n1", "m1");
-        keep(&before, &mut after, "n1", "m1").ok()?;
-        let device = &devices(&after, "m1")["f"];
-        Some(["m1", "n2", "n11"].map(|node| plug(device, node).unwrap_or("-".into())).join(" "))
+        super::super::references::rename_references(&mut after, "n1", "m1");
+        preserve_plugs(&before, &mut after, "n1", "m1").ok()?;
+        let device = &resolve_fence_devices(&after, "m1")["f"];
+        Some(
+            ["m1", "n2", "n11"]
+                .map(|node| plug_for_node(device, node).unwrap_or("-".into()))
+                .join(" "),
+        )
     }
 
     #[test]
@@ -161,14 +182,17 @@ mod tests {
         let document = format!(
             r#"<cib><configuration><resources><primitive id="f" class="stonith" type="fence_rota_redfish">{}
             </primitive></resources></configuration></cib>"#,
-            sets("f", &["list=n1"])
+            attribute_sets_xml("f", &["list=n1"])
         );
         let before = rota_cib::xml::read(document.as_bytes()).expect("a CIB").config;
         let mut after = before.clone();
-        super::super::mentions::rename(&mut after, "n1", "m1");
-        keep(&before, &mut after, "n1", "m1").expect("renamed");
-        assert_eq!(devices(&after, "m1")["f"].params, [(NODE_NAME.into(), "n1".into())]);
-        assert!(super::super::mentions::left(&after, "n1", "m1").is_empty());
+        super::super::references::rename_references(&mut after, "n1", "m1");
+        preserve_plugs(&before, &mut after, "n1", "m1").expect("renamed");
+        assert_eq!(
+            resolve_fence_devices(&after, "m1")["f"].params,
+            [(NODE_NAME.into(), "n1".into())]
+        );
+        assert!(super::super::references::remaining_references(&after, "n1", "m1").is_empty());
     }
 
     #[test]
@@ -186,13 +210,21 @@ mod tests {
             (&[], &[], "n1 n2 n11"),
             (&["map=n1:1;n2:2"], &[], "1 2 -"),
         ];
-        for (template, own, wanted) in cases {
-            assert_eq!(plugs(template, own).as_deref(), Some(wanted), "{template:?} {own:?}");
+        for (template, primitive, wanted) in cases {
+            assert_eq!(
+                plugs_after_rename(template, primitive).as_deref(),
+                Some(wanted),
+                "{template:?} {primitive:?}"
+            );
         }
     }
 
     #[test]
     fn rename_that_changes_another_nodes_plug_is_refused() {
-        assert_eq!(plugs(&["map=n2:2"], &["list=n1 n2"]), None, "a new map hides the template's");
+        assert_eq!(
+            plugs_after_rename(&["map=n2:2"], &["list=n1 n2"]),
+            None,
+            "a new map hides the template's"
+        );
     }
 }

@@ -5,27 +5,30 @@ use rota_cib::resource::Operation;
 use rota_cib::value::parse_duration;
 
 use super::super::super::find;
-use super::super::super::sets::set_values;
-use super::super::super::work::Work;
-use super::{Given, check_free, element, from_given, primitive_only};
+use super::super::super::nvsets::set_values;
+use super::super::super::session::EditSession;
+use super::{
+    OperationArgs, build_operation, check_interval_unused, require_primitive, resolve_operation,
+};
 use crate::error::UserError;
 
 /// Updates the matching operation of a resource, or adds one if none matches.
-pub(in super::super) fn update(
-    work: &mut Work<'_>,
+pub(in super::super) fn update_operation(
+    session: &mut EditSession<'_>,
     resource: &str,
-    given: &Given<'_>,
+    requested: &OperationArgs<'_>,
 ) -> Result<(), UserError> {
-    let asked = from_given(work, given)?;
-    let option = |name: &str| given.options.iter().find(|(n, _)| *n == name).map(|(_, v)| *v);
-    let mut ids = work.ids();
-    let primitive = primitive_only(find::need(&mut work.config, resource)?, resource)?;
+    let resolved = resolve_operation(session, requested)?;
+    let option = |name: &str| requested.options.iter().find(|(n, _)| *n == name).map(|(_, v)| *v);
+    let mut ids = session.id_allocator();
+    let primitive = require_primitive(find::require_mut(&mut session.config, resource)?, resource)?;
     let role_of = |op: &Operation| {
         op.attributes.iter().find(|(n, _)| n == "role").and_then(|(_, v)| Role::parse(v))
     };
     let ops = &mut primitive.operations.ops;
     let role = option("role").and_then(Role::parse);
-    let same_name: Vec<usize> = (0..ops.len()).filter(|at| ops[*at].name == given.name).collect();
+    let same_name: Vec<usize> =
+        (0..ops.len()).filter(|at| ops[*at].name == requested.name).collect();
     let same_interval = same_name.iter().copied().find(|at| {
         option("interval").is_some_and(|i| parse_duration(i) == parse_duration(&ops[*at].interval))
             && (role.is_none() || role == role_of(&ops[*at]))
@@ -35,18 +38,18 @@ pub(in super::super) fn update(
         _ => None,
     };
     // The role alone can select between the monitors of a promotable resource.
-    let mut of_role =
+    let mut by_role =
         same_name.iter().copied().filter(|at| role.is_some() && role == role_of(&ops[*at]));
-    let of_role = of_role.next().filter(|_| of_role.next().is_none());
-    let Some(at) = same_interval.or(only).or(of_role) else {
+    let by_role = by_role.next().filter(|_| by_role.next().is_none());
+    let Some(at) = same_interval.or(only).or(by_role) else {
         if same_name.len() > 1 && option("interval").is_none() {
             return Err(UserError::refused(
-                format!("'{resource}' has several '{}' operations", given.name),
+                format!("'{resource}' has several '{}' operations", requested.name),
                 "select one operation by its interval",
             ));
         }
-        check_free(resource, ops, &asked)?;
-        ops.push(element(resource, &asked, &mut ids));
+        check_interval_unused(resource, ops, &resolved)?;
+        ops.push(build_operation(resource, &resolved, &mut ids));
         return Ok(());
     };
     if option("interval").is_some_and(|interval| !interval.is_empty()) {
@@ -56,13 +59,13 @@ pub(in super::super) fn update(
             .filter(|(other, _)| *other != at)
             .map(|(_, op)| op.clone())
             .collect();
-        check_free(resource, &others, &asked)?;
+        check_interval_unused(resource, &others, &resolved)?;
     }
     let op = &mut ops[at];
     if option("interval").is_some_and(|interval| !interval.is_empty()) {
-        op.interval = asked.interval.as_str().into();
+        op.interval = resolved.interval.as_str().into();
     }
-    for (name, value) in &given.options {
+    for (name, value) in &requested.options {
         if matches!(*name, "interval" | "id") {
             continue;
         }
@@ -72,7 +75,7 @@ pub(in super::super) fn update(
             continue;
         }
         op.attributes.retain(|(known, _)| known != name);
-        let complete = asked.options.iter().find(|(known, _)| known == name);
+        let complete = resolved.options.iter().find(|(known, _)| known == name);
         if let Some((_, value)) = complete.filter(|(_, value)| !value.is_empty()) {
             op.attributes.push(((*name).into(), value.as_str().into()));
         }

@@ -5,48 +5,50 @@ use std::borrow::Cow;
 use quick_xml::XmlVersion;
 use quick_xml::events::attributes::AttrError;
 
-use super::doc::{Doc, Element, Read, excerpt};
+use super::reader::{Element, ReadResult, XmlReader, excerpt};
 use crate::constraint::Role;
-use crate::constraint::spelling::is_old_role_name;
+use crate::constraint::old_role_names::is_old_role_name;
 use crate::value::{parse_bool, parse_score};
-use crate::xml::error::{Fault, Problem};
+use crate::xml::attribute_names::{is_name_char, simple_name_len};
+use crate::xml::error::{OffsetError, Problem};
 use crate::xml::is_forbidden;
 use crate::xml::limits::ATTRIBUTES_MAX;
-use crate::xml::names::{may_stand_in_name, usual_name};
 use crate::{Score, Text};
 
 /// The typical maximum number of attributes, reached by operation records.
-const USUAL: usize = 20;
+const TYPICAL_ATTRIBUTE_COUNT: usize = 20;
 
 /// A one-bit hash of a name, which avoids most comparisons in the duplicate check.
-fn mark(name: &str) -> u64 {
+fn name_hash_bit(name: &str) -> u64 {
     let last = name.as_bytes().last().copied().unwrap_or_default();
     1 << ((name.len() * 7 + usize::from(last)) % 64)
 }
 
 /// Whether text needs no decoding: it has no entities and no whitespace other than spaces.
-fn is_plain(raw: &str) -> bool {
+fn needs_no_decoding(raw: &str) -> bool {
     !super::has_byte(raw, |b| (b == b'&') | (b < b' '))
 }
 
 /// Names and values.
-type List<'e> = Vec<(&'e str, Cow<'e, str>)>;
+type AttributeList<'e> = Vec<(&'e str, Cow<'e, str>)>;
 
 /// Fast path for valid attributes of the form ` name="value"` that need no decoding. A large document has a million,
-/// and [`any`] takes twice as long.
-fn as_usual(mut raw: &str) -> Option<List<'_>> {
-    let (mut list, mut seen): (List<'_>, _) = (Vec::with_capacity(USUAL), 0);
-    is_plain(raw).then_some(())?;
+/// and [`parse_slow_path`] takes twice as long.
+fn parse_fast_path(mut raw: &str) -> Option<AttributeList<'_>> {
+    let (mut list, mut seen): (AttributeList<'_>, _) =
+        (Vec::with_capacity(TYPICAL_ATTRIBUTE_COUNT), 0);
+    needs_no_decoding(raw).then_some(())?;
     while !raw.is_empty() {
         let rest = raw.strip_prefix(' ')?;
-        let (name, rest) = rest.split_at(usual_name(rest)?);
+        let (name, rest) = rest.split_at(simple_name_len(rest)?);
         let rest = rest.strip_prefix("=\"")?;
         let (value, rest) = rest.split_at(rest.bytes().position(|byte| byte == b'"')?);
-        let is_twice = seen & mark(name) != 0 && list.iter().any(|(known, _)| *known == name);
-        if is_twice || list.len() == ATTRIBUTES_MAX {
+        let is_duplicate =
+            seen & name_hash_bit(name) != 0 && list.iter().any(|(known, _)| *known == name);
+        if is_duplicate || list.len() == ATTRIBUTES_MAX {
             return None;
         }
-        seen |= mark(name);
+        seen |= name_hash_bit(name);
         list.push((name, Cow::Borrowed(value)));
         raw = &rest[1..];
     }
@@ -54,23 +56,23 @@ fn as_usual(mut raw: &str) -> Option<List<'_>> {
 }
 
 /// Parses attributes in any valid syntax, or reports the error.
-fn any<'e>(element: &'e Element<'_>) -> Read<List<'e>> {
-    let mut list = List::new();
-    let mut attributes = element.start.attributes();
+fn parse_slow_path<'e>(element: &'e Element<'_>) -> ReadResult<AttributeList<'e>> {
+    let mut list = AttributeList::new();
+    let mut attributes = element.start_tag.attributes();
     // Names are compared below, where the number of attributes is limited.
     attributes.with_checks(false);
     for attribute in attributes {
-        let attribute = attribute.map_err(|e| attribute_fault(element, &e))?;
+        let attribute = attribute.map_err(|e| attribute_error(element, &e))?;
         let name = attribute.key.0;
-        if !name.chars().all(may_stand_in_name) {
+        if !name.chars().all(is_name_char) {
             let why = format!("{name:?} is not a valid attribute name");
-            return element.fault(Problem::Malformed(why.into()));
+            return element.error(Problem::Malformed(why.into()));
         }
         if list.iter().any(|(known, _)| *known == name) {
-            return element.fault(Problem::Twice(name.into()));
+            return element.error(Problem::Twice(name.into()));
         }
         if list.len() == ATTRIBUTES_MAX {
-            return element.fault(Problem::TooManyAttributes);
+            return element.error(Problem::TooManyAttributes);
         }
         list.push((name, decode(element, attribute.value)?));
     }
@@ -78,8 +80,8 @@ fn any<'e>(element: &'e Element<'_>) -> Read<List<'e>> {
 }
 
 /// The value of an attribute with entities resolved and white space normalised (XML 1.0 §3.3.3).
-fn decode<'e>(element: &Element<'_>, raw: Cow<'e, str>) -> Read<Cow<'e, str>> {
-    if is_plain(&raw) {
+fn decode<'e>(element: &Element<'_>, raw: Cow<'e, str>) -> ReadResult<Cow<'e, str>> {
+    if needs_no_decoding(&raw) {
         return Ok(raw);
     }
     let attribute = quick_xml::events::attributes::Attribute {
@@ -88,148 +90,149 @@ fn decode<'e>(element: &Element<'_>, raw: Cow<'e, str>) -> Read<Cow<'e, str>> {
     };
     match attribute.normalized_value(XmlVersion::Implicit1_0) {
         Ok(value) => match value.chars().find(|c| is_forbidden(*c)) {
-            Some(c) => element.fault(Problem::Character(u32::from(c))),
+            Some(c) => element.error(Problem::Character(u32::from(c))),
             None => Ok(value),
         },
         Err(quick_xml::Error::Escape(quick_xml::escape::EscapeError::UnrecognizedEntity(
             _,
             name,
-        ))) => element.fault(Problem::Entity(excerpt(&name))),
-        Err(error) => element.fault(Problem::Malformed(error.to_string().into())),
+        ))) => element.error(Problem::Entity(excerpt(&name))),
+        Err(error) => element.error(Problem::Malformed(error.to_string().into())),
     }
 }
 
-fn attribute_fault(element: &Element<'_>, error: &AttrError) -> Fault {
-    Fault::new(element.at, Problem::Malformed(error.to_string().into()))
+fn attribute_error(element: &Element<'_>, error: &AttrError) -> OffsetError {
+    OffsetError::new(element.offset, Problem::Malformed(error.to_string().into()))
 }
 
 /// The attributes of one element. Readers take out what they know and say what becomes of the
-/// rest: [`Attrs::finish`] or [`Attrs::rest`].
+/// rest: [`Attrs::finish`] or [`Attrs::into_remaining`].
 pub(super) struct Attrs<'e> {
     /// Names and values not taken yet.
-    pub(super) list: List<'e>,
+    pub(super) remaining: AttributeList<'e>,
     element: &'e str,
-    at: usize,
+    offset: usize,
     strict: bool,
 }
 
 impl<'e> Attrs<'e> {
     /// Parses and decodes an element's attributes.
-    pub(super) fn of(element: &'e Element<'_>, strict: bool) -> Read<Self> {
-        let list = as_usual(element.start.attributes_raw()).map_or_else(|| any(element), Ok)?;
-        Ok(Self { list, element: element.name(), at: element.at, strict })
+    pub(super) fn parse(element: &'e Element<'_>, strict: bool) -> ReadResult<Self> {
+        let remaining = parse_fast_path(element.start_tag.attributes_raw())
+            .map_or_else(|| parse_slow_path(element), Ok)?;
+        Ok(Self { remaining, element: element.name(), offset: element.offset, strict })
     }
 
     /// Takes out the value of `name`.
     pub(super) fn take(&mut self, name: &str) -> Option<Cow<'e, str>> {
-        let index = self.list.iter().position(|(known, _)| *known == name)?;
-        Some(self.list.remove(index).1)
+        let index = self.remaining.iter().position(|(known, _)| *known == name)?;
+        Some(self.remaining.remove(index).1)
     }
 
     /// Takes out the value of `name` as text.
-    pub(super) fn text(&mut self, name: &str) -> Option<Text> {
+    pub(super) fn take_text(&mut self, name: &str) -> Option<Text> {
         self.take(name).map(Text::from)
     }
 
     /// Takes out the value of `name`, which must be there.
-    pub(super) fn required(&mut self, name: &'static str) -> Read<Text> {
-        self.text(name).ok_or_else(|| {
+    pub(super) fn required(&mut self, name: &'static str) -> ReadResult<Text> {
+        self.take_text(name).ok_or_else(|| {
             let element = self.element.into();
-            Fault::new(self.at, Problem::MissingAttribute { element, name })
+            OffsetError::new(self.offset, Problem::MissingAttribute { element, name })
         })
     }
 
     /// Takes out the id, which must be there and unique.
-    pub(super) fn id(&mut self, doc: &mut Doc<'_>) -> Read<Text> {
+    pub(super) fn id(&mut self, doc: &mut XmlReader<'_>) -> ReadResult<Text> {
         let id = self.required("id")?;
-        doc.claim(&id, self.at)?;
+        doc.register_id(&id, self.offset)?;
         Ok(id)
     }
 
     /// Takes out the id, which must be unique if it is there.
-    pub(super) fn optional_id(&mut self, doc: &mut Doc<'_>) -> Read<Option<Text>> {
-        let id = self.text("id");
+    pub(super) fn optional_id(&mut self, doc: &mut XmlReader<'_>) -> ReadResult<Option<Text>> {
+        let id = self.take_text("id");
         if let Some(id) = &id {
-            doc.claim(id, self.at)?;
+            doc.register_id(id, self.offset)?;
         }
         Ok(id)
     }
 
     /// Removes and parses the value of `name`. An invalid value is an error.
-    pub(super) fn word<T>(
+    pub(super) fn take_parsed<T>(
         &mut self,
         name: &str,
         expected: &'static str,
         parse: impl Fn(&str) -> Option<T>,
-    ) -> Read<Option<T>> {
+    ) -> ReadResult<Option<T>> {
         let Some(value) = self.take(name) else { return Ok(None) };
         match parse(&value) {
-            Some(meaning) => Ok(Some(meaning)),
+            Some(parsed) => Ok(Some(parsed)),
             None => Err(self.bad_value(name, &value, expected)),
         }
     }
 
-    /// As [`Self::word`], and the value must be there.
-    pub(super) fn required_word<T>(
+    /// As [`Self::take_parsed`], and the value must be there.
+    pub(super) fn require_parsed<T>(
         &mut self,
         name: &'static str,
         expected: &'static str,
         parse: impl Fn(&str) -> Option<T>,
-    ) -> Read<T> {
+    ) -> ReadResult<T> {
         let value = self.required(name)?;
         parse(&value).ok_or_else(|| self.bad_value(name, &value, expected))
     }
 
-    /// Removes and parses the value of `name`. An invalid value is left for [`Self::rest`].
-    pub(super) fn word_if<T>(
+    /// Removes and parses the value of `name`. An invalid value is left for [`Self::into_remaining`].
+    pub(super) fn take_if_valid<T>(
         &mut self,
         name: &str,
         parse: impl Fn(&str) -> Option<T>,
     ) -> Option<T> {
-        let index = self.list.iter().position(|(known, _)| *known == name)?;
-        let meaning = parse(&self.list[index].1)?;
-        self.list.remove(index);
-        Some(meaning)
+        let index = self.remaining.iter().position(|(known, _)| *known == name)?;
+        let parsed = parse(&self.remaining[index].1)?;
+        self.remaining.remove(index);
+        Some(parsed)
     }
 
-    /// Takes out a role. An old role name also stays for [`Self::rest`], so that it reads back as written.
+    /// Takes out a role. An old role name also stays for [`Self::into_remaining`], so that it reads back as written.
     pub(super) fn role(&mut self, name: &str) -> Option<Role> {
         let is_old =
             |(known, value): &(_, Cow<'_, str>)| *known == name && is_old_role_name(name, value);
-        let Some(index) = self.list.iter().position(is_old) else {
-            return self.word_if(name, Role::parse);
+        let Some(index) = self.remaining.iter().position(is_old) else {
+            return self.take_if_valid(name, Role::parse);
         };
         // The writer puts it elsewhere, so its position must not matter.
-        self.list[index..].rotate_left(1);
-        Role::parse(&self.list.last()?.1)
+        self.remaining[index..].rotate_left(1);
+        Role::parse(&self.remaining.last()?.1)
     }
 
     /// Takes out the score.
-    pub(super) fn score(&mut self) -> Read<Option<Score>> {
-        self.word("score", "a whole number, INFINITY or -INFINITY", parse_score)
+    pub(super) fn score(&mut self) -> ReadResult<Option<Score>> {
+        self.take_parsed("score", "a whole number, INFINITY or -INFINITY", parse_score)
     }
 
-    /// Removes and parses a boolean. An invalid value is left for [`Self::rest`].
-    pub(super) fn truth(&mut self, name: &str) -> Option<bool> {
-        self.word_if(name, parse_bool)
+    /// Removes and parses a boolean. An invalid value is left for [`Self::into_remaining`].
+    pub(super) fn take_bool(&mut self, name: &str) -> Option<bool> {
+        self.take_if_valid(name, parse_bool)
     }
 
-    fn bad_value(&self, name: &str, value: &str, expected: &'static str) -> Fault {
+    fn bad_value(&self, name: &str, value: &str, expected: &'static str) -> OffsetError {
         let (name, value) = (name.into(), excerpt(value));
-        Fault::new(self.at, Problem::BadValue { name, value, expected })
+        OffsetError::new(self.offset, Problem::BadValue { name, value, expected })
     }
 
     /// The remaining attributes, in document order.
-    pub(super) fn rest(self) -> Vec<(Text, Text)> {
-        self.list.into_iter().map(|(name, value)| (name.into(), value.into())).collect()
+    pub(super) fn into_remaining(self) -> Vec<(Text, Text)> {
+        self.remaining.into_iter().map(|(name, value)| (name.into(), value.into())).collect()
     }
 
     /// Checks that everything was taken.
-    pub(super) fn finish(self) -> Read<()> {
-        match self.list.first() {
+    pub(super) fn finish(self) -> ReadResult<()> {
+        match self.remaining.first() {
             Some((name, _)) if self.strict => {
                 let (element, name) = (self.element.into(), (*name).into());
-                Err(Fault::new(self.at, Problem::UnknownAttribute { element, name }))
+                Err(OffsetError::new(self.offset, Problem::UnknownAttribute { element, name }))
             }
             _ => Ok(()),
         }
@@ -252,9 +255,9 @@ mod tests {
                 .collect();
             for text in &texts {
                 let document = format!("<e{text}/>");
-                let Ok(element) = Doc::new(&document).root() else { continue };
-                if let Some(quick) = as_usual(element.start.attributes_raw()) {
-                    assert_eq!(Some(quick), any(&element).ok(), "{document}");
+                let Ok(element) = XmlReader::new(&document).root() else { continue };
+                if let Some(quick) = parse_fast_path(element.start_tag.attributes_raw()) {
+                    assert_eq!(Some(quick), parse_slow_path(&element).ok(), "{document}");
                     found += 1;
                 }
             }

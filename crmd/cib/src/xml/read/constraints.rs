@@ -1,7 +1,7 @@
 //! The `constraints` section.
 
-use super::common::{location_rule, rule};
-use super::doc::{Doc, Element, Read};
+use super::common::{read_location_rule, read_rule};
+use super::reader::{Element, ReadResult, XmlReader};
 use crate::constraint::{
     Colocation, Constraint, Location, LossPolicy, Order, OrderKind, ResourceSet, Ticket,
 };
@@ -9,17 +9,20 @@ use crate::rule::Rule;
 use crate::value::parse_score;
 
 /// All constraints in written order.
-pub(super) fn constraints<'a>(doc: &mut Doc<'a>, section: &Element<'a>) -> Read<Vec<Constraint>> {
+pub(super) fn read_constraints<'a>(
+    doc: &mut XmlReader<'a>,
+    section: &Element<'a>,
+) -> ReadResult<Vec<Constraint>> {
     doc.attributes(section)?.finish()?;
     let mut constraints = Vec::new();
-    doc.children(section, |doc, element| {
+    doc.for_each_child(section, |doc, element| {
         constraints.push(match element.name() {
-            "rsc_location" => Constraint::Location(location(doc, &element)?),
-            "rsc_colocation" => Constraint::Colocation(colocation(doc, &element)?),
-            "rsc_order" => Constraint::Order(order(doc, &element)?),
-            "rsc_ticket" => Constraint::Ticket(ticket(doc, &element)?),
+            "rsc_location" => Constraint::Location(read_location(doc, &element)?),
+            "rsc_colocation" => Constraint::Colocation(read_colocation(doc, &element)?),
+            "rsc_order" => Constraint::Order(read_order(doc, &element)?),
+            "rsc_ticket" => Constraint::Ticket(read_ticket(doc, &element)?),
             _ => {
-                return doc.unknown(
+                return doc.unknown_element(
                     &element,
                     "constraints",
                     "that element may contain rsc_location, rsc_colocation, rsc_order and rsc_ticket",
@@ -31,25 +34,25 @@ pub(super) fn constraints<'a>(doc: &mut Doc<'a>, section: &Element<'a>) -> Read<
     Ok(constraints)
 }
 
-fn location<'a>(doc: &mut Doc<'a>, element: &Element<'a>) -> Read<Location> {
+fn read_location<'a>(doc: &mut XmlReader<'a>, element: &Element<'a>) -> ReadResult<Location> {
     let mut a = doc.attributes(element)?;
     let mut location = Location {
         id: a.id(doc)?,
-        rsc: a.text("rsc"),
-        rsc_pattern: a.text("rsc-pattern"),
+        rsc: a.take_text("rsc"),
+        rsc_pattern: a.take_text("rsc-pattern"),
         role: a.role("role"),
-        node: a.text("node"),
-        score: a.word_if("score", parse_score),
-        discovery: a.text("resource-discovery"),
+        node: a.take_text("node"),
+        score: a.take_if_valid("score", parse_score),
+        discovery: a.take_text("resource-discovery"),
         ..Location::default()
     };
-    location.other = a.rest();
-    doc.children(element, |doc, child| {
+    location.other = a.into_remaining();
+    doc.for_each_child(element, |doc, child| {
         match child.name() {
-            "resource_set" => location.sets.push(resource_set(doc, &child)?),
-            "rule" => location.rules.push(location_rule(doc, &child)?),
-            "lifetime" => lifetime(doc, &child, &mut location.lifetime)?,
-            _ => doc.unknown(
+            "resource_set" => location.sets.push(read_resource_set(doc, &child)?),
+            "rule" => location.rules.push(read_location_rule(doc, &child)?),
+            "lifetime" => read_lifetime(doc, &child, &mut location.lifetime)?,
+            _ => doc.unknown_element(
                 &child,
                 "rsc_location",
                 "that element may contain rules and resource sets",
@@ -60,27 +63,27 @@ fn location<'a>(doc: &mut Doc<'a>, element: &Element<'a>) -> Read<Location> {
     Ok(location)
 }
 
-fn colocation<'a>(doc: &mut Doc<'a>, element: &Element<'a>) -> Read<Colocation> {
+fn read_colocation<'a>(doc: &mut XmlReader<'a>, element: &Element<'a>) -> ReadResult<Colocation> {
     let mut a = doc.attributes(element)?;
     let mut colocation = Colocation {
         id: a.id(doc)?,
-        rsc: a.text("rsc"),
+        rsc: a.take_text("rsc"),
         rsc_role: a.role("rsc-role"),
-        rsc_instance: a.text("rsc-instance"),
-        with_rsc: a.text("with-rsc"),
+        rsc_instance: a.take_text("rsc-instance"),
+        with_rsc: a.take_text("with-rsc"),
         with_rsc_role: a.role("with-rsc-role"),
-        with_rsc_instance: a.text("with-rsc-instance"),
-        score: a.word_if("score", parse_score),
-        node_attribute: a.text("node-attribute"),
-        influence: a.truth("influence"),
+        with_rsc_instance: a.take_text("with-rsc-instance"),
+        score: a.take_if_valid("score", parse_score),
+        node_attribute: a.take_text("node-attribute"),
+        influence: a.take_bool("influence"),
         ..Colocation::default()
     };
-    colocation.other = a.rest();
-    doc.children(element, |doc, child| {
+    colocation.other = a.into_remaining();
+    doc.for_each_child(element, |doc, child| {
         match child.name() {
-            "resource_set" => colocation.sets.push(resource_set(doc, &child)?),
-            "lifetime" => lifetime(doc, &child, &mut colocation.lifetime)?,
-            _ => doc.unknown(
+            "resource_set" => colocation.sets.push(read_resource_set(doc, &child)?),
+            "lifetime" => read_lifetime(doc, &child, &mut colocation.lifetime)?,
+            _ => doc.unknown_element(
                 &child,
                 "rsc_colocation",
                 "that element may contain resource sets only",
@@ -91,80 +94,87 @@ fn colocation<'a>(doc: &mut Doc<'a>, element: &Element<'a>) -> Read<Colocation> 
     Ok(colocation)
 }
 
-fn order<'a>(doc: &mut Doc<'a>, element: &Element<'a>) -> Read<Order> {
+fn read_order<'a>(doc: &mut XmlReader<'a>, element: &Element<'a>) -> ReadResult<Order> {
     let mut a = doc.attributes(element)?;
     let mut order = Order {
         id: a.id(doc)?,
-        first: a.text("first"),
-        first_action: a.text("first-action"),
-        first_instance: a.text("first-instance"),
-        then: a.text("then"),
-        then_action: a.text("then-action"),
-        then_instance: a.text("then-instance"),
-        kind: a.word_if("kind", OrderKind::parse),
+        first: a.take_text("first"),
+        first_action: a.take_text("first-action"),
+        first_instance: a.take_text("first-instance"),
+        then: a.take_text("then"),
+        then_action: a.take_text("then-action"),
+        then_instance: a.take_text("then-instance"),
+        kind: a.take_if_valid("kind", OrderKind::parse),
         unknown_kind: None,
-        score: a.word_if("score", parse_score),
-        symmetrical: a.truth("symmetrical"),
-        require_all: a.truth("require-all"),
+        score: a.take_if_valid("score", parse_score),
+        symmetrical: a.take_bool("symmetrical"),
+        require_all: a.take_bool("require-all"),
         ..Order::default()
     };
     // The attribute is still present only if its value was invalid.
-    order.unknown_kind = a.text("kind");
-    order.other = a.rest();
-    doc.children(element, |doc, child| {
+    order.unknown_kind = a.take_text("kind");
+    order.other = a.into_remaining();
+    doc.for_each_child(element, |doc, child| {
         match child.name() {
-            "resource_set" => order.sets.push(resource_set(doc, &child)?),
-            "lifetime" => lifetime(doc, &child, &mut order.lifetime)?,
-            _ => doc.unknown(&child, "rsc_order", "that element may contain resource sets only")?,
+            "resource_set" => order.sets.push(read_resource_set(doc, &child)?),
+            "lifetime" => read_lifetime(doc, &child, &mut order.lifetime)?,
+            _ => doc.unknown_element(
+                &child,
+                "rsc_order",
+                "that element may contain resource sets only",
+            )?,
         }
         Ok(())
     })?;
     Ok(order)
 }
 
-fn ticket<'a>(doc: &mut Doc<'a>, element: &Element<'a>) -> Read<Ticket> {
+fn read_ticket<'a>(doc: &mut XmlReader<'a>, element: &Element<'a>) -> ReadResult<Ticket> {
     let mut a = doc.attributes(element)?;
     let mut ticket = Ticket {
         id: a.id(doc)?,
         ticket: a.required("ticket")?,
-        rsc: a.text("rsc"),
+        rsc: a.take_text("rsc"),
         rsc_role: a.role("rsc-role"),
-        loss_policy: a.word_if("loss-policy", LossPolicy::parse),
+        loss_policy: a.take_if_valid("loss-policy", LossPolicy::parse),
         ..Ticket::default()
     };
-    ticket.other = a.rest();
-    doc.children(element, |doc, child| {
+    ticket.other = a.into_remaining();
+    doc.for_each_child(element, |doc, child| {
         if child.name() != "resource_set" {
-            return doc.unknown(
+            return doc.unknown_element(
                 &child,
                 "rsc_ticket",
                 "that element may contain resource sets only",
             );
         }
-        ticket.sets.push(resource_set(doc, &child)?);
+        ticket.sets.push(read_resource_set(doc, &child)?);
         Ok(())
     })?;
     Ok(ticket)
 }
 
-fn resource_set<'a>(doc: &mut Doc<'a>, element: &Element<'a>) -> Read<ResourceSet> {
+fn read_resource_set<'a>(
+    doc: &mut XmlReader<'a>,
+    element: &Element<'a>,
+) -> ReadResult<ResourceSet> {
     let mut a = doc.attributes(element)?;
     let mut set = ResourceSet {
         id: a.optional_id(doc)?,
-        id_ref: a.text("id-ref"),
-        sequential: a.truth("sequential"),
-        require_all: a.truth("require-all"),
-        ordering: a.text("ordering"),
-        action: a.text("action"),
+        id_ref: a.take_text("id-ref"),
+        sequential: a.take_bool("sequential"),
+        require_all: a.take_bool("require-all"),
+        ordering: a.take_text("ordering"),
+        action: a.take_text("action"),
         role: a.role("role"),
-        score: a.word_if("score", parse_score),
-        kind: a.word_if("kind", OrderKind::parse),
+        score: a.take_if_valid("score", parse_score),
+        kind: a.take_if_valid("kind", OrderKind::parse),
         ..ResourceSet::default()
     };
-    set.other = a.rest();
-    doc.children(element, |doc, child| {
+    set.other = a.into_remaining();
+    doc.for_each_child(element, |doc, child| {
         if child.name() != "resource_ref" {
-            return doc.unknown(
+            return doc.unknown_element(
                 &child,
                 "resource_set",
                 "that element may contain 'resource_ref' only",
@@ -173,18 +183,22 @@ fn resource_set<'a>(doc: &mut Doc<'a>, element: &Element<'a>) -> Read<ResourceSe
         let mut a = doc.attributes(&child)?;
         set.resources.push(a.required("id")?);
         a.finish()?;
-        doc.no_children(&child)
+        doc.expect_no_children(&child)
     })?;
     Ok(set)
 }
 
-fn lifetime<'a>(doc: &mut Doc<'a>, element: &Element<'a>, rules: &mut Vec<Rule>) -> Read<()> {
+fn read_lifetime<'a>(
+    doc: &mut XmlReader<'a>,
+    element: &Element<'a>,
+    rules: &mut Vec<Rule>,
+) -> ReadResult<()> {
     doc.attributes(element)?.finish()?;
-    doc.children(element, |doc, child| {
+    doc.for_each_child(element, |doc, child| {
         if child.name() != "rule" {
-            return doc.unknown(&child, "lifetime", "that element may contain rules only");
+            return doc.unknown_element(&child, "lifetime", "that element may contain rules only");
         }
-        rules.push(rule(doc, &child)?);
+        rules.push(read_rule(doc, &child)?);
         Ok(())
     })
 }

@@ -1,8 +1,8 @@
 //! The `resources` section.
 
 use super::super::error::Problem;
-use super::common::{nv_set, plain_attributes};
-use super::doc::{Doc, Element, Read};
+use super::common::{read_nv_set, read_plain_attributes};
+use super::reader::{Element, ReadResult, XmlReader};
 use crate::constraint::Role;
 use crate::resource::{
     AgentClass, Bundle, BundleNetwork, Clone_, CloneChild, Group, Operation, Operations, Primitive,
@@ -11,24 +11,24 @@ use crate::resource::{
 use crate::{Config, Text};
 
 /// Resources and templates, into `config`.
-pub(super) fn resources<'a>(
-    doc: &mut Doc<'a>,
+pub(super) fn read_resources<'a>(
+    doc: &mut XmlReader<'a>,
     section: &Element<'a>,
     config: &mut Config,
-) -> Read<()> {
+) -> ReadResult<()> {
     doc.attributes(section)?.finish()?;
-    doc.children(section, |doc, element| {
+    doc.for_each_child(section, |doc, element| {
         let resource = match element.name() {
-            "primitive" => primitive(doc, &element)?.into(),
-            "group" => Resource::Group(group(doc, &element)?),
-            "clone" | "master" => Resource::Clone(clone(doc, &element)?),
-            "bundle" => Resource::Bundle(bundle(doc, &element)?),
+            "primitive" => read_primitive(doc, &element)?.into(),
+            "group" => Resource::Group(read_group(doc, &element)?),
+            "clone" | "master" => Resource::Clone(read_clone(doc, &element)?),
+            "bundle" => Resource::Bundle(read_bundle(doc, &element)?),
             "template" => {
-                config.templates.push(primitive(doc, &element)?);
+                config.templates.push(read_primitive(doc, &element)?);
                 return Ok(());
             }
             _ => {
-                return doc.unknown(
+                return doc.unknown_element(
                     &element,
                     "resources",
                     "that element may contain primitive, group, clone, bundle and template",
@@ -40,15 +40,15 @@ pub(super) fn resources<'a>(
     })
 }
 
-fn primitive<'a>(doc: &mut Doc<'a>, element: &Element<'a>) -> Read<Primitive> {
+fn read_primitive<'a>(doc: &mut XmlReader<'a>, element: &Element<'a>) -> ReadResult<Primitive> {
     let mut a = doc.attributes(element)?;
     let mut primitive = Primitive {
         id: a.id(doc)?,
         class: a.take("class").map(|class| AgentClass::parse(&class)),
-        provider: a.text("provider"),
-        agent: a.text("type"),
-        template: a.text("template"),
-        description: a.text("description"),
+        provider: a.take_text("provider"),
+        agent: a.take_text("type"),
+        template: a.take_text("template"),
+        description: a.take_text("description"),
         parameters: Vec::new(),
         meta: Vec::new(),
         utilization: Vec::new(),
@@ -63,16 +63,16 @@ fn primitive<'a>(doc: &mut Doc<'a>, element: &Element<'a>) -> Read<Primitive> {
         };
         if let Some(name) = missing {
             return element
-                .fault(Problem::MissingAttribute { element: element.name().into(), name });
+                .error(Problem::MissingAttribute { element: element.name().into(), name });
         }
     }
-    doc.children(element, |doc, child| {
+    doc.for_each_child(element, |doc, child| {
         match child.name() {
-            "instance_attributes" => primitive.parameters.push(nv_set(doc, &child)?),
-            "meta_attributes" => primitive.meta.push(nv_set(doc, &child)?),
-            "utilization" => primitive.utilization.push(nv_set(doc, &child)?),
-            "operations" => operations(doc, &child, &mut primitive.operations)?,
-            _ => doc.unknown(
+            "instance_attributes" => primitive.parameters.push(read_nv_set(doc, &child)?),
+            "meta_attributes" => primitive.meta.push(read_nv_set(doc, &child)?),
+            "utilization" => primitive.utilization.push(read_nv_set(doc, &child)?),
+            "operations" => read_operations(doc, &child, &mut primitive.operations)?,
+            _ => doc.unknown_element(
                 &child,
                 element.name(),
                 "that element may contain instance_attributes, meta_attributes, utilization and operations",
@@ -83,30 +83,34 @@ fn primitive<'a>(doc: &mut Doc<'a>, element: &Element<'a>) -> Read<Primitive> {
     Ok(primitive)
 }
 
-fn operations<'a>(doc: &mut Doc<'a>, element: &Element<'a>, into: &mut Operations) -> Read<()> {
+fn read_operations<'a>(
+    doc: &mut XmlReader<'a>,
+    element: &Element<'a>,
+    into: &mut Operations,
+) -> ReadResult<()> {
     let mut a = doc.attributes(element)?;
     into.id = a.optional_id(doc)?.or(into.id.take());
-    into.id_ref = a.text("id-ref").or(into.id_ref.take());
+    into.id_ref = a.take_text("id-ref").or(into.id_ref.take());
     // The oldest schema had further attributes here, which nothing ever read.
-    a.list.clear();
-    doc.children(element, |doc, child| {
+    a.remaining.clear();
+    doc.for_each_child(element, |doc, child| {
         if child.name() != "op" {
-            return doc.unknown(&child, "operations", "that element may contain 'op' only");
+            return doc.unknown_element(&child, "operations", "that element may contain 'op' only");
         }
-        into.ops.push(operation(doc, &child)?);
+        into.ops.push(read_operation(doc, &child)?);
         Ok(())
     })
 }
 
-fn operation<'a>(doc: &mut Doc<'a>, element: &Element<'a>) -> Read<Operation> {
+fn read_operation<'a>(doc: &mut XmlReader<'a>, element: &Element<'a>) -> ReadResult<Operation> {
     let mut a = doc.attributes(element)?;
     let mut operation = Operation {
         id: a.id(doc)?,
         name: a.required("name")?,
-        interval: a.text("interval").unwrap_or_default(),
+        interval: a.take_text("interval").unwrap_or_default(),
         ..Operation::default()
     };
-    operation.attributes = a.rest();
+    operation.attributes = a.into_remaining();
     for (name, value) in &mut operation.attributes {
         if name == "role"
             && let Some(role) = Role::parse(value)
@@ -114,11 +118,11 @@ fn operation<'a>(doc: &mut Doc<'a>, element: &Element<'a>) -> Read<Operation> {
             *value = Text::new_static(role.as_str());
         }
     }
-    doc.children(element, |doc, child| {
+    doc.for_each_child(element, |doc, child| {
         match child.name() {
-            "instance_attributes" => operation.parameters.push(nv_set(doc, &child)?),
-            "meta_attributes" => operation.meta.push(nv_set(doc, &child)?),
-            _ => doc.unknown(
+            "instance_attributes" => operation.parameters.push(read_nv_set(doc, &child)?),
+            "meta_attributes" => operation.meta.push(read_nv_set(doc, &child)?),
+            _ => doc.unknown_element(
                 &child,
                 "op",
                 "that element may contain instance_attributes and meta_attributes",
@@ -129,17 +133,17 @@ fn operation<'a>(doc: &mut Doc<'a>, element: &Element<'a>) -> Read<Operation> {
     Ok(operation)
 }
 
-fn group<'a>(doc: &mut Doc<'a>, element: &Element<'a>) -> Read<Group> {
+fn read_group<'a>(doc: &mut XmlReader<'a>, element: &Element<'a>) -> ReadResult<Group> {
     let mut a = doc.attributes(element)?;
     let mut group =
-        Group { id: a.id(doc)?, description: a.text("description"), ..Group::default() };
+        Group { id: a.id(doc)?, description: a.take_text("description"), ..Group::default() };
     a.finish()?;
-    doc.children(element, |doc, child| {
+    doc.for_each_child(element, |doc, child| {
         match child.name() {
-            "instance_attributes" => group.parameters.push(nv_set(doc, &child)?),
-            "meta_attributes" => group.meta.push(nv_set(doc, &child)?),
-            "primitive" => group.members.push(primitive(doc, &child)?),
-            _ => doc.unknown(
+            "instance_attributes" => group.parameters.push(read_nv_set(doc, &child)?),
+            "meta_attributes" => group.meta.push(read_nv_set(doc, &child)?),
+            "primitive" => group.members.push(read_primitive(doc, &child)?),
+            _ => doc.unknown_element(
                 &child,
                 "group",
                 "that element may contain attribute sets and 'primitive'",
@@ -150,22 +154,22 @@ fn group<'a>(doc: &mut Doc<'a>, element: &Element<'a>) -> Read<Group> {
     Ok(group)
 }
 
-fn clone<'a>(doc: &mut Doc<'a>, element: &Element<'a>) -> Read<Clone_> {
+fn read_clone<'a>(doc: &mut XmlReader<'a>, element: &Element<'a>) -> ReadResult<Clone_> {
     let mut a = doc.attributes(element)?;
-    let (id, description) = (a.id(doc)?, a.text("description"));
+    let (id, description) = (a.id(doc)?, a.take_text("description"));
     a.finish()?;
     let (mut parameters, mut meta) = (Vec::new(), Vec::new());
     let mut inside: Option<CloneChild> = None;
-    doc.children(element, |doc, child| {
+    doc.for_each_child(element, |doc, child| {
         match child.name() {
-            "instance_attributes" => parameters.push(nv_set(doc, &child)?),
-            "meta_attributes" => meta.push(nv_set(doc, &child)?),
+            "instance_attributes" => parameters.push(read_nv_set(doc, &child)?),
+            "meta_attributes" => meta.push(read_nv_set(doc, &child)?),
             "primitive" | "group" if inside.is_some() => {
-                return child.fault(Problem::Twice("primitive or group".into()));
+                return child.error(Problem::Twice("primitive or group".into()));
             }
-            "primitive" => inside = Some(CloneChild::Primitive(primitive(doc, &child)?)),
-            "group" => inside = Some(CloneChild::Group(group(doc, &child)?)),
-            _ => doc.unknown(
+            "primitive" => inside = Some(CloneChild::Primitive(read_primitive(doc, &child)?)),
+            "group" => inside = Some(CloneChild::Group(read_group(doc, &child)?)),
+            _ => doc.unknown_element(
                 &child,
                 element.name(),
                 "that element may contain attribute sets and one 'primitive' or 'group'",
@@ -175,35 +179,35 @@ fn clone<'a>(doc: &mut Doc<'a>, element: &Element<'a>) -> Read<Clone_> {
     })?;
     let Some(child) = inside else {
         let (element_name, child) = (element.name().into(), "primitive");
-        return element.fault(Problem::MissingElement { element: element_name, child });
+        return element.error(Problem::MissingElement { element: element_name, child });
     };
     let written_as_master = element.name() == "master";
     Ok(Clone_ { id, written_as_master, description, parameters, meta, child })
 }
 
-fn bundle<'a>(doc: &mut Doc<'a>, element: &Element<'a>) -> Read<Bundle> {
+fn read_bundle<'a>(doc: &mut XmlReader<'a>, element: &Element<'a>) -> ReadResult<Bundle> {
     let mut a = doc.attributes(element)?;
     let mut bundle =
-        Bundle { id: a.id(doc)?, description: a.text("description"), ..Bundle::default() };
+        Bundle { id: a.id(doc)?, description: a.take_text("description"), ..Bundle::default() };
     a.finish()?;
-    doc.children(element, |doc, child| {
+    doc.for_each_child(element, |doc, child| {
         match child.name() {
-            "instance_attributes" => bundle.parameters.push(nv_set(doc, &child)?),
-            "meta_attributes" => bundle.meta.push(nv_set(doc, &child)?),
+            "instance_attributes" => bundle.parameters.push(read_nv_set(doc, &child)?),
+            "meta_attributes" => bundle.meta.push(read_nv_set(doc, &child)?),
             "docker" | "podman" | "rkt" if !bundle.engine.is_empty() => {
-                return child.fault(Problem::Twice("container engine".into()));
+                return child.error(Problem::Twice("container engine".into()));
             }
             "docker" | "podman" | "rkt" => {
                 bundle.engine = child.name().into();
-                bundle.container = plain_attributes(doc, &child)?;
+                bundle.container = read_plain_attributes(doc, &child)?;
             }
-            "network" => bundle.network = Some(network(doc, &child)?),
-            "storage" => storage(doc, &child, &mut bundle.storage)?,
+            "network" => bundle.network = Some(read_network(doc, &child)?),
+            "storage" => read_storage(doc, &child, &mut bundle.storage)?,
             "primitive" if bundle.primitive.is_some() => {
-                return child.fault(Problem::Twice("primitive".into()));
+                return child.error(Problem::Twice("primitive".into()));
             }
-            "primitive" => bundle.primitive = Some(primitive(doc, &child)?),
-            _ => doc.unknown(
+            "primitive" => bundle.primitive = Some(read_primitive(doc, &child)?),
+            _ => doc.unknown_element(
                 &child,
                 "bundle",
                 "that element may contain docker, podman or rkt, network, storage, attribute sets, a primitive",
@@ -213,39 +217,43 @@ fn bundle<'a>(doc: &mut Doc<'a>, element: &Element<'a>) -> Read<Bundle> {
     })?;
     if bundle.engine.is_empty() && doc.strict {
         let element_name = element.name().into();
-        return element.fault(Problem::MissingElement { element: element_name, child: "podman" });
+        return element.error(Problem::MissingElement { element: element_name, child: "podman" });
     }
     Ok(bundle)
 }
 
-fn network<'a>(doc: &mut Doc<'a>, element: &Element<'a>) -> Read<BundleNetwork> {
+fn read_network<'a>(doc: &mut XmlReader<'a>, element: &Element<'a>) -> ReadResult<BundleNetwork> {
     let mut network =
-        BundleNetwork { attributes: doc.attributes(element)?.rest(), ports: Vec::new() };
-    doc.children(element, |doc, child| {
+        BundleNetwork { attributes: doc.attributes(element)?.into_remaining(), ports: Vec::new() };
+    doc.for_each_child(element, |doc, child| {
         if child.name() != "port-mapping" {
-            return doc.unknown(&child, "network", "that element may contain 'port-mapping' only");
+            return doc.unknown_element(
+                &child,
+                "network",
+                "that element may contain 'port-mapping' only",
+            );
         }
-        network.ports.push(plain_attributes(doc, &child)?);
+        network.ports.push(read_plain_attributes(doc, &child)?);
         Ok(())
     })?;
     Ok(network)
 }
 
-fn storage<'a>(
-    doc: &mut Doc<'a>,
+fn read_storage<'a>(
+    doc: &mut XmlReader<'a>,
     element: &Element<'a>,
     mappings: &mut Vec<Vec<(Text, Text)>>,
-) -> Read<()> {
+) -> ReadResult<()> {
     doc.attributes(element)?.finish()?;
-    doc.children(element, |doc, child| {
+    doc.for_each_child(element, |doc, child| {
         if child.name() != "storage-mapping" {
-            return doc.unknown(
+            return doc.unknown_element(
                 &child,
                 "storage",
                 "that element may contain 'storage-mapping' only",
             );
         }
-        mappings.push(plain_attributes(doc, &child)?);
+        mappings.push(read_plain_attributes(doc, &child)?);
         Ok(())
     })
 }

@@ -1,125 +1,130 @@
 //! The `constraints` section.
 
-use super::out::Out;
-use super::sections::rule;
+use super::sections::write_rule;
+use super::writer::XmlWriter;
 use crate::Text;
-use crate::constraint::spelling::{is_old_role_name, role_as_written};
+use crate::constraint::old_role_names::{is_old_role_name, role_as_written};
 use crate::constraint::{
     Colocation, Constraint, Location, LossPolicy, Order, OrderKind, ResourceSet, Role, Ticket,
 };
 use crate::rule::Rule;
 
 /// All constraints in their order.
-pub(super) fn constraints(out: &mut Out, constraints: &[Constraint]) {
+pub(super) fn write_constraints(out: &mut XmlWriter, constraints: &[Constraint]) {
     out.start("constraints");
-    for one in constraints {
-        constraint(out, one);
+    for item in constraints {
+        write_constraint(out, item);
     }
     out.end("constraints");
 }
 
 /// One constraint.
-pub(super) fn constraint(out: &mut Out, constraint: &Constraint) {
+pub(super) fn write_constraint(out: &mut XmlWriter, constraint: &Constraint) {
     match constraint {
-        Constraint::Location(c) => location(out, c),
-        Constraint::Colocation(c) => colocation(out, c),
-        Constraint::Order(c) => order(out, c),
-        Constraint::Ticket(c) => ticket(out, c),
+        Constraint::Location(c) => write_location(out, c),
+        Constraint::Colocation(c) => write_colocation(out, c),
+        Constraint::Order(c) => write_order(out, c),
+        Constraint::Ticket(c) => write_ticket(out, c),
     }
 }
 
-pub(super) fn role(out: &mut Out, name: &str, role: Option<Role>, other: &[(Text, Text)]) {
-    out.opt_number(name, role.map(|role| role_as_written(name, role, other)));
+pub(super) fn write_role(
+    out: &mut XmlWriter,
+    name: &str,
+    role: Option<Role>,
+    other: &[(Text, Text)],
+) {
+    out.opt_raw_attr(name, role.map(|role| role_as_written(name, role, other)));
 }
 
-/// The attributes without a field, except the role names that [`role`] writes.
-pub(super) fn other_attributes(out: &mut Out, other: &[(Text, Text)]) {
+/// The attributes without a field, except the role names that [`write_role`] writes.
+pub(super) fn write_other_attributes(out: &mut XmlWriter, other: &[(Text, Text)]) {
     for attribute in other.iter().filter(|(name, value)| !is_old_role_name(name, value)) {
         out.attrs(std::slice::from_ref(attribute));
     }
 }
 
-fn location(out: &mut Out, c: &Location) {
+fn write_location(out: &mut XmlWriter, c: &Location) {
     out.start("rsc_location");
     out.attr("id", &c.id);
-    out.opt("rsc", &c.rsc);
-    out.opt("rsc-pattern", &c.rsc_pattern);
-    role(out, "role", c.role, &c.other);
-    out.opt("node", &c.node);
+    out.opt_attr("rsc", &c.rsc);
+    out.opt_attr("rsc-pattern", &c.rsc_pattern);
+    write_role(out, "role", c.role, &c.other);
+    out.opt_attr("node", &c.node);
     out.score(c.score);
-    out.opt("resource-discovery", &c.discovery);
-    other_attributes(out, &c.other);
-    sets(out, &c.sets);
-    for one in &c.rules {
-        rule(out, one);
+    out.opt_attr("resource-discovery", &c.discovery);
+    write_other_attributes(out, &c.other);
+    write_sets(out, &c.sets);
+    for item in &c.rules {
+        write_rule(out, item);
     }
-    lifetime(out, &c.lifetime);
+    write_lifetime(out, &c.lifetime);
     out.end("rsc_location");
 }
 
-fn colocation(out: &mut Out, c: &Colocation) {
+fn write_colocation(out: &mut XmlWriter, c: &Colocation) {
     out.start("rsc_colocation");
     out.attr("id", &c.id);
-    out.opt("rsc", &c.rsc);
-    role(out, "rsc-role", c.rsc_role, &c.other);
-    out.opt("rsc-instance", &c.rsc_instance);
-    out.opt("with-rsc", &c.with_rsc);
-    role(out, "with-rsc-role", c.with_rsc_role, &c.other);
-    out.opt("with-rsc-instance", &c.with_rsc_instance);
+    out.opt_attr("rsc", &c.rsc);
+    write_role(out, "rsc-role", c.rsc_role, &c.other);
+    out.opt_attr("rsc-instance", &c.rsc_instance);
+    out.opt_attr("with-rsc", &c.with_rsc);
+    write_role(out, "with-rsc-role", c.with_rsc_role, &c.other);
+    out.opt_attr("with-rsc-instance", &c.with_rsc_instance);
     out.score(c.score);
-    out.opt("node-attribute", &c.node_attribute);
+    out.opt_attr("node-attribute", &c.node_attribute);
     out.opt_bool("influence", c.influence);
-    other_attributes(out, &c.other);
-    lifetime(out, &c.lifetime);
-    sets(out, &c.sets);
+    write_other_attributes(out, &c.other);
+    write_lifetime(out, &c.lifetime);
+    write_sets(out, &c.sets);
     out.end("rsc_colocation");
 }
 
-fn order(out: &mut Out, c: &Order) {
+fn write_order(out: &mut XmlWriter, c: &Order) {
     out.start("rsc_order");
     out.attr("id", &c.id);
-    out.opt("first", &c.first);
-    out.opt("first-action", &c.first_action);
-    out.opt("first-instance", &c.first_instance);
-    out.opt("then", &c.then);
-    out.opt("then-action", &c.then_action);
-    out.opt("then-instance", &c.then_instance);
-    out.opt_number("kind", c.kind.map(OrderKind::as_str));
-    out.opt("kind", &c.unknown_kind);
+    out.opt_attr("first", &c.first);
+    out.opt_attr("first-action", &c.first_action);
+    out.opt_attr("first-instance", &c.first_instance);
+    out.opt_attr("then", &c.then);
+    out.opt_attr("then-action", &c.then_action);
+    out.opt_attr("then-instance", &c.then_instance);
+    out.opt_raw_attr("kind", c.kind.map(OrderKind::as_str));
+    out.opt_attr("kind", &c.unknown_kind);
     out.score(c.score);
     out.opt_bool("symmetrical", c.symmetrical);
     out.opt_bool("require-all", c.require_all);
-    other_attributes(out, &c.other);
-    lifetime(out, &c.lifetime);
-    sets(out, &c.sets);
+    write_other_attributes(out, &c.other);
+    write_lifetime(out, &c.lifetime);
+    write_sets(out, &c.sets);
     out.end("rsc_order");
 }
 
-fn ticket(out: &mut Out, c: &Ticket) {
+fn write_ticket(out: &mut XmlWriter, c: &Ticket) {
     out.start("rsc_ticket");
     out.attr("id", &c.id);
-    out.opt("rsc", &c.rsc);
-    role(out, "rsc-role", c.rsc_role, &c.other);
+    out.opt_attr("rsc", &c.rsc);
+    write_role(out, "rsc-role", c.rsc_role, &c.other);
     out.attr("ticket", &c.ticket);
-    out.opt_number("loss-policy", c.loss_policy.map(LossPolicy::as_str));
-    other_attributes(out, &c.other);
-    sets(out, &c.sets);
+    out.opt_raw_attr("loss-policy", c.loss_policy.map(LossPolicy::as_str));
+    write_other_attributes(out, &c.other);
+    write_sets(out, &c.sets);
     out.end("rsc_ticket");
 }
 
-fn sets(out: &mut Out, sets: &[ResourceSet]) {
+fn write_sets(out: &mut XmlWriter, sets: &[ResourceSet]) {
     for set in sets {
         out.start("resource_set");
-        out.opt("id", &set.id);
-        out.opt("id-ref", &set.id_ref);
+        out.opt_attr("id", &set.id);
+        out.opt_attr("id-ref", &set.id_ref);
         out.opt_bool("sequential", set.sequential);
         out.opt_bool("require-all", set.require_all);
-        out.opt("ordering", &set.ordering);
-        out.opt("action", &set.action);
-        role(out, "role", set.role, &set.other);
+        out.opt_attr("ordering", &set.ordering);
+        out.opt_attr("action", &set.action);
+        write_role(out, "role", set.role, &set.other);
         out.score(set.score);
-        out.opt_number("kind", set.kind.map(OrderKind::as_str));
-        other_attributes(out, &set.other);
+        out.opt_raw_attr("kind", set.kind.map(OrderKind::as_str));
+        write_other_attributes(out, &set.other);
         for resource in &set.resources {
             out.start("resource_ref");
             out.attr("id", resource);
@@ -129,13 +134,13 @@ fn sets(out: &mut Out, sets: &[ResourceSet]) {
     }
 }
 
-fn lifetime(out: &mut Out, rules: &[Rule]) {
+fn write_lifetime(out: &mut XmlWriter, rules: &[Rule]) {
     if rules.is_empty() {
         return;
     }
     out.start("lifetime");
-    for one in rules {
-        rule(out, one);
+    for item in rules {
+        write_rule(out, item);
     }
     out.end("lifetime");
 }

@@ -1,127 +1,127 @@
 //! The `resources` section.
 
-use super::out::Out;
-use super::sections::nv_sets;
+use super::sections::write_nv_sets;
+use super::writer::XmlWriter;
 use crate::Config;
 use crate::resource::{
     Bundle, Clone_, CloneChild, Group, Operation, Operations, Primitive, Resource,
 };
 
 /// Templates first, then resources.
-pub(super) fn resources(out: &mut Out, config: &Config) {
+pub(super) fn write_resources(out: &mut XmlWriter, config: &Config) {
     out.start("resources");
     for template in &config.templates {
-        primitive(out, "template", template);
+        write_primitive(out, "template", template);
     }
-    for one in &config.resources {
-        resource(out, one);
+    for item in &config.resources {
+        write_resource(out, item);
     }
     out.end("resources");
 }
 
 /// One resource.
-pub(super) fn resource(out: &mut Out, resource: &Resource) {
+pub(super) fn write_resource(out: &mut XmlWriter, resource: &Resource) {
     match resource {
-        Resource::Primitive(p) => primitive(out, "primitive", p),
-        Resource::Group(g) => group(out, g),
-        Resource::Clone(c) => clone(out, c),
-        Resource::Bundle(b) => bundle(out, b),
+        Resource::Primitive(p) => write_primitive(out, "primitive", p),
+        Resource::Group(g) => write_group(out, g),
+        Resource::Clone(c) => write_clone(out, c),
+        Resource::Bundle(b) => write_bundle(out, b),
     }
 }
 
-fn primitive(out: &mut Out, name: &str, p: &Primitive) {
+fn write_primitive(out: &mut XmlWriter, name: &str, p: &Primitive) {
     out.start(name);
     out.attr("id", &p.id);
     if let Some(class) = &p.class {
         out.attr("class", class.as_str());
     }
-    out.opt("provider", &p.provider);
-    out.opt("type", &p.agent);
-    out.opt("template", &p.template);
-    out.opt("description", &p.description);
-    nv_sets(out, "instance_attributes", &p.parameters);
-    nv_sets(out, "meta_attributes", &p.meta);
-    nv_sets(out, "utilization", &p.utilization);
-    operations(out, &p.operations);
+    out.opt_attr("provider", &p.provider);
+    out.opt_attr("type", &p.agent);
+    out.opt_attr("template", &p.template);
+    out.opt_attr("description", &p.description);
+    write_nv_sets(out, "instance_attributes", &p.parameters);
+    write_nv_sets(out, "meta_attributes", &p.meta);
+    write_nv_sets(out, "utilization", &p.utilization);
+    write_operations(out, &p.operations);
     out.end(name);
 }
 
-fn operations(out: &mut Out, operations: &Operations) {
+fn write_operations(out: &mut XmlWriter, operations: &Operations) {
     if *operations == Operations::default() {
         return;
     }
     out.start("operations");
-    out.opt("id", &operations.id);
-    out.opt("id-ref", &operations.id_ref);
+    out.opt_attr("id", &operations.id);
+    out.opt_attr("id-ref", &operations.id_ref);
     for op in &operations.ops {
-        operation(out, op);
+        write_operation(out, op);
     }
     out.end("operations");
 }
 
-fn operation(out: &mut Out, op: &Operation) {
+fn write_operation(out: &mut XmlWriter, op: &Operation) {
     out.start("op");
     out.attr("id", &op.id);
     out.attr("name", &op.name);
     out.attr("interval", &op.interval);
     out.attrs(&op.attributes);
-    nv_sets(out, "instance_attributes", &op.parameters);
-    nv_sets(out, "meta_attributes", &op.meta);
+    write_nv_sets(out, "instance_attributes", &op.parameters);
+    write_nv_sets(out, "meta_attributes", &op.meta);
     out.end("op");
 }
 
-fn group(out: &mut Out, group: &Group) {
+fn write_group(out: &mut XmlWriter, group: &Group) {
     out.start("group");
     out.attr("id", &group.id);
-    out.opt("description", &group.description);
-    nv_sets(out, "instance_attributes", &group.parameters);
-    nv_sets(out, "meta_attributes", &group.meta);
+    out.opt_attr("description", &group.description);
+    write_nv_sets(out, "instance_attributes", &group.parameters);
+    write_nv_sets(out, "meta_attributes", &group.meta);
     for member in &group.members {
-        primitive(out, "primitive", member);
+        write_primitive(out, "primitive", member);
     }
     out.end("group");
 }
 
-fn clone(out: &mut Out, clone: &Clone_) {
+fn write_clone(out: &mut XmlWriter, clone: &Clone_) {
     let name = if clone.written_as_master { "master" } else { "clone" };
     out.start(name);
     out.attr("id", &clone.id);
-    out.opt("description", &clone.description);
-    nv_sets(out, "instance_attributes", &clone.parameters);
-    nv_sets(out, "meta_attributes", &clone.meta);
+    out.opt_attr("description", &clone.description);
+    write_nv_sets(out, "instance_attributes", &clone.parameters);
+    write_nv_sets(out, "meta_attributes", &clone.meta);
     match &clone.child {
-        CloneChild::Primitive(p) => primitive(out, "primitive", p),
-        CloneChild::Group(g) => group(out, g),
+        CloneChild::Primitive(p) => write_primitive(out, "primitive", p),
+        CloneChild::Group(g) => write_group(out, g),
     }
     out.end(name);
 }
 
-fn bundle(out: &mut Out, bundle: &Bundle) {
+fn write_bundle(out: &mut XmlWriter, bundle: &Bundle) {
     out.start("bundle");
     out.attr("id", &bundle.id);
-    out.opt("description", &bundle.description);
-    nv_sets(out, "instance_attributes", &bundle.parameters);
-    nv_sets(out, "meta_attributes", &bundle.meta);
+    out.opt_attr("description", &bundle.description);
+    write_nv_sets(out, "instance_attributes", &bundle.parameters);
+    write_nv_sets(out, "meta_attributes", &bundle.meta);
     if !bundle.engine.is_empty() {
-        out.leaf(&bundle.engine, &bundle.container);
+        out.empty_element(&bundle.engine, &bundle.container);
     }
     if let Some(network) = &bundle.network {
         out.start("network");
         out.attrs(&network.attributes);
         for port in &network.ports {
-            out.leaf("port-mapping", port);
+            out.empty_element("port-mapping", port);
         }
         out.end("network");
     }
     if !bundle.storage.is_empty() {
         out.start("storage");
         for mapping in &bundle.storage {
-            out.leaf("storage-mapping", mapping);
+            out.empty_element("storage-mapping", mapping);
         }
         out.end("storage");
     }
     if let Some(inside) = &bundle.primitive {
-        primitive(out, "primitive", inside);
+        write_primitive(out, "primitive", inside);
     }
     out.end("bundle");
 }

@@ -1,7 +1,7 @@
 //! Sets of names and values, rules, and the smaller sections.
 
-use super::constraints::{other_attributes, role};
-use super::out::Out;
+use super::constraints::{write_other_attributes, write_role};
+use super::writer::XmlWriter;
 use crate::Text;
 use crate::acl::{Acls, Alert, Select};
 use crate::fencing::{Level, LevelTarget};
@@ -11,21 +11,21 @@ use crate::rule::{AttributeTest, BooleanOp, Condition, DateTest, Rule, ValueKind
 use crate::tag::Tag;
 
 /// Sets of names and values, each as an element of this name.
-pub(super) fn nv_sets(out: &mut Out, name: &str, sets: &[NvSet]) {
+pub(super) fn write_nv_sets(out: &mut XmlWriter, name: &str, sets: &[NvSet]) {
     for set in sets {
         out.start(name);
-        out.opt("id", &set.id);
-        out.opt("id-ref", &set.id_ref);
+        out.opt_attr("id", &set.id);
+        out.opt_attr("id-ref", &set.id_ref);
         out.score(set.score);
-        if let Some(one) = &set.rule {
-            rule(out, one);
+        if let Some(item) = &set.rule {
+            write_rule(out, item);
         }
         for pair in &set.pairs {
             out.start("nvpair");
-            out.opt("id", &pair.id);
-            out.opt("id-ref", &pair.id_ref);
-            out.opt("name", &pair.name);
-            out.opt("value", &pair.value);
+            out.opt_attr("id", &pair.id);
+            out.opt_attr("id-ref", &pair.id_ref);
+            out.opt_attr("name", &pair.name);
+            out.opt_attr("value", &pair.value);
             out.end("nvpair");
         }
         out.end(name);
@@ -33,90 +33,90 @@ pub(super) fn nv_sets(out: &mut Out, name: &str, sets: &[NvSet]) {
 }
 
 /// Writes a rule and its conditions.
-pub(super) fn rule(out: &mut Out, rule: &Rule) {
+pub(super) fn write_rule(out: &mut XmlWriter, rule: &Rule) {
     out.start("rule");
-    out.opt("id", &rule.id);
-    out.opt("id-ref", &rule.id_ref);
+    out.opt_attr("id", &rule.id);
+    out.opt_attr("id-ref", &rule.id_ref);
     out.score(rule.score);
-    out.opt("score-attribute", &rule.score_attribute);
-    role(out, "role", rule.role, &rule.other);
-    out.opt_number("boolean-op", rule.boolean_op.map(BooleanOp::as_str));
-    other_attributes(out, &rule.other);
+    out.opt_attr("score-attribute", &rule.score_attribute);
+    write_role(out, "role", rule.role, &rule.other);
+    out.opt_raw_attr("boolean-op", rule.boolean_op.map(BooleanOp::as_str));
+    write_other_attributes(out, &rule.other);
     for condition in &rule.conditions {
-        self::condition(out, condition);
+        self::write_condition(out, condition);
     }
     out.end("rule");
 }
 
-fn condition(out: &mut Out, condition: &Condition) {
+fn write_condition(out: &mut XmlWriter, condition: &Condition) {
     match condition {
-        Condition::Rule(inner) => rule(out, inner),
-        Condition::Attribute(test) => attribute_test(out, test),
-        Condition::Date(test) => date_test(out, test),
+        Condition::Rule(inner) => write_rule(out, inner),
+        Condition::Attribute(test) => write_attribute_test(out, test),
+        Condition::Date(test) => write_date_test(out, test),
         Condition::Resource { id, class, provider, agent } => {
             out.start("rsc_expression");
             out.attr("id", id);
-            out.opt("class", class);
-            out.opt("provider", provider);
-            out.opt("type", agent);
+            out.opt_attr("class", class);
+            out.opt_attr("provider", provider);
+            out.opt_attr("type", agent);
             out.end("rsc_expression");
         }
         Condition::Operation { id, name, interval } => {
             out.start("op_expression");
             out.attr("id", id);
             out.attr("name", name);
-            out.opt("interval", interval);
+            out.opt_attr("interval", interval);
             out.end("op_expression");
         }
     }
 }
 
-fn attribute_test(out: &mut Out, test: &AttributeTest) {
+fn write_attribute_test(out: &mut XmlWriter, test: &AttributeTest) {
     out.start("expression");
     out.attr("id", &test.id);
     out.attr("attribute", &test.attribute);
     out.attr("operation", test.operation.as_str());
-    out.opt("value", &test.value);
-    out.opt("value-source", &test.value_source);
-    out.opt_number("type", test.kind.map(ValueKind::as_str));
+    out.opt_attr("value", &test.value);
+    out.opt_attr("value-source", &test.value_source);
+    out.opt_raw_attr("type", test.kind.map(ValueKind::as_str));
     out.end("expression");
 }
 
-fn date_test(out: &mut Out, test: &DateTest) {
+fn write_date_test(out: &mut XmlWriter, test: &DateTest) {
     out.start("date_expression");
     out.attr("id", &test.id);
     out.attr("operation", &test.operation);
-    out.opt("start", &test.start);
-    out.opt("end", &test.end);
+    out.opt_attr("start", &test.start);
+    out.opt_attr("end", &test.end);
     if let Some(duration) = &test.duration {
-        out.leaf("duration", duration);
+        out.empty_element("duration", duration);
     }
     if let Some(spec) = &test.spec {
-        out.leaf("date_spec", spec);
+        out.empty_element("date_spec", spec);
     }
     out.end("date_expression");
 }
 
 /// The `nodes` section.
-pub(super) fn nodes(out: &mut Out, nodes: &[Node]) {
+pub(super) fn write_nodes(out: &mut XmlWriter, nodes: &[Node]) {
     out.start("nodes");
     for node in nodes {
         out.start("node");
         out.attr("id", &node.id);
         out.attr("uname", &node.uname);
-        out.opt_number("type", node.kind.map(NodeKind::as_str));
-        out.opt("description", &node.description);
+        out.opt_raw_attr("type", node.kind.map(NodeKind::as_str));
+        out.opt_attr("description", &node.description);
         out.score(node.score);
         out.attrs(&node.other);
-        nv_sets(out, "instance_attributes", &node.attributes);
-        nv_sets(out, "utilization", &node.utilization);
+        write_nv_sets(out, "instance_attributes", &node.attributes);
+        write_nv_sets(out, "utilization", &node.utilization);
         out.end("node");
     }
     out.end("nodes");
 }
 
 /// The `fencing-topology` section, if there are levels.
-pub(super) fn topology(out: &mut Out, levels: &[Level]) {
+pub(super) fn write_topology(out: &mut XmlWriter, levels: &[Level]) {
     if levels.is_empty() {
         return;
     }
@@ -132,7 +132,7 @@ pub(super) fn topology(out: &mut Out, levels: &[Level]) {
                 out.attr("target-value", value);
             }
         }
-        out.number("index", level.index);
+        out.raw_attr("index", level.index);
         out.attr("devices", &level.devices.join(","));
         out.end("fencing-level");
     }
@@ -140,7 +140,7 @@ pub(super) fn topology(out: &mut Out, levels: &[Level]) {
 }
 
 /// Elements that only refer to an id.
-fn references(out: &mut Out, name: &str, ids: &[Text]) {
+fn write_references(out: &mut XmlWriter, name: &str, ids: &[Text]) {
     for id in ids {
         out.start(name);
         out.attr("id", id);
@@ -149,7 +149,7 @@ fn references(out: &mut Out, name: &str, ids: &[Text]) {
 }
 
 /// The `tags` section, if there are tags.
-pub(super) fn tags(out: &mut Out, tags: &[Tag]) {
+pub(super) fn write_tags(out: &mut XmlWriter, tags: &[Tag]) {
     if tags.is_empty() {
         return;
     }
@@ -157,14 +157,14 @@ pub(super) fn tags(out: &mut Out, tags: &[Tag]) {
     for tag in tags {
         out.start("tag");
         out.attr("id", &tag.id);
-        references(out, "obj_ref", &tag.references);
+        write_references(out, "obj_ref", &tag.references);
         out.end("tag");
     }
     out.end("tags");
 }
 
 /// The `acls` section, if there is something in it.
-pub(super) fn acls(out: &mut Out, acls: &Acls) {
+pub(super) fn write_acls(out: &mut XmlWriter, acls: &Acls) {
     if *acls == Acls::default() {
         return;
     }
@@ -172,9 +172,9 @@ pub(super) fn acls(out: &mut Out, acls: &Acls) {
     for role in &acls.roles {
         out.start("acl_role");
         out.attr("id", &role.id);
-        out.opt("description", &role.description);
+        out.opt_attr("description", &role.description);
         for permission in &role.permissions {
-            out.leaf("acl_permission", permission);
+            out.empty_element("acl_permission", permission);
         }
         out.end("acl_role");
     }
@@ -182,15 +182,15 @@ pub(super) fn acls(out: &mut Out, acls: &Acls) {
         let name = if subject.is_group { "acl_group" } else { "acl_target" };
         out.start(name);
         out.attr("id", &subject.id);
-        out.opt("name", &subject.name);
-        references(out, "role", &subject.roles);
+        out.opt_attr("name", &subject.name);
+        write_references(out, "role", &subject.roles);
         out.end(name);
     }
     out.end("acls");
 }
 
 /// The `alerts` section, if there are alerts.
-pub(super) fn alerts(out: &mut Out, alerts: &[Alert]) {
+pub(super) fn write_alerts(out: &mut XmlWriter, alerts: &[Alert]) {
     if alerts.is_empty() {
         return;
     }
@@ -199,19 +199,19 @@ pub(super) fn alerts(out: &mut Out, alerts: &[Alert]) {
         out.start("alert");
         out.attr("id", &alert.id);
         out.attr("path", &alert.path);
-        out.opt("description", &alert.description);
-        nv_sets(out, "meta_attributes", &alert.meta);
-        nv_sets(out, "instance_attributes", &alert.parameters);
+        out.opt_attr("description", &alert.description);
+        write_nv_sets(out, "meta_attributes", &alert.meta);
+        write_nv_sets(out, "instance_attributes", &alert.parameters);
         if let Some(select) = &alert.select {
-            self::select(out, select);
+            self::write_select(out, select);
         }
         for recipient in &alert.recipients {
             out.start("recipient");
             out.attr("id", &recipient.id);
             out.attr("value", &recipient.value);
-            out.opt("description", &recipient.description);
-            nv_sets(out, "meta_attributes", &recipient.meta);
-            nv_sets(out, "instance_attributes", &recipient.parameters);
+            out.opt_attr("description", &recipient.description);
+            write_nv_sets(out, "meta_attributes", &recipient.meta);
+            write_nv_sets(out, "instance_attributes", &recipient.parameters);
             out.end("recipient");
         }
         out.end("alert");
@@ -219,7 +219,7 @@ pub(super) fn alerts(out: &mut Out, alerts: &[Alert]) {
     out.end("alerts");
 }
 
-fn select(out: &mut Out, select: &Select) {
+fn write_select(out: &mut XmlWriter, select: &Select) {
     out.start("select");
     if let Some(attributes) = &select.attributes {
         out.start("select_attributes");
@@ -237,7 +237,7 @@ fn select(out: &mut Out, select: &Select) {
         ("select_resources", select.resources),
     ] {
         if wanted {
-            out.leaf(name, &[]);
+            out.empty_element(name, &[]);
         }
     }
     out.end("select");

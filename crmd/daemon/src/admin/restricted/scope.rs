@@ -6,25 +6,25 @@ use rota_cib::change::{Author, Change, Edit, Item};
 use rota_cib::nvset::NvSet;
 use rota_cib::remote::{self, Kind, NETWORK_ATTRIBUTE};
 use rota_cib::resource::{Bundle, Resource};
-use rota_cib::secret::{VEIL, is_private};
-use rota_cib::validate::closed::is_remote;
+use rota_cib::secret::{REDACTED, contains_secret};
+use rota_cib::validate::unsupported::is_remote;
 use rota_cib::{Cib, Config};
 use rota_ids::{NodeId, NodeName, Text};
-use rota_node::state::{ClusterState, Remote};
+use rota_node::state::{ClusterState, RemoteNode};
 
 /// Attributes that the cluster sets, or that make it fence or shut down a node.
-const RESERVED: [&str; 5] =
+const RESERVED_PREFIXES: [&str; 5] =
     ["terminate", "shutdown", "fail-count-", "last-failure-", NETWORK_ATTRIBUTE];
 
 /// The permissions of one node.
-pub struct Scope {
-    caller: Remote,
+pub struct RemoteScope {
+    caller: RemoteNode,
     /// The bundle that it is a replica of.
     bundle: Option<Bundle>,
 }
 
-impl Scope {
-    pub fn of(caller: Remote, state: &ClusterState) -> Self {
+impl RemoteScope {
+    pub fn for_remote(caller: RemoteNode, state: &ClusterState) -> Self {
         let id = bundle_id(&caller);
         let bundle = state.cib.config.resources.iter().find_map(|top| match top {
             Resource::Bundle(bundle) if Some(bundle.id.as_str()) == id => Some(bundle.clone()),
@@ -39,16 +39,18 @@ impl Scope {
 
     /// The nodes, the properties and the resources that were run or probed on the caller. Agents get their
     /// secrets as parameters, so none is shown here.
-    pub fn visible(&self, state: &ClusterState) -> Cib {
-        let rows = state.table().into_iter().flat_map(|table| table.rows_on(self.caller.node.id));
-        let mut own: BTreeSet<&str> = rows.map(|(key, _)| without_instance(&key.name)).collect();
+    pub fn readable_cib(&self, state: &ClusterState) -> Cib {
+        let rows =
+            state.instance_table().into_iter().flat_map(|table| table.rows_on(self.caller.node.id));
+        let mut own: BTreeSet<&str> =
+            rows.map(|(key, _)| strip_instance_suffix(&key.name)).collect();
         own.extend(self.bundle.as_ref().map(|bundle| bundle.id.as_str()));
-        let whole = &state.cib.config;
+        let full_config = &state.cib.config;
         let is_visible = |top: &&Resource| {
             top.ids().iter().any(|id| own.contains(id)) || top.primitives().iter().any(is_remote)
         };
         let mut resources: Vec<Resource> =
-            whole.resources.iter().filter(is_visible).cloned().collect();
+            full_config.resources.iter().filter(is_visible).cloned().collect();
         let ids: BTreeSet<Text> = resources.iter().flat_map(remote::history_ids).collect();
         let used: BTreeSet<Text> = resources
             .iter()
@@ -56,25 +58,26 @@ impl Scope {
             .filter_map(|it| it.template.clone())
             .collect();
         let mut templates: Vec<_> =
-            whole.templates.iter().filter(|it| used.contains(&it.id)).cloned().collect();
+            full_config.templates.iter().filter(|it| used.contains(&it.id)).cloned().collect();
         for primitive in
             resources.iter_mut().flat_map(Resource::primitives_mut).chain(&mut templates)
         {
             redact(&mut primitive.parameters);
         }
         let mut config = Config {
-            properties: whole.properties.clone(),
-            nodes: whole.nodes.clone(),
+            properties: full_config.properties.clone(),
+            nodes: full_config.nodes.clone(),
             resources: resources.into(),
             templates,
-            rsc_defaults: whole.rsc_defaults.clone(),
+            rsc_defaults: full_config.rsc_defaults.clone(),
             ..Config::default()
         };
         redact(&mut config.properties);
         config.nodes.iter_mut().for_each(|node| redact(&mut node.attributes));
         let mut status = state.cib.status.clone();
         for node in &mut status.nodes {
-            let history = node.history.iter().filter(|it| ids.contains(without_instance(&it.id)));
+            let history =
+                node.history.iter().filter(|it| ids.contains(strip_instance_suffix(&it.id)));
             let history: Vec<_> = history.cloned().collect();
             let history_id = node.history_id.take();
             *node = rota_cib::status::NodeState {
@@ -91,9 +94,9 @@ impl Scope {
     ///
     /// The replicas of a bundle run one service, whose agent elects its first member through the others'
     /// attributes. With `container-attribute-target=host`, those are attributes of the members.
-    pub fn may_set(&self, node: &NodeName, name: &str, state: &ClusterState) -> bool {
+    pub fn may_set_attribute(&self, node: &NodeName, name: &str, state: &ClusterState) -> bool {
         let is_builtin = name.starts_with('#') && !name.starts_with("#health");
-        if is_builtin || RESERVED.iter().any(|prefix| name.starts_with(prefix)) {
+        if is_builtin || RESERVED_PREFIXES.iter().any(|prefix| name.starts_with(prefix)) {
             return false;
         }
         if node == self.name() {
@@ -105,7 +108,7 @@ impl Scope {
             return false;
         };
         let is_of_service = match name.strip_prefix("master-") {
-            Some(resource) => without_instance(resource) == inner.id,
+            Some(resource) => strip_instance_suffix(resource) == inner.id,
             None => !name.starts_with('#') && !["standby", "maintenance"].contains(&name),
         };
         let mut meta = inner.meta.iter().chain(&bundle.meta).chain(&state.cib.config.rsc_defaults);
@@ -120,13 +123,14 @@ impl Scope {
     /// Whether the caller may make this change, which is then signed with its name.
     pub fn may_change(&self, change: &mut Change, state: &ClusterState) -> bool {
         match change {
-            Change::SetAttribute(asked) => {
-                let node = asked.node.parse().ok().and_then(|id| state.name_of(NodeId(id)));
-                node.is_some_and(|node| self.may_set(node, &asked.name, state))
+            Change::SetAttribute(request) => {
+                let node = request.node.parse().ok().and_then(|id| state.name_of(NodeId(id)));
+                node.is_some_and(|node| self.may_set_attribute(node, &request.name, state))
             }
-            Change::Configure(asked) => {
-                asked.author = Author { origin: self.name().0.clone(), ..asked.author.clone() };
-                !asked.force && asked.edits.iter().all(|edit| self.is_replication_info(edit, state))
+            Change::Configure(request) => {
+                request.author = Author { origin: self.name().0.clone(), ..request.author.clone() };
+                !request.force
+                    && request.edits.iter().all(|edit| self.is_replication_info(edit, state))
             }
             _ => false,
         }
@@ -153,12 +157,12 @@ impl Scope {
     }
 }
 
-fn bundle_id(remote: &Remote) -> Option<&str> {
+fn bundle_id(remote: &RemoteNode) -> Option<&str> {
     let (bundle, _) = remote.node.name.as_str().rsplit_once('-')?;
     matches!(remote.kind, Kind::Replica(_)).then_some(bundle)
 }
 
-fn without_instance(id: &str) -> &str {
+fn strip_instance_suffix(id: &str) -> &str {
     id.split_once(':').map_or(id, |(resource, _)| resource)
 }
 
@@ -168,9 +172,9 @@ fn redact(sets: &mut [NvSet]) {
             .name
             .as_ref()
             .zip(pair.value.as_ref())
-            .is_some_and(|(name, value)| is_private(name, value))
+            .is_some_and(|(name, value)| contains_secret(name, value))
         {
-            pair.value = Some(VEIL.into());
+            pair.value = Some(REDACTED.into());
         }
     }
 }

@@ -6,8 +6,8 @@ use rota_wire::admin::{StalledReply, StalledRequest};
 use tonic::{Request, Response, Status};
 
 use super::AdminService;
-use crate::access::Need;
-use crate::rpc::shutting_down;
+use crate::access::RequiredPermission;
+use crate::rpc::shutting_down_error;
 
 #[tonic::async_trait]
 impl Disks for AdminService {
@@ -15,8 +15,9 @@ impl Disks for AdminService {
         &self,
         request: Request<StalledRequest>,
     ) -> Result<Response<StalledReply>, Status> {
-        self.authorize(&request, Need::Part).await?;
-        let nodes = self.inputs().query(Node::stalled_nodes).await.ok_or_else(shutting_down)?;
+        self.authorize(&request, RequiredPermission::PerElement).await?;
+        let nodes =
+            self.inputs().query(Node::stalled_nodes).await.ok_or_else(shutting_down_error)?;
         Ok(Response::new(StalledReply { node_ids: nodes.iter().map(|id| id.0).collect() }))
     }
 }

@@ -16,14 +16,15 @@ const GRACE: Duration = Duration::from_secs(5);
 
 /// Returns only if the host was not reset.
 pub fn run(device: &Path) -> Result<ExitCode> {
-    let mut watchdog = Watchdog { path: Some(device.to_owned()), open: None, reported: None };
+    let mut watchdog =
+        Watchdog { path: Some(device.to_owned()), device: None, last_reported: None };
     nix::unistd::sync();
     let timeout_s = watchdog.arm(TIMEOUT_S).map_err(|why| {
         watchdog.stop();
         anyhow!("the watchdog cannot be used: {why}")
     })?;
     // Closed without the magic character, the device must keep counting.
-    watchdog.open = None;
+    watchdog.device = None;
     let device = device.display();
     println!("{device} is armed. This host should reset in {timeout_s} s.");
     let waited = Duration::from_secs(timeout_s.into()) + GRACE;

@@ -10,14 +10,14 @@ use std::time::Duration;
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
-use rota_settings::Directory;
+use rota_settings::ConfigDir;
 use rota_settings::reload::{Lock, Locks, REFUSAL_FILE, START_TIMEOUT};
 use rota_wire::admin::admin_client::AdminClient;
 use rota_wire::admin::{AgreedReply, AgreedRequest};
 use tokio::net::UnixStream;
 use tokio::time::{sleep, timeout};
 
-use super::{POLL_INTERVAL, drain};
+use super::{POLL_INTERVAL, drain_writes};
 use crate::config;
 use crate::lifecycle::start;
 use crate::rpc::{RequestGate, connect_local};
@@ -47,15 +47,16 @@ pub fn run(config: &Path) -> ExitCode {
 }
 
 async fn reload(config: &Path) -> Result<()> {
-    let directory = Directory::at(config);
-    let next = config::read(&directory)?.run_dir;
-    let run_dir = directory.last_settings().map_or_else(|_| next.clone(), |last| last.run_dir);
+    let directory = ConfigDir::new(config);
+    let next_run_dir = config::read(&directory)?.run_dir;
+    let run_dir =
+        directory.last_settings().map_or_else(|_| next_run_dir.clone(), |last| last.run_dir);
     let (socket, refusal) = (run_dir.join("rota.sock"), run_dir.join(REFUSAL_FILE));
     let not_running = || format!("rotad is not running at {}", socket.display());
     ensure!(socket.exists(), not_running());
-    let locks = Locks::beside(&socket);
+    let locks = Locks::for_socket(&socket);
     let _command = locks
-        .take(&[Lock::Command], EXEC_TIMEOUT)
+        .acquire(&[Lock::Command], EXEC_TIMEOUT)
         .context("cannot reload rotad: could not lock the file reload.lock")?;
     while locks.is_held(Lock::Starting) {
         sleep(POLL_INTERVAL).await;
@@ -63,14 +64,14 @@ async fn reload(config: &Path) -> Result<()> {
     let (mut connection, pid) = connect(&socket).await.with_context(not_running)?;
     let before =
         wait_until_serving(&socket, pid).await.context("could not query the running daemon")?;
-    start::check(config, Some(before.level))?;
+    start::check_startup(config, Some(before.level))?;
 
     // This process serves no requests, so only the lock file matters.
     let gate = RequestGate::default();
     let (paused, limit) = if locks.is_held(Lock::Daemon) {
         (None, EXEC_TIMEOUT)
     } else {
-        let paused = drain(&gate, Some(&locks), before.quorum).await?;
+        let paused = drain_writes(&gate, Some(&locks), before.quorum).await?;
         sleep(LEGACY_GRACE).await;
         (paused, LEGACY_EXEC_TIMEOUT)
     };
@@ -80,13 +81,13 @@ async fn reload(config: &Path) -> Result<()> {
     let mut sink = tokio::io::sink();
     tokio::select! {
         _ = tokio::io::copy(&mut connection, &mut sink) => drop(paused),
-        why = wait_for_file(&refusal) => bail!("the running daemon continues: {why}"),
+        reason = wait_for_file(&refusal) => bail!("the running daemon continues: {reason}"),
         () = sleep(limit) => bail!(
             "the daemon was not replaced within {} s; see its log ('journalctl -u rotad')",
             limit.as_secs()
         ),
     }
-    wait_until_serving(&next.join("rota.sock"), pid)
+    wait_until_serving(&next_run_dir.join("rota.sock"), pid)
         .await
         .context("could not get the status of the reloaded daemon")
         .map(drop)
@@ -117,7 +118,7 @@ async fn wait_for_file(path: &Path) -> String {
 async fn wait_until_serving(socket: &Path, pid: Pid) -> Result<AgreedReply> {
     let poll = async {
         loop {
-            let reply = query(socket).await.transpose()?;
+            let reply = query_settings(socket).await.transpose()?;
             // After the query: the answer may be from a daemon that the supervisor has restarted.
             ensure!(kill(pid, None).is_ok(), "rotad exited; see its log ('journalctl -u rotad')");
             match reply {
@@ -126,12 +127,12 @@ async fn wait_until_serving(socket: &Path, pid: Pid) -> Result<AgreedReply> {
             }
         }
     };
-    let late = || format!("rotad gave no answer within {} s", START_TIMEOUT.as_secs());
-    timeout(START_TIMEOUT, poll).await.ok().with_context(late)?
+    let timeout_message = || format!("rotad gave no answer within {} s", START_TIMEOUT.as_secs());
+    timeout(START_TIMEOUT, poll).await.ok().with_context(timeout_message)?
 }
 
 /// Asks a question that the daemon's main loop answers.
-async fn query(socket: &Path) -> Option<Result<AgreedReply>> {
+async fn query_settings(socket: &Path) -> Option<Result<AgreedReply>> {
     match AdminClient::new(connect_local(socket).await?).agreed(AgreedRequest {}).await {
         Ok(reply) => Some(Ok(reply.into_inner())),
         // The first release does not have this call, and SIGHUP would kill it.

@@ -6,10 +6,10 @@ use std::time::{Duration, Instant};
 
 use rota_ids::LinkId;
 use rota_membership::LinkState;
-use rota_node::common::LinkMode;
+use rota_node::cluster_settings::LinkMode;
 use rota_wire::peer::{Envelope, Serial};
 
-use super::stream::{Connector, Role, Stream};
+use super::stream::{Connector, PeerStream, StreamRole};
 use crate::peer::client::Route;
 
 /// Round robin changes links only after a pause this long, because reordering makes Raft
@@ -27,9 +27,9 @@ const BACKOFF_DOUBLINGS: u32 = 10;
 pub(super) struct Multilink {
     connector: Connector,
     mode: LinkMode,
-    streams: BTreeMap<LinkId, Stream>,
+    streams: BTreeMap<LinkId, PeerStream>,
     /// Heartbeats detect a lost link sooner than its stream does.
-    lost: BTreeSet<LinkId>,
+    lost_links: BTreeSet<LinkId>,
     backoffs: BTreeMap<LinkId, Backoff>,
     serial: Serial,
     round_robin: RoundRobin,
@@ -39,8 +39,8 @@ impl Multilink {
     /// Starts without streams.
     pub fn new(connector: Connector) -> Self {
         let serial = Serial { series: RandomState::new().hash_one(connector.peer), number: 0 };
-        let (mode, streams, lost, backoffs, round_robin) = Default::default();
-        Self { connector, mode, streams, lost, backoffs, serial, round_robin }
+        let (mode, streams, lost_links, backoffs, round_robin) = Default::default();
+        Self { connector, mode, streams, lost_links, backoffs, serial, round_robin }
     }
 
     /// Opens and closes streams to match the mode and the links.
@@ -49,26 +49,29 @@ impl Multilink {
             self.reset_backoff(|_| true);
         }
         let routes = if mode.is_passive() || routes.len() < 2 { &[] } else { routes };
-        self.streams.retain(|link, _| routes.iter().any(|(stays, _)| stays == link));
+        self.streams.retain(|link, _| routes.iter().any(|(configured, _)| configured == link));
         self.backoffs.retain(|link, _| self.streams.contains_key(link));
         for &(link, route) in routes {
-            let open = || self.connector.open(vec![route], Role::PerLink);
+            let open = || self.connector.open(vec![route], StreamRole::PerLink);
             self.streams.entry(link).or_insert_with(open).set_routes(vec![route]);
         }
     }
 
     /// Records a link state that the heartbeats reported.
-    pub fn note(&mut self, link: LinkId, state: LinkState) {
+    pub fn set_link_state(&mut self, link: LinkId, state: LinkState) {
         if state == LinkState::Lost {
-            self.lost.insert(link);
-        } else if self.lost.remove(&link) {
-            self.reset_backoff(|back| back == link);
+            self.lost_links.insert(link);
+        } else if self.lost_links.remove(&link) {
+            self.reset_backoff(|candidate| candidate == link);
         }
     }
 
     fn reset_backoff(&mut self, applies_to: impl Fn(LinkId) -> bool) {
         for (link, stream) in self.streams.iter().filter(|(link, _)| applies_to(**link)) {
-            self.backoffs.insert(*link, Backoff { breaks: stream.breaks(), ..Backoff::default() });
+            self.backoffs.insert(
+                *link,
+                Backoff { disconnect_count: stream.disconnect_count(), ..Backoff::default() },
+            );
         }
     }
 
@@ -76,11 +79,13 @@ impl Multilink {
     pub fn send(&mut self, envelope: Envelope) -> Option<Envelope> {
         let now = Instant::now();
         let usable = self.streams.iter().filter(|(link, stream)| {
-            let backoffs = self.backoffs.entry(**link).or_default().is_active(stream.breaks(), now);
-            let is_eligible = !backoffs && !self.lost.contains(link);
+            let is_suspended =
+                self.backoffs.entry(**link).or_default().is_active(stream.disconnect_count(), now);
+            let is_eligible = !is_suspended && !self.lost_links.contains(link);
             stream.is_open() && (is_eligible || self.mode == LinkMode::Active)
         });
-        let usable: BTreeMap<LinkId, &Stream> = usable.map(|(link, one)| (*link, one)).collect();
+        let usable: BTreeMap<LinkId, &PeerStream> =
+            usable.map(|(link, stream)| (*link, stream)).collect();
         if usable.is_empty() {
             return Some(envelope);
         }
@@ -99,20 +104,21 @@ impl Multilink {
 #[derive(Default)]
 struct Backoff {
     /// The stream's break count when last checked.
-    breaks: u32,
+    disconnect_count: u32,
     /// The number of suspensions so far.
-    times: u32,
-    until: Option<Instant>,
+    suspension_count: u32,
+    suspended_until: Option<Instant>,
 }
 
 impl Backoff {
-    fn is_active(&mut self, breaks: u32, now: Instant) -> bool {
-        let is_active = self.until.is_some_and(|until| now < until);
-        if std::mem::replace(&mut self.breaks, breaks) == breaks || is_active {
+    fn is_active(&mut self, disconnects: u32, now: Instant) -> bool {
+        let is_active = self.suspended_until.is_some_and(|until| now < until);
+        if std::mem::replace(&mut self.disconnect_count, disconnects) == disconnects || is_active {
             return is_active;
         }
-        self.until = Some(now + BACKOFF * (1 << self.times.min(BACKOFF_DOUBLINGS)));
-        self.times += 1;
+        self.suspended_until =
+            Some(now + BACKOFF * (1 << self.suspension_count.min(BACKOFF_DOUBLINGS)));
+        self.suspension_count += 1;
         true
     }
 }
@@ -128,10 +134,10 @@ impl RoundRobin {
             Some((last, _)) => link > last,
             None => true,
         };
-        let (link, one) =
+        let (link, stream) =
             usable.iter().find(|(link, _)| is_next(**link)).or(usable.first_key_value())?;
         self.0 = Some((*link, now));
-        Some(one)
+        Some(stream)
     }
 }
 
@@ -142,8 +148,9 @@ mod tests {
     #[test]
     fn the_backoff_doubles_with_each_break() {
         let (mut backoff, began) = (Backoff::default(), Instant::now());
-        let mut at =
-            |seconds, breaks| backoff.is_active(breaks, began + Duration::from_secs(seconds));
+        let mut at = |seconds, disconnects| {
+            backoff.is_active(disconnects, began + Duration::from_secs(seconds))
+        };
         assert!(!at(0, 0) && at(1, 1) && at(60, 1) && !at(61, 1));
         assert!(at(62, 2) && at(181, 2) && !at(182, 2));
     }

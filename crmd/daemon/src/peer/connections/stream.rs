@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use rota_ids::NodeId;
 use rota_node::Event;
-use rota_settings::Directory;
+use rota_settings::ConfigDir;
 use rota_wire::peer::Envelope;
 use rota_wire::peer::peer_client::PeerClient;
 use tokio::sync::{mpsc, watch};
@@ -15,11 +15,11 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::transport::Channel;
 use tonic::{Request, Status};
 
-use crate::inputs::{Input, Inputs};
+use crate::inputs::{InputSender, LoopInput};
 use crate::peer::client::{Credentials, Route};
-use crate::peer::exclusion::{self, Exclusion};
-use crate::peer::keys::Keys;
-use crate::peer::timeouts::Timeouts;
+use crate::peer::exclusion::{self, ExclusionTracker};
+use crate::peer::keys::KeyManager;
+use crate::peer::timeouts::PeerTimeouts;
 use crate::peer::tls_errors::{self, WrongClock};
 
 /// Further messages are dropped. Raft messages and action requests are retransmitted.
@@ -34,40 +34,40 @@ const STABLE_AFTER: Duration = Duration::from_secs(10);
 #[derive(Clone)]
 pub(super) struct Connector {
     pub peer: NodeId,
-    pub me: String,
-    pub directory: Directory,
-    pub keys: Arc<Keys>,
-    pub exclusion: Exclusion,
-    pub inputs: Inputs,
-    pub timeouts: watch::Receiver<Timeouts>,
+    pub node_name: String,
+    pub directory: ConfigDir,
+    pub keys: Arc<KeyManager>,
+    pub exclusion: ExclusionTracker,
+    pub inputs: InputSender,
+    pub timeouts: watch::Receiver<PeerTimeouts>,
 }
 
 /// The sending end of a stream. Dropping it closes the stream.
-pub(super) struct Stream {
+pub(super) struct PeerStream {
     queue: mpsc::Sender<Envelope>,
-    target: watch::Sender<Vec<Route>>,
-    health: Arc<Health>,
+    routes: watch::Sender<Vec<Route>>,
+    health: Arc<StreamHealth>,
 }
 
 #[derive(Default)]
-struct Health {
+struct StreamHealth {
     is_open: AtomicBool,
-    breaks: AtomicU32,
+    disconnect_count: AtomicU32,
 }
 
 /// The purpose of a stream.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Role {
+pub(super) enum StreamRole {
     /// Uses any link, so a failure means that the peer is unreachable.
     Main,
     /// Uses one link of several.
     PerLink,
 }
 
-impl Stream {
+impl PeerStream {
     /// Sets the routes, best first.
     pub fn set_routes(&self, routes: Vec<Route>) {
-        self.target.send_if_modified(|target| {
+        self.routes.send_if_modified(|target| {
             let changed = !routes.is_empty() && *target != routes;
             if changed {
                 *target = routes;
@@ -78,7 +78,7 @@ impl Stream {
 
     /// The route that is tried first.
     pub fn best_route(&self) -> Option<Route> {
-        self.target.borrow().first().copied()
+        self.routes.borrow().first().copied()
     }
 
     /// Whether it is connected.
@@ -87,8 +87,8 @@ impl Stream {
     }
 
     /// How often it broke after it had been connected.
-    pub fn breaks(&self) -> u32 {
-        self.health.breaks.load(Ordering::Relaxed)
+    pub fn disconnect_count(&self) -> u32 {
+        self.health.disconnect_count.load(Ordering::Relaxed)
     }
 
     /// Sends a message, unless too many wait.
@@ -100,38 +100,43 @@ impl Stream {
 
 impl Connector {
     /// Keeps a stream open on the first route that works.
-    pub fn open(&self, routes: Vec<Route>, role: Role) -> Stream {
+    pub fn open(&self, routes: Vec<Route>, role: StreamRole) -> PeerStream {
         let (queue, outbox) = mpsc::channel(QUEUE_MAX);
-        let (target, route_updates) = watch::channel(routes);
+        let (routes, route_updates) = watch::channel(routes);
         let health = Arc::default();
-        tokio::spawn(self.clone().maintain(role, Arc::clone(&health), outbox, route_updates));
-        Stream { queue, target, health }
+        tokio::spawn(self.clone().maintain_stream(
+            role,
+            Arc::clone(&health),
+            outbox,
+            route_updates,
+        ));
+        PeerStream { queue, routes, health }
     }
 
-    async fn maintain(
+    async fn maintain_stream(
         self,
-        role: Role,
-        health: Arc<Health>,
+        role: StreamRole,
+        health: Arc<StreamHealth>,
         mut outbox: mpsc::Receiver<Envelope>,
         mut route_updates: watch::Receiver<Vec<Route>>,
     ) {
         let (tls, mut outgoing_generation) = (self.keys.tls(), self.keys.outgoing_generation());
         let mut timeouts = self.timeouts.clone();
-        let mut failover = Failover::default();
+        let mut failover = RouteFailover::default();
         loop {
             outgoing_generation.mark_unchanged();
             let credentials = tls.borrow().credentials.clone();
             let routes = route_updates.borrow_and_update().clone();
             let limits = *timeouts.borrow_and_update();
-            let route = failover.next(&routes);
+            let route = failover.next_route(&routes);
             let connected = tokio::select! {
                 client = async { self.connect(route?, credentials, limits).await } => client,
                 // A long time limit must not delay the switch to a better link.
                 Ok(()) = route_updates.changed() => continue,
             };
             if let Some((route, client)) = route.zip(connected) {
-                tracing::debug!(peer = %self.peer, address = %route.to, "connected");
-                failover.connected = Some(Instant::now());
+                tracing::debug!(peer = %self.peer, address = %route.destination, "connected");
+                failover.connected_at = Some(Instant::now());
                 health.is_open.store(true, Ordering::Relaxed);
                 let outdated = async {
                     tokio::select! {
@@ -140,22 +145,28 @@ impl Connector {
                         else => std::future::pending().await,
                     }
                 };
-                let end =
-                    forward(client, &self.me, limits, &mut outbox, &mut route_updates, outdated)
-                        .await;
+                let end = forward_messages(
+                    client,
+                    &self.node_name,
+                    limits,
+                    &mut outbox,
+                    &mut route_updates,
+                    outdated,
+                )
+                .await;
                 health.is_open.store(false, Ordering::Relaxed);
                 match end {
-                    End::Dropped => return,
+                    StreamEnd::Dropped => return,
                     // Queued messages are kept for the new connection.
-                    End::Outdated => continue,
-                    End::Refused(status) => self.refused(&status),
-                    End::Broken => {}
+                    StreamEnd::Outdated => continue,
+                    StreamEnd::Refused(status) => self.on_refused(&status),
+                    StreamEnd::Broken => {}
                 }
-                health.breaks.fetch_add(1, Ordering::Relaxed);
+                health.disconnect_count.fetch_add(1, Ordering::Relaxed);
             }
-            failover.failed();
-            if role == Role::Main {
-                self.inputs.send(Input::Event(Event::Unreachable(self.peer)));
+            failover.record_failure();
+            if role == StreamRole::Main {
+                self.inputs.send(LoopInput::Event(Event::Unreachable(self.peer)));
             }
             // Queued messages would be stale after the reconnect.
             while outbox.try_recv().is_ok() {}
@@ -173,49 +184,49 @@ impl Connector {
         &self,
         route: Route,
         credentials: Credentials,
-        limits: Timeouts,
+        limits: PeerTimeouts,
     ) -> Option<PeerClient<Channel>> {
         match credentials.connect(self.peer, route, limits).await {
             Ok(client) => Some(client),
             Err(error) => {
-                self.diagnose(&error);
+                self.record_tls_failure(&error);
                 None
             }
         }
     }
 
-    fn refused(&self, status: &Status) {
+    fn on_refused(&self, status: &Status) {
         tracing::debug!(peer = %self.peer, ?status, "refused");
         if crate::compat::is_removed_node_error(status) {
-            self.exclusion.rejected_by(self.peer, &self.directory, &self.inputs);
+            self.exclusion.record_rejection(self.peer, &self.directory, &self.inputs);
         }
-        self.diagnose(status);
+        self.record_tls_failure(status);
     }
 
     /// Records what a failure shows about keys and clocks.
-    fn diagnose(&self, failed: &(dyn Error + 'static)) {
-        if tls_errors::refuses_our_keys(failed) {
-            self.exclusion.rejected_by(self.peer, &self.directory, &self.inputs);
+    fn record_tls_failure(&self, error: &(dyn Error + 'static)) {
+        if tls_errors::is_certificate_rejected(error) {
+            self.exclusion.record_rejection(self.peer, &self.directory, &self.inputs);
         }
-        if let Some(clock) = WrongClock::from_error(failed) {
-            self.exclusion.wrong_clock(self.peer, clock);
-        } else if tls_errors::is_about_keys(failed) {
-            self.exclusion.other_keys(self.peer);
+        if let Some(clock) = WrongClock::from_error(error) {
+            self.exclusion.record_wrong_clock(self.peer, clock);
+        } else if tls_errors::is_certificate_error(error) {
+            self.exclusion.record_key_mismatch(self.peer);
         }
     }
 }
 
 /// Tries the next link after each failure, because TCP may fail where heartbeats pass.
 #[derive(Default)]
-struct Failover {
+struct RouteFailover {
     routes: Vec<Route>,
     failures: usize,
-    connected: Option<Instant>,
+    connected_at: Option<Instant>,
 }
 
-impl Failover {
+impl RouteFailover {
     /// The route to try. Starts again with the best one when the routes change.
-    fn next(&mut self, routes: &[Route]) -> Option<Route> {
+    fn next_route(&mut self, routes: &[Route]) -> Option<Route> {
         if self.routes != routes {
             self.routes = routes.to_vec();
             self.failures = 0;
@@ -223,14 +234,15 @@ impl Failover {
         self.routes.iter().cycle().nth(self.failures).copied()
     }
 
-    fn failed(&mut self) {
-        let lasted = self.connected.take().is_some_and(|since| since.elapsed() >= STABLE_AFTER);
-        self.failures = if lasted { 0 } else { (self.failures + 1) % self.routes.len().max(1) };
+    fn record_failure(&mut self) {
+        let was_stable =
+            self.connected_at.take().is_some_and(|since| since.elapsed() >= STABLE_AFTER);
+        self.failures = if was_stable { 0 } else { (self.failures + 1) % self.routes.len().max(1) };
     }
 }
 
 /// Why a stream has ended.
-enum End {
+enum StreamEnd {
     /// The stream is no longer needed.
     Dropped,
     /// Everything was delivered; reconnect with the new keys or time limits.
@@ -242,40 +254,41 @@ enum End {
 }
 
 /// Forwards queued messages until the stream ends. Closes it gracefully when `outdated` completes.
-async fn forward(
+async fn forward_messages(
     mut client: PeerClient<Channel>,
-    me: &str,
-    limits: Timeouts,
+    node_name: &str,
+    limits: PeerTimeouts,
     outbox: &mut mpsc::Receiver<Envelope>,
     route_updates: &mut watch::Receiver<Vec<Route>>,
     outdated: impl Future<Output = ()>,
-) -> End {
+) -> StreamEnd {
     let (into_stream, stream) = mpsc::channel(64);
     let mut request = Request::new(ReceiverStream::new(stream));
-    exclusion::sign(request.metadata_mut(), me);
+    exclusion::add_node_name(request.metadata_mut(), node_name);
     let call = client.deliver(request);
     let mut call = std::pin::pin!(call);
     let mut outdated = std::pin::pin!(outdated);
-    let ended = |ended: Result<_, Status>| ended.map_or_else(End::Refused, |_| End::Broken);
+    let ended =
+        |ended: Result<_, Status>| ended.map_or_else(StreamEnd::Refused, |_| StreamEnd::Broken);
     loop {
         tokio::select! {
             done = &mut call => return ended(done),
             changed = route_updates.changed() => {
-                return if changed.is_ok() { End::Broken } else { End::Dropped };
+                return if changed.is_ok() { StreamEnd::Broken } else { StreamEnd::Dropped };
             }
             () = &mut outdated => {
                 drop(into_stream);
                 return match tokio::time::timeout(limits.connect, call).await {
-                    Ok(Ok(_)) => End::Outdated,
-                    Ok(Err(_)) | Err(_) => End::Broken,
+                    Ok(Ok(_)) => StreamEnd::Outdated,
+                    Ok(Err(_)) | Err(_) => StreamEnd::Broken,
                 };
             }
             envelope = outbox.recv() => match envelope {
                 Some(envelope) => tokio::select! {
                     done = &mut call => return ended(done),
-                    sent = into_stream.send(envelope) => if sent.is_err() { return End::Broken },
+                    sent = into_stream.send(envelope) => if sent.is_err() { return StreamEnd::Broken },
                 },
-                None => return End::Dropped,
+                None => return StreamEnd::Dropped,
             },
         }
     }

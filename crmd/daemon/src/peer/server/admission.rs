@@ -27,95 +27,100 @@ const AUTH_TIMEOUT: Duration = Duration::from_secs(15);
 const ACCEPT_RETRY: Duration = Duration::from_millis(50);
 
 /// Tracks the unauthenticated connections of all links.
-pub struct Admission {
+pub struct ConnectionLimiter {
     timeout: Duration,
-    pending: Mutex<Pending>,
+    pending: Mutex<PendingConnections>,
 }
 
-impl Default for Admission {
+impl Default for ConnectionLimiter {
     fn default() -> Self {
         Self { timeout: AUTH_TIMEOUT, pending: Mutex::default() }
     }
 }
 
 #[derive(Default)]
-struct Pending {
-    last: u64,
+struct PendingConnections {
+    last_id: u64,
     node_addresses: BTreeSet<IpAddr>,
     /// The oldest first.
-    waiting: VecDeque<Waiting>,
+    queue: VecDeque<PendingConnection>,
 }
 
-struct Waiting {
-    number: u64,
-    from: IpAddr,
+struct PendingConnection {
+    id: u64,
+    source: IpAddr,
     /// Signalled on authentication; dropped to evict the connection.
-    notify: oneshot::Sender<()>,
+    on_authenticated: oneshot::Sender<()>,
 }
 
-impl Pending {
+impl PendingConnections {
     /// A flood must not lock out a rejoining node. Evicts the oldest connection from a foreign
     /// address, or else the oldest from the address that has the most.
     fn evict(&mut self) {
-        if self.waiting.len() <= UNAUTHENTICATED_MAX {
+        if self.queue.len() <= UNAUTHENTICATED_MAX {
             return;
         }
-        let count_from = |from| self.waiting.iter().filter(|one| one.from == from).count();
-        let is_foreign = |one: &Waiting| !self.node_addresses.contains(&one.from);
-        let victim = self.waiting.iter().position(is_foreign).or_else(|| {
-            let indexed = self.waiting.iter().enumerate();
-            indexed.min_by_key(|(_, one)| Reverse(count_from(one.from))).map(|(index, _)| index)
+        let count_from = |from| self.queue.iter().filter(|entry| entry.source == from).count();
+        let is_foreign = |entry: &PendingConnection| !self.node_addresses.contains(&entry.source);
+        let victim = self.queue.iter().position(is_foreign).or_else(|| {
+            let indexed = self.queue.iter().enumerate();
+            indexed
+                .min_by_key(|(_, entry)| Reverse(count_from(entry.source)))
+                .map(|(index, _)| index)
         });
-        victim.and_then(|index| self.waiting.remove(index));
+        victim.and_then(|index| self.queue.remove(index));
     }
 }
 
 /// Identifies the connection of a request.
 #[derive(Clone)]
-pub struct Ticket {
-    admission: Arc<Admission>,
-    number: u64,
-    from: IpAddr,
+pub struct ConnectionHandle {
+    limiter: Arc<ConnectionLimiter>,
+    id: u64,
+    source: IpAddr,
 }
 
-impl Ticket {
+impl ConnectionHandle {
     /// The client's address.
     pub const fn source(&self) -> IpAddr {
-        self.from.to_canonical()
+        self.source.to_canonical()
     }
 
     /// Exempts the connection from the limits.
     pub fn mark_authenticated(&self) {
-        let mut pending = self.admission.pending.lock().unwrap_or_else(PoisonError::into_inner);
-        let index = pending.waiting.iter().position(|one| one.number == self.number);
-        if let Some(unauthenticated) = index.and_then(|index| pending.waiting.remove(index)) {
+        let mut pending = self.limiter.pending.lock().unwrap_or_else(PoisonError::into_inner);
+        let index = pending.queue.iter().position(|entry| entry.id == self.id);
+        if let Some(unauthenticated) = index.and_then(|index| pending.queue.remove(index)) {
             // The connection may have closed.
-            let _ = unauthenticated.notify.send(());
+            let _ = unauthenticated.on_authenticated.send(());
         }
     }
 }
 
-impl Admission {
+impl ConnectionLimiter {
     /// Sets the addresses whose connections are evicted last.
     pub fn set_node_addresses(&self, node_addresses: BTreeSet<IpAddr>) {
         self.pending.lock().unwrap_or_else(PoisonError::into_inner).node_addresses = node_addresses;
     }
 
     /// Accepts connections until the returned stream is dropped.
-    pub fn open(self: Arc<Self>, listener: TcpListener) -> ReceiverStream<io::Result<Connection>> {
-        let (into, connections) = mpsc::channel(1);
+    pub fn accept_connections(
+        self: Arc<Self>,
+        listener: TcpListener,
+    ) -> ReceiverStream<io::Result<Connection>> {
+        let (sender, connections) = mpsc::channel(1);
         tokio::spawn(async move {
             loop {
                 let accepted = tokio::select! {
                     accepted = listener.accept() => accepted,
                     // Release the address.
-                    () = into.closed() => return,
+                    () = sender.closed() => return,
                 };
                 match accepted {
                     Ok((stream, from)) => {
                         // Fails only if the connection has closed.
                         let _ = stream.set_nodelay(true);
-                        if into.send(Ok(self.admit(stream, from.ip()))).await.is_err() {
+                        if sender.send(Ok(self.admit(stream, from.ip()))).await.is_err() {
                             return;
                         }
                     }
@@ -129,20 +134,20 @@ impl Admission {
         ReceiverStream::new(connections)
     }
 
-    fn admit(self: &Arc<Self>, stream: TcpStream, from: IpAddr) -> Connection {
-        let (notify, authenticated) = oneshot::channel();
+    fn admit(self: &Arc<Self>, stream: TcpStream, source: IpAddr) -> Connection {
+        let (on_authenticated, authenticated) = oneshot::channel();
         let mut pending = self.pending.lock().unwrap_or_else(PoisonError::into_inner);
-        pending.waiting.retain(|one| !one.notify.is_closed());
-        pending.last += 1;
-        let number = pending.last;
-        pending.waiting.push_back(Waiting { number, from, notify });
+        pending.queue.retain(|entry| !entry.on_authenticated.is_closed());
+        pending.last_id += 1;
+        let id = pending.last_id;
+        pending.queue.push_back(PendingConnection { id, source, on_authenticated });
         pending.evict();
         let timeout = Box::pin(tokio::time::sleep(self.timeout));
-        let ticket = Ticket { admission: Arc::clone(self), number, from };
+        let handle = ConnectionHandle { limiter: Arc::clone(self), id, source };
         Connection {
             stream,
-            ticket,
-            unauthenticated: Some(Deadline { authenticated, timeout }),
+            handle,
+            auth_deadline: Some(AuthDeadline { authenticated, timeout }),
             is_expired: false,
         }
     }
@@ -151,50 +156,50 @@ impl Admission {
 /// A connection whose I/O fails once it has expired or been evicted.
 pub struct Connection {
     stream: TcpStream,
-    ticket: Ticket,
-    unauthenticated: Option<Deadline>,
+    handle: ConnectionHandle,
+    auth_deadline: Option<AuthDeadline>,
     is_expired: bool,
 }
 
-fn expired() -> io::Error {
+fn auth_timeout_error() -> io::Error {
     io::Error::new(io::ErrorKind::TimedOut, "the client did not authenticate in time")
 }
 
-struct Deadline {
+struct AuthDeadline {
     authenticated: oneshot::Receiver<()>,
     timeout: Pin<Box<Sleep>>,
 }
 
-impl Deadline {
+impl AuthDeadline {
     /// Ready on authentication, expiry or eviction.
     fn poll(&mut self, context: &mut Context<'_>) -> Poll<io::Result<()>> {
         if let Poll::Ready(authenticated) = Pin::new(&mut self.authenticated).poll(context) {
-            return Poll::Ready(authenticated.map_err(|_| expired()));
+            return Poll::Ready(authenticated.map_err(|_| auth_timeout_error()));
         }
         ready!(self.timeout.as_mut().poll(context));
-        Poll::Ready(Err(expired()))
+        Poll::Ready(Err(auth_timeout_error()))
     }
 }
 
 impl Connection {
     /// Called for writes too: a client that does not read would block the server before its next
     /// read.
-    fn check(&mut self, context: &mut Context<'_>) -> io::Result<()> {
-        if let Some(unauthenticated) = &mut self.unauthenticated
+    fn check_deadline(&mut self, context: &mut Context<'_>) -> io::Result<()> {
+        if let Some(unauthenticated) = &mut self.auth_deadline
             && let Poll::Ready(end) = unauthenticated.poll(context)
         {
-            self.unauthenticated = None;
+            self.auth_deadline = None;
             self.is_expired = end.is_err();
         }
-        if self.is_expired { Err(expired()) } else { Ok(()) }
+        if self.is_expired { Err(auth_timeout_error()) } else { Ok(()) }
     }
 }
 
 impl Connected for Connection {
-    type ConnectInfo = Ticket;
+    type ConnectInfo = ConnectionHandle;
 
-    fn connect_info(&self) -> Ticket {
-        self.ticket.clone()
+    fn connect_info(&self) -> ConnectionHandle {
+        self.handle.clone()
     }
 }
 
@@ -204,7 +209,7 @@ impl AsyncRead for Connection {
         context: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        self.check(context)?;
+        self.check_deadline(context)?;
         Pin::new(&mut self.stream).poll_read(context, buffer)
     }
 }
@@ -215,17 +220,17 @@ impl AsyncWrite for Connection {
         context: &mut Context<'_>,
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
-        self.check(context)?;
+        self.check_deadline(context)?;
         Pin::new(&mut self.stream).poll_write(context, bytes)
     }
 
     fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        self.check(context)?;
+        self.check_deadline(context)?;
         Pin::new(&mut self.stream).poll_flush(context)
     }
 
     fn poll_shutdown(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        self.check(context)?;
+        self.check_deadline(context)?;
         Pin::new(&mut self.stream).poll_shutdown(context)
     }
 
@@ -234,7 +239,7 @@ impl AsyncWrite for Connection {
         context: &mut Context<'_>,
         buffers: &[io::IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
-        self.check(context)?;
+        self.check_deadline(context)?;
         Pin::new(&mut self.stream).poll_write_vectored(context, buffers)
     }
 
@@ -253,32 +258,32 @@ mod tests {
 
     use super::*;
 
-    async fn connections(
-        admission: Admission,
+    async fn start_listener(
+        admission: ConnectionLimiter,
     ) -> (ReceiverStream<io::Result<Connection>>, SocketAddr) {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
-        (Arc::new(admission).open(listener), address)
+        (Arc::new(admission).accept_connections(listener), address)
     }
 
     #[tokio::test]
     async fn the_oldest_unauthenticated_connection_is_evicted() {
-        let (mut connections, address) = connections(Admission::default()).await;
-        let (mut callers, mut taken) = (Vec::new(), Vec::new());
+        let (mut connections, address) = start_listener(ConnectionLimiter::default()).await;
+        let (mut callers, mut accepted) = (Vec::new(), Vec::new());
         for _ in 0..UNAUTHENTICATED_MAX + 2 {
             callers.push(TcpStream::connect(address).await.unwrap());
-            taken.push(connections.next().await.unwrap().unwrap());
-            taken[0].ticket.mark_authenticated();
+            accepted.push(connections.next().await.unwrap().unwrap());
+            accepted[0].handle.mark_authenticated();
         }
         let mut byte = [0];
-        assert_eq!(taken[1].read(&mut byte).await.unwrap_err().kind(), io::ErrorKind::TimedOut);
-        for stays in [0, 2] {
-            callers[stays].shutdown().await.unwrap();
-            assert_eq!(taken[stays].read(&mut byte).await.unwrap(), 0, "line {stays}");
+        assert_eq!(accepted[1].read(&mut byte).await.unwrap_err().kind(), io::ErrorKind::TimedOut);
+        for survivor in [0, 2] {
+            callers[survivor].shutdown().await.unwrap();
+            assert_eq!(accepted[survivor].read(&mut byte).await.unwrap(), 0, "line {survivor}");
         }
     }
 
-    async fn call(host: [u8; 4], to: SocketAddr) -> TcpStream {
+    async fn connect_from(host: [u8; 4], to: SocketAddr) -> TcpStream {
         let socket = TcpSocket::new_v4().unwrap();
         socket.bind((host, 0).into()).unwrap();
         socket.connect(to).await.unwrap()
@@ -289,14 +294,14 @@ mod tests {
         let nodes = [[127, 0, 0, 2], [127, 0, 0, 3]];
         // First from a foreign address, then from a node's address.
         for attacker in [[127, 0, 0, 9], nodes[1]] {
-            let admission = Admission::default();
+            let admission = ConnectionLimiter::default();
             admission.set_node_addresses(nodes.map(IpAddr::from).into());
-            let (mut connections, address) = connections(admission).await;
-            let mut node = call(nodes[0], address).await;
+            let (mut connections, address) = start_listener(admission).await;
+            let mut node = connect_from(nodes[0], address).await;
             let mut connection = connections.next().await.unwrap().unwrap();
             let mut others = Vec::new();
             for _ in 0..2 * UNAUTHENTICATED_MAX {
-                others.push((call(attacker, address).await, connections.next().await));
+                others.push((connect_from(attacker, address).await, connections.next().await));
             }
             node.write_all(b"!").await.unwrap();
             assert_eq!(connection.read(&mut [0]).await.unwrap(), 1, "{attacker:?} drove it out");
@@ -305,7 +310,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_closed_listener_releases_its_address() {
-        let (connections, address) = connections(Admission::default()).await;
+        let (connections, address) = start_listener(ConnectionLimiter::default()).await;
         drop(connections);
         let free = async {
             while TcpListener::bind(address).await.is_err() {
@@ -317,8 +322,9 @@ mod tests {
 
     #[tokio::test]
     async fn a_silent_unauthenticated_connection_expires() {
-        let admission = Admission { timeout: Duration::from_millis(1), ..Admission::default() };
-        let (mut connections, address) = connections(admission).await;
+        let admission =
+            ConnectionLimiter { timeout: Duration::from_millis(1), ..ConnectionLimiter::default() };
+        let (mut connections, address) = start_listener(admission).await;
         let _caller = TcpStream::connect(address).await.unwrap();
         let mut connection = connections.next().await.unwrap().unwrap();
         let silence = connection.read(&mut [0]).await;

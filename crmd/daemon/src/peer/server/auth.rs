@@ -9,21 +9,21 @@ use tonic::service::interceptor::{InterceptedService, Interceptor};
 use tonic::transport::server::TlsConnectInfo;
 use tonic::{Request, Status};
 
-use crate::peer::exclusion::Exclusion;
-use crate::peer::server::admission::Ticket;
+use crate::peer::exclusion::ExclusionTracker;
+use crate::peer::server::admission::ConnectionHandle;
 
 /// Rejects requests from anything but a current node.
 #[derive(Clone)]
-pub(super) struct MembersOnly {
-    removed: watch::Receiver<BTreeSet<NodeId>>,
-    exclusion: Exclusion,
+pub(super) struct MemberInterceptor {
+    removed_nodes: watch::Receiver<BTreeSet<NodeId>>,
+    exclusion: ExclusionTracker,
 }
 
-impl Interceptor for MembersOnly {
+impl Interceptor for MemberInterceptor {
     fn call(&mut self, request: Request<()>) -> Result<Request<()>, Status> {
-        let (from, _) = caller(&request)?;
-        if self.removed.borrow().contains(&from) {
-            self.exclusion.refused(from, request.metadata());
+        let (from, _) = identify_caller(&request)?;
+        if self.removed_nodes.borrow().contains(&from) {
+            self.exclusion.record_removed_caller(from, request.metadata());
             return Err(crate::compat::removed_node_error());
         }
         Ok(request)
@@ -32,17 +32,19 @@ impl Interceptor for MembersOnly {
 
 /// Restricts a service to current nodes. A check inside the service would run only after the whole
 /// request had been buffered.
-pub(super) fn members_only<S>(
+pub(super) fn restrict_to_members<S>(
     service: S,
-    removed: watch::Receiver<BTreeSet<NodeId>>,
-    exclusion: Exclusion,
-) -> InterceptedService<S, MembersOnly> {
-    InterceptedService::new(service, MembersOnly { removed, exclusion })
+    removed_nodes: watch::Receiver<BTreeSet<NodeId>>,
+    exclusion: ExclusionTracker,
+) -> InterceptedService<S, MemberInterceptor> {
+    InterceptedService::new(service, MemberInterceptor { removed_nodes, exclusion })
 }
 
 /// The node that the client certificate names, and its connection.
-pub(super) fn caller<T>(request: &Request<T>) -> Result<(NodeId, Ticket), Status> {
-    let connection = request.extensions().get::<TlsConnectInfo<Ticket>>();
+pub(super) fn identify_caller<T>(
+    request: &Request<T>,
+) -> Result<(NodeId, ConnectionHandle), Status> {
+    let connection = request.extensions().get::<TlsConnectInfo<ConnectionHandle>>();
     let certificates = connection.and_then(TlsConnectInfo::peer_certs);
     let certificate = certificates.as_ref().and_then(|chain| chain.first());
     let from = certificate.and_then(|certificate| node_of_certificate(certificate.as_ref()));
@@ -57,7 +59,7 @@ mod tests {
     use std::sync::Arc;
     use std::task::{Context, Poll};
 
-    use rota_settings::{Authority, server_name};
+    use rota_settings::{CertificateAuthority, server_name};
     use rota_wire::peer::Looks;
     use rota_wire::peer::peer_client::PeerClient;
     use rota_wire::peer::peer_server::PeerServer;
@@ -71,17 +73,17 @@ mod tests {
 
     use super::*;
     use crate::peer::server::PeerService;
-    use crate::peer::server::admission::Admission;
+    use crate::peer::server::admission::ConnectionLimiter;
 
     /// Returns an error that shows that the request reached the service.
     #[derive(Clone)]
-    struct Reader;
+    struct StubService;
 
-    impl NamedService for Reader {
+    impl NamedService for StubService {
         const NAME: &'static str = <PeerServer<PeerService> as NamedService>::NAME;
     }
 
-    impl Service<http::Request<Content>> for Reader {
+    impl Service<http::Request<Content>> for StubService {
         type Response = http::Response<Content>;
         type Error = Infallible;
         type Future = Ready<Result<Self::Response, Infallible>>;
@@ -97,7 +99,7 @@ mod tests {
 
     #[tokio::test]
     async fn requests_of_anonymous_and_removed_peers_are_not_read() {
-        let authority = Authority::found("test").unwrap();
+        let authority = CertificateAuthority::generate("test").unwrap();
         let root = Certificate::from_pem(&authority.certificate);
         let identity = |node| {
             let own = authority.issue(NodeId(node)).unwrap();
@@ -110,11 +112,16 @@ mod tests {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
         let removed = watch::Sender::new(BTreeSet::from([NodeId(3)]));
-        let exclusion = Exclusion::open(std::path::Path::new("/nonexistent"));
+        let exclusion = ExclusionTracker::open(std::path::Path::new("/nonexistent"));
         let server = Server::builder().tls_config(tls).unwrap();
-        let server =
-            { server }.add_service(members_only(Reader, removed.subscribe(), exclusion.clone()));
-        tokio::spawn(server.serve_with_incoming(Arc::new(Admission::default()).open(listener)));
+        let server = { server }.add_service(restrict_to_members(
+            StubService,
+            removed.subscribe(),
+            exclusion.clone(),
+        ));
+        tokio::spawn(server.serve_with_incoming(
+            Arc::new(ConnectionLimiter::default()).accept_connections(listener),
+        ));
 
         let ask = async |identity: Option<Identity>| {
             let tls = ClientTlsConfig::new().ca_certificate(root.clone());

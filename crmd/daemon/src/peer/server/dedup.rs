@@ -14,7 +14,7 @@ pub(super) struct Dedup(Arc<Mutex<BTreeMap<NodeId, Serial>>>);
 impl Dedup {
     /// Delivers a message unless it or a later one has arrived. Links preserve order, so only a
     /// newly opened stream can skip messages, and those are retransmitted like any lost message.
-    pub async fn once(
+    pub async fn deliver_once(
         &self,
         from: NodeId,
         serial: Option<Serial>,
@@ -38,17 +38,17 @@ mod tests {
 
     #[tokio::test]
     async fn each_message_is_delivered_once_per_series() {
-        let copies = Dedup::default();
-        let comes = async |from, serial: Option<(u64, u64)>| {
+        let dedup = Dedup::default();
+        let delivers = async |from, serial: Option<(u64, u64)>| {
             let serial = serial.map(|(series, number)| Serial { series, number });
             let mut is_delivered = false;
-            copies.once(NodeId(from), serial, async { is_delivered = true }).await;
+            dedup.deliver_once(NodeId(from), serial, async { is_delivered = true }).await;
             is_delivered
         };
-        assert!(comes(1, Some((7, 1))).await && comes(1, Some((7, 2))).await);
-        assert!(!comes(1, Some((7, 1))).await && !comes(1, Some((7, 2))).await);
-        assert!(comes(2, Some((7, 1))).await, "another peer");
-        assert!(comes(1, Some((8, 1))).await, "another series");
-        assert!(comes(1, None).await && comes(1, None).await, "not sent twice");
+        assert!(delivers(1, Some((7, 1))).await && delivers(1, Some((7, 2))).await);
+        assert!(!delivers(1, Some((7, 1))).await && !delivers(1, Some((7, 2))).await);
+        assert!(delivers(2, Some((7, 1))).await, "another peer");
+        assert!(delivers(1, Some((8, 1))).await, "another series");
+        assert!(delivers(1, None).await && delivers(1, None).await, "not sent twice");
     }
 }

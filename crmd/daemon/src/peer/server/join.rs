@@ -8,23 +8,23 @@ use rota_ids::NodeName;
 use rota_membership::LINKS_MAX;
 use rota_node::level::WITNESSES;
 use rota_node::state::NO_SUCH_TOKEN;
-use rota_node::{Ask, Told};
+use rota_node::{ClientReply, ClientRequest};
 use rota_settings::{SECRET_LEN, secret_digest};
 use rota_wire::join::join_server::{Join, JoinServer};
 use rota_wire::join::{JoinReply, JoinRequest, Member};
 use tokio::sync::Mutex;
 use tonic::{Request, Response, Status};
 
-use crate::inputs::Inputs;
-use crate::peer::keys::Keys;
+use crate::inputs::InputSender;
+use crate::peer::keys::KeyManager;
 use crate::rpc::RequestGate;
 
 /// Admits hosts that present a valid join token.
 pub struct JoinService {
     /// The event loop.
-    pub inputs: Inputs,
+    pub inputs: InputSender,
     /// The keys to pass on.
-    pub keys: Arc<Keys>,
+    pub keys: Arc<KeyManager>,
     /// Keeps a join from overlapping with a reload.
     pub gate: Arc<RequestGate>,
     /// Serializes joins across all links.
@@ -39,7 +39,7 @@ const JOIN_REQUEST_MAX: usize = 64 << 10;
 
 impl JoinService {
     /// The gRPC service, with its size limit.
-    pub fn service(self) -> JoinServer<Self> {
+    pub fn into_server(self) -> JoinServer<Self> {
         JoinServer::new(self).max_decoding_message_size(JOIN_REQUEST_MAX)
     }
 }
@@ -52,13 +52,13 @@ impl Join for JoinService {
         if request.secret.len() != SECRET_LEN || request.links.len() > LINKS_MAX {
             return Err(Status::invalid_argument("malformed join request"));
         }
-        name.check().map_err(|why| Status::invalid_argument(why.to_string()))?;
+        name.validate().map_err(|reason| Status::invalid_argument(reason.to_string()))?;
         let digest = secret_digest(&request.secret);
         // The client is unauthenticated, so the token is checked before any expensive work.
-        match self.inputs.query(move |node| node.state().knows_token(&digest)).await {
+        match self.inputs.query(move |node| node.state().has_join_token(&digest)).await {
             Some(true) => {}
             Some(false) => return Err(Status::permission_denied(NO_SUCH_TOKEN)),
-            None => return Err(unavailable()),
+            None => return Err(shutting_down_error()),
         }
         let _guard = self.join_lock.lock().await;
         let links = request
@@ -76,25 +76,25 @@ impl Join for JoinService {
         let witness = request.witness;
         if witness {
             // Only waits; the node itself rejects the request and names the old members.
-            self.inputs.await_level(WITNESSES).await;
+            self.inputs.await_feature_level(WITNESSES).await;
         }
         let _no_reload = self.gate.begin_write()?;
-        let ask = Ask::Admit { digest, name, links, witness };
-        let reply = tokio::time::timeout(COMMIT_TIMEOUT, self.inputs.ask(ask)).await;
+        let admission = ClientRequest::Admit { digest, name, links, witness };
+        let reply = tokio::time::timeout(COMMIT_TIMEOUT, self.inputs.submit(admission)).await;
         let reply = reply.map_err(|_| {
             Status::unavailable("the join was not committed in time; see 'rota status' on a member")
         })?;
-        let (newcomer, members) = match reply {
-            Some(Ok(Told::Admitted { newcomer, members })) => (newcomer, members),
-            Some(Err(why)) => return Err(Status::permission_denied(why.to_string())),
-            Some(Ok(_)) | None => return Err(unavailable()),
+        let (new_node, members) = match reply {
+            Some(Ok(ClientReply::Admitted { newcomer: new_node, members })) => (new_node, members),
+            Some(Err(reason)) => return Err(Status::permission_denied(reason.to_string())),
+            Some(Ok(_)) | None => return Err(shutting_down_error()),
         };
-        tracing::info!(name = %newcomer.name, id = %newcomer.id, "node added");
+        tracing::info!(name = %new_node.name, id = %new_node.id, "node added");
         let known =
             self.inputs.query(|node| (node.state().keys.clone(), node.state().name.clone()));
-        let (change, cluster) = known.await.ok_or_else(unavailable)?;
+        let (change, cluster) = known.await.ok_or_else(shutting_down_error)?;
         let (key_number, link_key, authority) = self.keys.for_joining_node(change.as_ref());
-        let certificate = authority.sign(&request.csr, newcomer.id).map_err(internal)?;
+        let certificate = authority.sign(&request.csr, new_node.id).map_err(signing_error)?;
         let members = members
             .into_iter()
             .map(|member| Member {
@@ -104,7 +104,7 @@ impl Join for JoinService {
             })
             .collect();
         Ok(Response::new(JoinReply {
-            node_id: newcomer.id.0,
+            node_id: new_node.id.0,
             cluster_name: cluster.into(),
             ca_certificate_pem: authority.certificate,
             ca_key_pem: authority.key,
@@ -117,11 +117,11 @@ impl Join for JoinService {
     }
 }
 
-fn unavailable() -> Status {
+fn shutting_down_error() -> Status {
     Status::unavailable("this node is shutting down; try another member")
 }
 
-fn internal(error: rota_settings::Error) -> Status {
+fn signing_error(error: rota_settings::Error) -> Status {
     tracing::error!(%error, "could not sign the certificate of a joining node");
     Status::internal("this node's key files are damaged; see its log")
 }
@@ -131,30 +131,31 @@ mod tests {
     use std::sync::mpsc;
 
     use rota_ids::NodeId;
-    use rota_settings::{Authority, Directory, LinkKey};
+    use rota_settings::{CertificateAuthority, ConfigDir, LinkKey};
 
     use super::*;
 
     fn join_service(host: &std::path::Path) -> JoinService {
-        let directory = Directory::at(host);
+        let directory = ConfigDir::new(host);
         let text = "cluster = 'a'\nnode = 'n1'\nnode_id = 1\nlinks = []\nstate_dir = '/x'\nrun_dir = '/y'\n";
         std::fs::write(directory.settings_path(), text).unwrap();
-        let authority = Authority::found("a").unwrap();
+        let authority = CertificateAuthority::generate("a").unwrap();
         let identity = authority.issue(NodeId(1)).unwrap();
         directory.write_keys(&authority, &identity, &LinkKey::random().unwrap()).unwrap();
         // The event loop has exited, so no token is valid.
-        let inputs = Inputs::new(mpsc::channel().0);
-        let keys = Keys::open(&directory, &directory.settings().unwrap(), inputs.clone()).unwrap();
+        let inputs = InputSender::new(mpsc::channel().0);
+        let keys =
+            KeyManager::open(&directory, &directory.settings().unwrap(), inputs.clone()).unwrap();
         JoinService { inputs, keys: keys.into(), gate: Arc::default(), join_lock: Arc::default() }
     }
 
     #[tokio::test]
     async fn a_large_request_is_not_read() {
         let host = tempfile::tempdir().unwrap();
-        let mut newcomer =
-            rota_wire::join::join_client::JoinClient::new(join_service(host.path()).service());
+        let mut new_node =
+            rota_wire::join::join_client::JoinClient::new(join_service(host.path()).into_server());
         let request = JoinRequest { name: "n".repeat(100_000), ..JoinRequest::default() };
-        assert_eq!(newcomer.join(request).await.unwrap_err().code(), tonic::Code::OutOfRange);
+        assert_eq!(new_node.join(request).await.unwrap_err().code(), tonic::Code::OutOfRange);
     }
 
     /// Signing runs on the thread that also carries peer messages.

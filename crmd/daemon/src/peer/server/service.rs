@@ -16,11 +16,11 @@ use tokio::sync::watch;
 use tokio_stream::StreamExt;
 use tonic::{Request, Response, Status, Streaming};
 
-use super::auth::caller;
+use super::auth::identify_caller;
 use super::dedup::Dedup;
-use crate::peer::server::admission::Ticket;
+use crate::peer::server::admission::ConnectionHandle;
 use crate::peer::{heartbeat, link_status};
-use crate::rpc::{run_blocking, shutting_down};
+use crate::rpc::{run_blocking, shutting_down_error};
 
 /// Answers the requests of authenticated peers about fence devices.
 #[tonic::async_trait]
@@ -37,24 +37,27 @@ pub trait FencingHandler: Send + Sync {
 
 /// Serves the connections that were accepted with one set of keys.
 pub(super) struct PeerService {
-    pub handlers: Arc<super::Handlers>,
+    pub handlers: Arc<super::PeerHandlers>,
     pub dedup: Dedup,
     /// The oldest key generation that these connections may have used.
     pub trusted_generation: u64,
-    pub removed: watch::Receiver<BTreeSet<NodeId>>,
+    pub removed_nodes: watch::Receiver<BTreeSet<NodeId>>,
 }
 
 impl PeerService {
     /// Identifies the calling node, and rejects it if it was removed.
-    async fn authorize<T: Sync>(&self, request: &Request<T>) -> Result<(NodeId, Ticket), Status> {
-        let (from, ticket) = caller(request)?;
-        match self.handlers.inputs.query(move |node| node.listens_to(from)).await {
+    async fn authorize<T: Sync>(
+        &self,
+        request: &Request<T>,
+    ) -> Result<(NodeId, ConnectionHandle), Status> {
+        let (from, ticket) = identify_caller(request)?;
+        match self.handlers.inputs.query(move |node| node.accepts_messages_from(from)).await {
             Some(true) => Ok((from, ticket)),
             Some(false) => {
-                self.handlers.exclusion.refused(from, request.metadata());
+                self.handlers.exclusion.record_removed_caller(from, request.metadata());
                 Err(crate::compat::removed_node_error())
             }
-            None => Err(shutting_down()),
+            None => Err(shutting_down_error()),
         }
     }
 }
@@ -76,7 +79,7 @@ impl Peer for PeerService {
                 .is_ok()
         };
         let mut outdated = std::pin::pin!(outdated);
-        let mut removed = self.removed.clone();
+        let mut removed = self.removed_nodes.clone();
         let removed = async { removed.wait_for(|nodes| nodes.contains(&from)).await.is_ok() };
         let mut removed = std::pin::pin!(removed);
         loop {
@@ -103,7 +106,7 @@ impl Peer for PeerService {
                     match Message::decode(&bytes) {
                         Ok(message) => {
                             if matches!(message, Message::StoreIsNew { .. }) {
-                                self.handlers.exclusion.has_no_log(from);
+                                self.handlers.exclusion.record_missing_log(from);
                             }
                             Event::Peer { from, message }
                         }
@@ -117,7 +120,9 @@ impl Peer for PeerService {
                 // A message type from a newer release.
                 None => continue,
             };
-            self.dedup.once(from, envelope.serial, self.handlers.inputs.deliver(event)).await;
+            self.dedup
+                .deliver_once(from, envelope.serial, self.handlers.inputs.deliver(event))
+                .await;
         }
         Ok(Response::new(Delivered {}))
     }
@@ -129,11 +134,11 @@ impl Peer for PeerService {
             .inputs
             .query(|node| node.state().clone())
             .await
-            .ok_or_else(shutting_down)?;
+            .ok_or_else(shutting_down_error)?;
         let handlers = Arc::clone(&self.handlers);
         let json = run_blocking(move || {
             let net = heartbeat::status(&handlers.heartbeat);
-            let links = net.map(|net| link_status::links(&handlers.name, &state, &net));
+            let links = net.map(|net| link_status::link_reports(&handlers.name, &state, &net));
             serde_json::to_string(&links.unwrap_or_default())
                 .map_err(|error| Status::internal(error.to_string()))
         });

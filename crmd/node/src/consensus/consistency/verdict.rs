@@ -16,7 +16,7 @@ pub(super) struct Ballot {
 
 /// The digest of a majority of the `nodes`. Without one, and once no more ballots are expected, that
 /// of the most replicas in good standing; the leader breaks a tie, as its state is being acted on.
-pub(super) fn reference(
+pub(super) fn reference_digest(
     ballots: &BTreeMap<NodeId, Ballot>,
     nodes: usize,
     is_complete: bool,
@@ -46,7 +46,7 @@ mod tests {
             (NodeId(id), Ballot { digest, diverged, leads: id == 0 })
         };
         let ballots = (0..).zip(ballots.bytes()).map(ballot).collect();
-        reference(&ballots, nodes, is_complete).map(|digest| char::from(digest[0]))
+        reference_digest(&ballots, nodes, is_complete).map(|digest| char::from(digest[0]))
     }
 
     #[test]

@@ -4,30 +4,30 @@ use rota_ids::WallTime;
 use rota_replica::LogIndex;
 
 use super::*;
-use rota_executor::order::Token;
+use rota_executor::action_request::FencingToken;
 
-const HEARD: Seen = Seen { is_heard: true, ..SILENT };
-const SILENT: Seen = Seen {
-    is_heard: false,
-    is_to_be_off: false,
+const HEARD: TargetState = TargetState { is_reachable: true, ..SILENT };
+const SILENT: TargetState = TargetState {
+    is_reachable: false,
+    is_being_fenced: false,
     is_unclean: false,
-    is_noted: true,
-    is_supply: false,
-    is_being_shot: false,
+    is_power_off_logged: true,
+    has_redundant_supply: false,
+    has_other_power_off: false,
 };
-const SUPPLY: Seen = Seen { is_supply: true, ..HEARD };
+const SUPPLY: TargetState = TargetState { has_redundant_supply: true, ..HEARD };
 
 /// A power-off by this device.
-fn off_by(device: &str) -> Box<DeviceOrder> {
+fn off_by(device: &str) -> Box<FenceDeviceRequest> {
     let mut order = off(true);
     order.device = device.into();
     order
 }
 
-fn off(then_on: bool) -> Box<DeviceOrder> {
-    Box::new(DeviceOrder {
+fn off(then_on: bool) -> Box<FenceDeviceRequest> {
+    Box::new(FenceDeviceRequest {
         attempt: AttemptId(7),
-        token: Token::default(),
+        token: FencingToken::default(),
         device: "bmc".into(),
         agent: "fence_ipmilan".into(),
         params: Vec::new(),
@@ -43,9 +43,9 @@ fn at(seconds: u64) -> Moment {
     Moment::since_origin(Duration::from_secs(seconds))
 }
 
-fn begun(owed: &mut Owed, seconds: u64) -> Option<AttemptId> {
+fn begun(owed: &mut PendingPowerOns, seconds: u64) -> Option<AttemptId> {
     let mut todo = Vec::new();
-    owed.alone(at(seconds), false, |_| SILENT, AttemptId(0), &mut todo);
+    owed.start_due(at(seconds), false, |_| SILENT, AttemptId(0), &mut todo);
     match todo.pop() {
         Some(Effect::RunDevice(order)) if order.action == Action::On => Some(order.attempt),
         _ => None,
@@ -54,31 +54,31 @@ fn begun(owed: &mut Owed, seconds: u64) -> Option<AttemptId> {
 
 #[test]
 fn the_executor_powers_the_host_on_when_there_is_no_leader() {
-    let mut owed = Owed::default();
-    owed.switched_off(off(true), at(0));
+    let mut owed = PendingPowerOns::default();
+    owed.record_power_off(off(true), at(0));
     assert_eq!(begun(&mut owed, 1), None, "a leader may yet do it");
     let attempt = begun(&mut owed, 10).expect("an attempt");
     assert_eq!(begun(&mut owed, 11), None, "one at a time");
-    assert!(owed.answered(attempt, &Reply::TimedOut { why: "".into() }, at(12)));
+    assert!(owed.record_reply(attempt, &Reply::TimedOut { why: "".into() }, at(12)));
     let again = begun(&mut owed, 60).expect("another attempt");
-    assert!(owed.answered(again, &Reply::On, at(61)));
+    assert!(owed.record_reply(again, &Reply::On, at(61)));
     assert_eq!(begun(&mut owed, 600), None, "it is on");
 }
 
 #[test]
 fn a_cancelled_power_off_is_followed_by_a_power_on_despite_a_leader() {
-    let begun = |owed: &mut Owed, seconds, is_heard| {
+    let begun = |owed: &mut PendingPowerOns, seconds, is_reachable| {
         let mut todo = Vec::new();
-        let seen = Seen { is_heard, ..SILENT };
-        owed.alone(at(seconds), true, |_| seen, AttemptId(0), &mut todo);
+        let seen = TargetState { is_reachable, ..SILENT };
+        owed.start_due(at(seconds), true, |_| seen, AttemptId(0), &mut todo);
         todo.len()
     };
-    let mut owed = Owed::default();
-    owed.switched_off(off(true), at(0));
+    let mut owed = PendingPowerOns::default();
+    owed.record_power_off(off(true), at(0));
     assert_eq!(begun(&mut owed, 600, false), 0, "the leader does it");
-    owed.called_off(off(true), at(600));
+    owed.record_aborted_power_off(off(true), at(600));
     assert_eq!(begun(&mut owed, 610, false), 1, "the card may have had its order");
-    owed.called_off(off(true), at(700));
+    owed.record_aborted_power_off(off(true), at(700));
     assert_eq!(begun(&mut owed, 710, true), 0, "it is on");
     assert_eq!(begun(&mut owed, 770, true), 0, "it is still on");
     assert_eq!(begun(&mut owed, 780, false), 0, "and may leave later");
@@ -86,31 +86,31 @@ fn a_cancelled_power_off_is_followed_by_a_power_on_despite_a_leader() {
 
 #[test]
 fn a_delayed_power_off_of_a_reachable_host_is_followed_by_a_power_on() {
-    let mut owed = Owed::default();
-    owed.called_off(off(true), at(0));
-    owed.led(&off(true), at(0));
+    let mut owed = PendingPowerOns::default();
+    owed.record_aborted_power_off(off(true), at(0));
+    owed.record_leader_request(&off(true), at(0));
     let mut todo = Vec::new();
-    owed.alone(at(10), true, |_| HEARD, AttemptId(0), &mut todo);
+    owed.start_due(at(10), true, |_| HEARD, AttemptId(0), &mut todo);
     assert_eq!(todo.len(), 0, "it is on");
-    owed.alone(at(20), true, |_| SILENT, AttemptId(0), &mut todo);
+    owed.start_due(at(20), true, |_| SILENT, AttemptId(0), &mut todo);
     assert_eq!(todo.len(), 1, "the late order has switched it off");
 }
 
 #[test]
 fn power_on_after_a_cancelled_power_off_is_repeated_a_limited_number_of_times() {
-    let mut owed = Owed::default();
-    owed.called_off(off(true), at(0));
+    let mut owed = PendingPowerOns::default();
+    owed.record_aborted_power_off(off(true), at(0));
     let times = (1..=60).filter(|minute| {
         let attempt = begun(&mut owed, minute * 60);
-        attempt.is_some_and(|attempt| owed.answered(attempt, &Reply::On, at(minute * 60)))
+        attempt.is_some_and(|attempt| owed.record_reply(attempt, &Reply::On, at(minute * 60)))
     });
     assert_eq!(times.count(), 5, "an administrator may have switched it off since");
 }
 
 #[test]
 fn a_node_that_is_to_stay_off_stays_off() {
-    let mut owed = Owed::default();
-    owed.switched_off(off(false), at(0));
+    let mut owed = PendingPowerOns::default();
+    owed.record_power_off(off(false), at(0));
     assert_eq!(begun(&mut owed, 600), None);
 }
 
@@ -118,13 +118,13 @@ fn a_node_that_is_to_stay_off_stays_off() {
 /// power.
 #[test]
 fn a_host_is_not_powered_on_while_a_leader_is_fencing_it() {
-    let mut owed = Owed::default();
-    owed.called_off(off(true), at(0));
-    owed.led(&off(true), at(0));
-    owed.switched_off(off(true), at(1));
-    let begun = |owed: &mut Owed, seconds, is_to_be_off| {
-        let (mut todo, seen) = (Vec::new(), Seen { is_to_be_off, ..SILENT });
-        owed.alone(at(seconds), true, |_| seen, AttemptId(0), &mut todo);
+    let mut owed = PendingPowerOns::default();
+    owed.record_aborted_power_off(off(true), at(0));
+    owed.record_leader_request(&off(true), at(0));
+    owed.record_power_off(off(true), at(1));
+    let begun = |owed: &mut PendingPowerOns, seconds, is_being_fenced| {
+        let (mut todo, seen) = (Vec::new(), TargetState { is_being_fenced, ..SILENT });
+        owed.start_due(at(seconds), true, |_| seen, AttemptId(0), &mut todo);
         todo.len()
     };
     assert_eq!(begun(&mut owed, 30, true), 0);
@@ -133,39 +133,47 @@ fn a_host_is_not_powered_on_while_a_leader_is_fencing_it() {
 
 #[test]
 fn a_host_is_powered_on_when_its_fencing_is_abandoned() {
-    let mut owed = Owed::default();
-    owed.switched_off(off(true), at(0));
+    let mut owed = PendingPowerOns::default();
+    owed.record_power_off(off(true), at(0));
     let mut todo = Vec::new();
-    let wanted = Seen { is_unclean: true, is_to_be_off: true, ..SILENT };
-    owed.alone(at(30), true, |_| wanted, AttemptId(0), &mut todo);
+    let wanted = TargetState { is_unclean: true, is_being_fenced: true, ..SILENT };
+    owed.start_due(at(30), true, |_| wanted, AttemptId(0), &mut todo);
     assert_eq!(todo.len(), 0);
-    let given_up = Seen { is_unclean: true, ..SILENT };
-    owed.alone(at(31), true, |_| given_up, AttemptId(0), &mut todo);
+    let given_up = TargetState { is_unclean: true, ..SILENT };
+    owed.start_due(at(31), true, |_| given_up, AttemptId(0), &mut todo);
     assert_eq!(todo.len(), 1);
 }
 
 #[test]
 fn a_host_is_powered_on_if_the_log_never_records_its_power_off() {
-    let unknown = Seen { is_noted: false, ..SILENT };
-    let begun = |first: Seen| {
-        let (mut owed, mut todo) = (Owed::default(), Vec::new());
-        owed.switched_off(off(true), at(0));
-        owed.alone(at(10), true, |_| first, AttemptId(0), &mut todo);
+    let unknown = TargetState { is_power_off_logged: false, ..SILENT };
+    let begun = |first: TargetState| {
+        let (mut owed, mut todo) = (PendingPowerOns::default(), Vec::new());
+        owed.record_power_off(off(true), at(0));
+        owed.start_due(at(10), true, |_| first, AttemptId(0), &mut todo);
         assert_eq!(todo.len(), 0);
-        owed.alone(at(600), true, |_| unknown, AttemptId(0), &mut todo);
+        owed.start_due(at(600), true, |_| unknown, AttemptId(0), &mut todo);
         todo.len()
     };
-    assert_eq!(begun(Seen { is_to_be_off: true, ..unknown }), 1, "the proof came too late");
+    assert_eq!(
+        begun(TargetState { is_being_fenced: true, ..unknown }),
+        1,
+        "the proof came too late"
+    );
     assert_eq!(begun(SILENT), 0, "a leader has seen to it");
-    assert_eq!(begun(Seen { is_heard: true, ..unknown }), 0, "it was on, and has left since");
+    assert_eq!(
+        begun(TargetState { is_reachable: true, ..unknown }),
+        0,
+        "it was on, and has left since"
+    );
 }
 
 #[test]
 fn a_repeated_reboot_keeps_the_pending_power_on_and_an_off_request_drops_it() {
     for then_on in [true, false] {
-        let mut owed = Owed::default();
-        owed.switched_off(off(true), at(0));
-        owed.led(&off(then_on), at(4));
+        let mut owed = PendingPowerOns::default();
+        owed.record_power_off(off(true), at(0));
+        owed.record_leader_request(&off(then_on), at(4));
         assert_eq!(begun(&mut owed, 4), None);
         assert_eq!(begun(&mut owed, 9), None, "the device may be at it");
         assert_eq!(begun(&mut owed, 20).is_some(), then_on);
@@ -174,9 +182,9 @@ fn a_repeated_reboot_keeps_the_pending_power_on_and_an_off_request_drops_it() {
 
 #[test]
 fn an_election_triggers_no_power_on() {
-    let mut owed = Owed::default();
-    owed.switched_off(off(true), at(0));
-    owed.alone(at(599), true, |_| SILENT, AttemptId(0), &mut Vec::new());
+    let mut owed = PendingPowerOns::default();
+    owed.record_power_off(off(true), at(0));
+    owed.start_due(at(599), true, |_| SILENT, AttemptId(0), &mut Vec::new());
     assert_eq!(begun(&mut owed, 600), None, "another one is being elected");
     assert!(begun(&mut owed, 606).is_some(), "there is none");
 }
@@ -184,55 +192,55 @@ fn an_election_triggers_no_power_on() {
 /// Another node may have powered it on, and it may be shut down for maintenance later.
 #[test]
 fn a_returned_node_has_no_pending_power_on() {
-    let mut owed = Owed::default();
-    owed.switched_off(off(true), at(0));
-    owed.is_back(&"n3".into(), |_| false);
+    let mut owed = PendingPowerOns::default();
+    owed.record_power_off(off(true), at(0));
+    owed.record_rejoin(&"n3".into(), |_| false);
     assert_eq!(begun(&mut owed, 600), None);
     assert_eq!(begun(&mut owed, 700), None);
 }
 
 #[test]
 fn a_pending_power_on_is_dropped_when_its_device_changes() {
-    let mut owed = Owed::default();
-    owed.called_off(off(true), at(0));
-    owed.keep(|order| order.device != "bmc");
+    let mut owed = PendingPowerOns::default();
+    owed.record_aborted_power_off(off(true), at(0));
+    owed.retain_requests(|order| order.device != "bmc");
     assert_eq!(begun(&mut owed, 600), None);
 }
 
 #[test]
 fn both_supplies_of_a_host_are_switched_on_again() {
-    let mut owed = Owed::default();
+    let mut owed = PendingPowerOns::default();
     let strips = ["strip-a", "strip-b"];
-    strips.iter().for_each(|strip| owed.switched_off(off_by(strip), at(0)));
+    strips.iter().for_each(|strip| owed.record_power_off(off_by(strip), at(0)));
     assert!(begun(&mut owed, 10).is_none());
     let mut todo = Vec::new();
-    owed.alone(at(20), false, |_| SILENT, AttemptId(0), &mut todo);
+    owed.start_due(at(20), false, |_| SILENT, AttemptId(0), &mut todo);
     assert_eq!(devices(&todo), strips);
 }
 
 /// The fencing is cancelled while both PDUs are working. One has no effect, so the host stays reachable.
 #[test]
 fn a_supply_that_may_be_off_is_switched_on_although_the_host_is_reachable() {
-    let mut owed = Owed::default();
+    let mut owed = PendingPowerOns::default();
     let strips = ["strip-a", "strip-b"];
-    strips.iter().for_each(|strip| owed.called_off(off_by(strip), at(0)));
+    strips.iter().for_each(|strip| owed.record_aborted_power_off(off_by(strip), at(0)));
     let mut todo = Vec::new();
-    owed.alone(at(30), true, |_| SUPPLY, AttemptId(0), &mut todo);
+    owed.start_due(at(30), true, |_| SUPPLY, AttemptId(0), &mut todo);
     assert!(todo.is_empty(), "they may yet be told");
-    owed.alone(at(60), true, |_| SUPPLY, AttemptId(0), &mut todo);
+    owed.start_due(at(60), true, |_| SUPPLY, AttemptId(0), &mut todo);
     assert_eq!(devices(&todo), strips);
-    owed.alone(at(600), true, |_| SILENT, AttemptId(0), &mut todo);
+    owed.start_due(at(600), true, |_| SILENT, AttemptId(0), &mut todo);
     assert_eq!(todo.len(), 2, "once");
 }
 
 /// Otherwise both PDUs could report off although the host never lost power.
 #[test]
 fn a_supply_is_not_switched_on_while_the_other_one_is_waited_for() {
-    let (mut owed, mut todo) = (Owed::default(), Vec::new());
-    owed.switched_off(off_by("strip-a"), at(0));
+    let (mut owed, mut todo) = (PendingPowerOns::default(), Vec::new());
+    owed.record_power_off(off_by("strip-a"), at(0));
     for seconds in [0, 30] {
-        let seen = Seen { is_being_shot: true, ..SILENT };
-        owed.alone(at(seconds), false, |_| seen, AttemptId(0), &mut todo);
+        let seen = TargetState { has_other_power_off: true, ..SILENT };
+        owed.start_due(at(seconds), false, |_| seen, AttemptId(0), &mut todo);
     }
     assert!(todo.is_empty());
     assert!(begun(&mut owed, 31).is_some());
@@ -240,56 +248,62 @@ fn a_supply_is_not_switched_on_while_the_other_one_is_waited_for() {
 
 #[test]
 fn power_on_of_a_supply_is_retried_after_the_host_returns_on_the_other() {
-    let begun = |owed: &mut Owed, seconds| {
+    let begun = |owed: &mut PendingPowerOns, seconds| {
         let mut todo = Vec::new();
-        owed.alone(at(seconds), true, |_| SUPPLY, AttemptId(0), &mut todo);
+        owed.start_due(at(seconds), true, |_| SUPPLY, AttemptId(0), &mut todo);
         let Some(Effect::RunDevice(order)) = todo.pop() else { return None };
         Some(order.attempt)
     };
-    let mut owed = Owed::default();
-    owed.switched_off(off_by("strip-b"), at(0));
+    let mut owed = PendingPowerOns::default();
+    owed.record_power_off(off_by("strip-b"), at(0));
     assert_eq!(begun(&mut owed, 10), None, "it is heard since the other one is not off yet");
-    owed.is_back(&"n3".into(), |_| true);
+    owed.record_rejoin(&"n3".into(), |_| true);
     let first = begun(&mut owed, 20).expect("an attempt");
-    owed.answered(first, &Reply::Refused { why: "busy".into() }, at(20));
+    owed.record_reply(first, &Reply::Refused { why: "busy".into() }, at(20));
     let second = begun(&mut owed, 40).expect("another one");
-    owed.answered(second, &Reply::On, at(40));
+    owed.record_reply(second, &Reply::On, at(40));
     assert!(owed.is_empty());
 }
 
 /// It may have been powered off on purpose while this node was offline.
 #[test]
 fn a_supply_of_a_returned_host_is_not_switched_on_while_the_host_is_unreachable() {
-    let mut owed = Owed::default();
-    owed.switched_off(off_by("strip-b"), at(0));
-    owed.is_back(&"n3".into(), |_| true);
+    let mut owed = PendingPowerOns::default();
+    owed.record_power_off(off_by("strip-b"), at(0));
+    owed.record_rejoin(&"n3".into(), |_| true);
     assert_eq!(begun(&mut owed, 10), None);
     assert_eq!(begun(&mut owed, 600), None);
 }
 
 #[test]
 fn a_status_query_keeps_the_pending_power_on() {
-    let mut owed = Owed::default();
-    owed.switched_off(off(true), at(0));
-    owed.led(&DeviceOrder { action: Action::Status, ..*off(false) }, at(1));
+    let mut owed = PendingPowerOns::default();
+    owed.record_power_off(off(true), at(0));
+    owed.record_leader_request(
+        &FenceDeviceRequest { action: Action::Status, ..*off(false) },
+        at(1),
+    );
     assert!(!owed.is_empty());
 }
 
 /// The state saved at wall time 1000 and log index 50, during a power-off.
-fn left_behind() -> Kept {
-    let mut owed = Owed::default();
-    assert!(owed.keep_with([&*off(true)].into_iter(), LogIndex(50), WallTime(1000)));
-    assert!(!owed.keep_with([&*off(true)].into_iter(), LogIndex(51), WallTime(1001)), "the same");
-    owed.kept().clone()
+fn left_behind() -> SavedPowerOns {
+    let mut owed = PendingPowerOns::default();
+    assert!(owed.update_saved_state([&*off(true)].into_iter(), LogIndex(50), WallTime(1000)));
+    assert!(
+        !owed.update_saved_state([&*off(true)].into_iter(), LogIndex(51), WallTime(1001)),
+        "the same"
+    );
+    owed.saved_state().clone()
 }
 
 #[test]
 fn entries_from_before_the_power_off_do_not_cancel_a_saved_power_on() {
     for (read, is_owed) in [(49, true), (50, false)] {
-        let mut owed = Owed::recalled(left_behind(), at(0), WallTime(1002));
-        owed.has_read(LogIndex(read), at(0));
-        owed.settled(&"n3".into());
-        owed.has_read(LogIndex(read), at(5));
+        let mut owed = PendingPowerOns::from_saved(left_behind(), at(0), WallTime(1002));
+        owed.log_applied(LogIndex(read), at(0));
+        owed.remove_target(&"n3".into());
+        owed.log_applied(LogIndex(read), at(5));
         assert_eq!(begun(&mut owed, 0), None);
         assert_eq!(begun(&mut owed, 6).is_some(), is_owed);
     }
@@ -297,8 +311,8 @@ fn entries_from_before_the_power_off_do_not_cancel_a_saved_power_on() {
 
 #[test]
 fn an_old_saved_power_on_is_ignored() {
-    let mut owed = Owed::recalled(left_behind(), at(0), WallTime(1000 + 3600));
-    owed.has_read(LogIndex(50), at(5));
+    let mut owed = PendingPowerOns::from_saved(left_behind(), at(0), WallTime(1000 + 3600));
+    owed.log_applied(LogIndex(50), at(5));
     assert!(owed.is_empty());
 }
 

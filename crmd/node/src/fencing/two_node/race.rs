@@ -1,25 +1,26 @@
 //! A fence race between two nodes that have lost contact: the node that fences its peer continues alone.
 //!
-//! Each node waits for its [`Turn`], unless the devices report that the peer is already off, or the
+//! Each node waits for its [`FenceSlotSchedule`], unless the devices report that the peer is already off, or the
 //! optional ARP check shows that the peer cannot reach them.
 
 use std::collections::BTreeMap;
 
-use rota_fencing::roll_call::CutOff;
-use rota_fencing::two_node::{GRACE, Turn};
+use rota_fencing::arp_check::IsolatedHost;
+use rota_fencing::two_node::{FenceSlotSchedule, GRACE};
 use rota_fencing::{
-    AttemptId, Chance, Event, Fencer, Mistaken, Reply, Request, RequestDelay, Wish,
+    AttemptId, Event, FenceGoal, Fencer, RandomFraction, Reply, Request, RequestDelay,
+    WrongTargetDevice,
 };
 use rota_ids::{Incarnation, Moment, NodeId, NodeName};
 
-use crate::limits::{RACE_HANDICAP, ROLL_CALL_HOLDS};
+use crate::limits::{ARP_CHECK_VALIDITY, RACE_SECOND_SLOT_DELAY};
 
 /// The attempt numbers that are reserved for power status queries.
 const QUERIES_MAX: u64 = 64;
 
 /// When the contact between the two nodes ended.
 #[derive(Clone, Copy)]
-pub struct Split {
+pub struct SplitTimes {
     /// When either node lost the other. Both nodes count their slots from here.
     pub began: Moment,
     /// When this node lost its peer, which is later if the split began in one direction.
@@ -27,61 +28,61 @@ pub struct Split {
 }
 
 /// One node's side of a race.
-pub struct Race {
-    name: NodeName,
+pub struct FenceRace {
+    peer_name: NodeName,
     incarnation: Incarnation,
-    since: Moment,
+    started_at: Moment,
     /// When a device first responded. A power-off sent before would hit whenever the network returns.
-    responded: Option<Moment>,
-    turn: Turn,
+    first_response_at: Option<Moment>,
+    turn: FenceSlotSchedule,
     /// Whether the peer stays off, in place of a reboot.
     stays_off: bool,
     has_begun: bool,
     /// The first attempt, which also identifies the ARP check.
-    first: AttemptId,
+    first_attempt: AttemptId,
     /// The result of the ARP check.
-    cut_off: Option<CutOff>,
+    arp_result: Option<IsolatedHost>,
     /// The peer's power status according to each device.
     queries: BTreeMap<AttemptId, Option<Reply>>,
     fencer: Fencer,
 }
 
-impl Race {
-    /// A race against this incarnation of the peer. Its attempts are numbered from `first`.
+impl FenceRace {
+    /// A race against this incarnation of the peer. Its attempts are numbered from `first_attempt`.
     pub fn new(
-        (name, incarnation): (NodeName, Incarnation),
+        (peer_name, incarnation): (NodeName, Incarnation),
         me: NodeId,
-        (turn, stays_off): (Turn, bool),
-        first: AttemptId,
+        (turn, stays_off): (FenceSlotSchedule, bool),
+        first_attempt: AttemptId,
         now: Moment,
     ) -> Self {
         Self {
-            name,
+            peer_name,
             incarnation,
-            since: now,
-            responded: None,
+            started_at: now,
+            first_response_at: None,
             turn,
             stays_off,
             has_begun: false,
-            first,
-            cut_off: None,
+            first_attempt,
+            arp_result: None,
             queries: BTreeMap::new(),
-            fencer: Fencer::new(me, AttemptId(first.0 + QUERIES_MAX)),
+            fencer: Fencer::new(me, AttemptId(first_attempt.0 + QUERIES_MAX)),
         }
     }
 
     /// Records a power status query.
     pub fn await_status(&mut self, attempt: AttemptId, device: &rota_fencing::Device) {
-        if !device.knows_silence() {
-            self.responded = Some(self.since);
+        if !device.detects_unreachable() {
+            self.first_response_at = Some(self.started_at);
         }
         self.queries.insert(attempt, None);
     }
 
     /// Records the result of an ARP check, if it belongs to this race.
-    pub fn arp_checked(&mut self, race: AttemptId, who: CutOff) {
-        if race == self.first {
-            self.cut_off.get_or_insert(who);
+    pub fn arp_checked(&mut self, race: AttemptId, result: IsolatedHost) {
+        if race == self.first_attempt {
+            self.arp_result.get_or_insert(result);
         }
     }
 
@@ -91,46 +92,47 @@ impl Race {
     }
 
     /// Takes a device's reply.
-    pub fn answered(
+    pub fn device_replied(
         &mut self,
         attempt: AttemptId,
         reply: Reply,
         now: Moment,
-        todo: &mut Vec<rota_fencing::Effect>,
+        effects: &mut Vec<rota_fencing::Effect>,
     ) {
         match self.queries.get_mut(&attempt) {
             Some(status) => {
                 if !matches!(reply, Reply::Unreachable { .. } | Reply::TimedOut { .. }) {
-                    self.responded.get_or_insert(now);
+                    self.first_response_at.get_or_insert(now);
                 }
                 *status = Some(reply);
             }
-            None => self.fencer.step(now, Event::Replied { attempt, reply }, todo),
+            None => self.fencer.step(now, Event::Replied { attempt, reply }, effects),
         }
     }
 
     /// One of the errors, if all queries have ended without reaching their device.
     pub fn devices_unreachable(&self) -> Option<&Reply> {
-        let is_so = !self.has_begun
-            && self.responded.is_none()
+        let have_all_failed = !self.has_begun
+            && self.first_response_at.is_none()
             && self.queries.values().all(Option::is_some);
-        self.queries.values().flatten().next().filter(|_| is_so)
+        self.queries.values().flatten().next().filter(|_| have_all_failed)
     }
 
     /// Whether the peer may be fenced now. `is_alive` says that its heartbeats still arrive.
-    pub fn is_due(&self, now: Moment, split: Split, is_alive: bool) -> bool {
+    pub fn is_due(&self, now: Moment, split: SplitTimes, is_alive: bool) -> bool {
         let is_off =
             !self.queries.is_empty() && self.queries.values().all(|it| *it == Some(Reply::Off));
-        let is_cut_off =
-            self.cut_off == Some(CutOff::Rival) && now.since(self.since) < ROLL_CALL_HOLDS;
+        let is_cut_off = self.arp_result == Some(IsolatedHost::Rival)
+            && now.since(self.started_at) < ARP_CHECK_VALIDITY;
         if !is_alive && (is_off || is_cut_off) {
             return true;
         }
-        let responded = if self.queries.is_empty() { Some(self.since) } else { self.responded };
+        let responded =
+            if self.queries.is_empty() { Some(self.started_at) } else { self.first_response_at };
         responded.is_some_and(|at| {
             // The peer may have sent its power-off at once, because this node failed the ARP check.
-            let gives_way =
-                self.cut_off == Some(CutOff::Caller) && now.since(at) < 2 * RACE_HANDICAP;
+            let gives_way = self.arp_result == Some(IsolatedHost::Caller)
+                && now.since(at) < 2 * RACE_SECOND_SLOT_DELAY;
             !gives_way
                 && now.since(split.peer_lost) >= GRACE
                 && self.turn.is_due(now.since(split.began), now.since(at))
@@ -141,36 +143,36 @@ impl Race {
     pub fn advance(
         &mut self,
         now: Moment,
-        world: [Event; 3],
+        inputs: [Event; 3],
         may_begin: bool,
-        todo: &mut Vec<rota_fencing::Effect>,
+        effects: &mut Vec<rota_fencing::Effect>,
     ) {
-        for event in world {
-            self.fencer.step(now, event, todo);
+        for event in inputs {
+            self.fencer.step(now, event, effects);
         }
         if self.has_begun || !may_begin {
-            return self.fencer.step(now, Event::Woken, todo);
+            return self.fencer.step(now, Event::Woken, effects);
         }
         self.has_begun = true;
         let request = Request {
-            target: self.name.clone(),
+            target: self.peer_name.clone(),
             incarnation: Some(self.incarnation),
-            wish: if self.stays_off { Wish::Off } else { Wish::Reboot },
+            wish: if self.stays_off { FenceGoal::Off } else { FenceGoal::Reboot },
             delay: RequestDelay::Skip,
             anew: false,
             requested_by: "its peer".into(),
             why: "it was lost in a two-node cluster".into(),
         };
-        self.fencer.step(now, Event::Asked { request, chance: Chance(0) }, todo);
+        self.fencer.step(now, Event::Asked { request, chance: RandomFraction(0) }, effects);
     }
 
     /// Devices that have powered off another host than the peer.
-    pub fn strangers(&self) -> impl Iterator<Item = Mistaken> {
-        self.fencer.strangers()
+    pub fn miswired_devices(&self) -> impl Iterator<Item = WrongTargetDevice> {
+        self.fencer.wrong_target_devices()
     }
 
     /// Cancels the fencing.
-    pub fn cancel(&mut self, now: Moment, todo: &mut Vec<rota_fencing::Effect>) {
-        self.fencer.step(now, Event::Withdrawn { target: self.name.clone() }, todo);
+    pub fn cancel(&mut self, now: Moment, effects: &mut Vec<rota_fencing::Effect>) {
+        self.fencer.step(now, Event::Withdrawn { target: self.peer_name.clone() }, effects);
     }
 }

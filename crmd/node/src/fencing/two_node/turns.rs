@@ -3,15 +3,15 @@
 use std::cmp::Ordering;
 use std::time::Duration;
 
-use rota_fencing::two_node::{CLOUD_SLOT, SLOT, Turn};
-use rota_fencing::{AttemptId, Chance, Device, roll_call};
+use rota_fencing::two_node::{CLOUD_SLOT, FenceSlotSchedule, SLOT};
+use rota_fencing::{AttemptId, Device, RandomFraction, arp_check};
 use rota_ids::{NodeId, NodeName};
 use rota_replica::LogStore;
 
 use crate::context::Context;
 use crate::event::Effect;
 use crate::fencing::configured;
-use crate::protocol::level::INSTANCES;
+use crate::protocol::level::INSTANCE_TABLE;
 
 /// This node's turn. The preferred node is the one that `pcmk_delay_base` protects, else the one that
 /// `priority-fencing-delay` favours, else the one with the lower ID.
@@ -20,13 +20,14 @@ pub(super) fn own_turn(
     was_dc: bool,
     trusted_devices: impl Fn(&NodeName) -> Vec<Device>,
     cx: &Context<impl LogStore>,
-) -> Turn {
+) -> FenceSlotSchedule {
     let devices_of = |name: &NodeName| {
         let devices = trusted_devices(name).into_iter();
-        devices.filter(|device| device.fences(name)).collect::<Vec<_>>()
+        devices.filter(|device| device.can_fence(name)).collect::<Vec<_>>()
     };
     let protection = |name: &NodeName| {
-        let delays = devices_of(name).into_iter().map(|it| it.delay.before(name, Chance(0)));
+        let delays =
+            devices_of(name).into_iter().map(|it| it.delay.for_target(name, RandomFraction(0)));
         delays.max().unwrap_or_default()
     };
     let own = &cx.config.name;
@@ -34,7 +35,7 @@ pub(super) fn own_turn(
     let weight = |name| priority.weights.get(name).copied().filter(|_| !priority.delay.is_zero());
     let by_weight = weight(own).unwrap_or_default().cmp(&weight(peer_name).unwrap_or_default());
     let by_delay = protection(own).cmp(&protection(peer_name));
-    let (is_preferred, owns_even_slots) = if cx.state.level() >= INSTANCES {
+    let (is_preferred, owns_even_slots) = if cx.state.feature_level() >= INSTANCE_TABLE {
         let by_id = peer.cmp(&cx.config.me);
         (by_delay.then(by_weight).then(by_id).is_gt(), by_id.is_gt())
     } else {
@@ -43,13 +44,13 @@ pub(super) fn own_turn(
         (is_first, is_first)
     };
     let has_cloud_agent =
-        [own, peer_name].into_iter().flat_map(devices_of).any(|it| it.acts_later());
+        [own, peer_name].into_iter().flat_map(devices_of).any(|it| it.acts_asynchronously());
     let slot = if has_cloud_agent { CLOUD_SLOT } else { SLOT };
     if is_preferred {
-        return Turn::preferred(owns_even_slots, slot);
+        return FenceSlotSchedule::preferred(owns_even_slots, slot);
     }
     let by_priority = if by_weight == Ordering::Less { priority.delay } else { Duration::ZERO };
-    Turn::second(owns_even_slots, slot, protection(peer_name).max(by_priority))
+    FenceSlotSchedule::non_preferred(owns_even_slots, slot, protection(peer_name).max(by_priority))
 }
 
 /// Starts the ARP reachability check, if it is enabled and no delay selects the survivor.
@@ -59,11 +60,12 @@ pub(super) fn start_arp_check(race: AttemptId, peer: NodeId, cx: &mut Context<im
     }
     let devices = configured::devices(&cx.state, cx.now.wall, &cx.zone);
     let names = || cx.state.roster.values().map(|member| &member.name);
-    let delays = |one: &Device| names().any(|name| !one.delay.before(name, Chance(0)).is_zero());
+    let delays =
+        |one: &Device| names().any(|name| !one.delay.for_target(name, RandomFraction(0)).is_zero());
     let priority = rota_policy::priority_fencing(&cx.state.cib, cx.now.wall, &cx.zone);
     if priority.delay.is_zero()
-        && !devices.iter().any(|device| delays(device) || device.acts_later())
-        && let Some(devices) = roll_call::addresses(&devices)
+        && !devices.iter().any(|device| delays(device) || device.acts_asynchronously())
+        && let Some(devices) = arp_check::device_addresses(&devices)
     {
         cx.effects.push(Effect::RollCall { race, rival: peer, devices });
     }

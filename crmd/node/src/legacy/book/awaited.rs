@@ -2,14 +2,14 @@
 
 use rota_cib::Cib;
 use rota_cib::status::{NodeState, ResourceHistory};
-use rota_ids::{NodeId, leaf};
+use rota_ids::{NodeId, strip_instance_suffix};
 
-use super::{has_successor, last_role, uuid};
+use super::{has_successor, last_role, node_uuid};
 
 /// Whether what may be promoted on this node keeps a replica elsewhere from taking over.
 pub fn is_awaited(cib: &Cib, node: NodeId, resource: &str) -> bool {
-    let id = uuid(node);
-    let of = |state| instances(state, leaf(resource));
+    let id = node_uuid(node);
+    let of = |state| instances(state, strip_instance_suffix(resource));
     let (here, others): (Vec<_>, Vec<_>) =
         cib.status.nodes.iter().partition(|state| state.id == id);
     let is_promoted = |one| last_role(one).is_some_and(|(_, is_promoted)| is_promoted);
@@ -19,7 +19,7 @@ pub fn is_awaited(cib: &Cib, node: NodeId, resource: &str) -> bool {
 }
 
 fn instances<'a>(state: &'a NodeState, of: &'a str) -> impl Iterator<Item = &'a ResourceHistory> {
-    state.history.iter().filter(move |one| leaf(&one.id) == of)
+    state.history.iter().filter(move |one| strip_instance_suffix(&one.id) == of)
 }
 
 /// Whether an instance runs as a replica, and its agent would not refuse to have it promoted.
@@ -27,5 +27,5 @@ fn may_follow(cib: &Cib, state: &NodeState, replica: &ResourceHistory) -> bool {
     let runs = last_role(replica).is_some_and(|(last, is_promoted)| {
         !is_promoted && !last.has_failed() && last.operation != "stop" && last.rc == 0
     });
-    runs && super::may_be_chosen(cib, state, &replica.id)
+    runs && super::is_promotion_candidate(cib, state, &replica.id)
 }

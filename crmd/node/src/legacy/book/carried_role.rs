@@ -5,14 +5,14 @@
 
 use rota_cib::Cib;
 use rota_cib::change::Change;
-use rota_cib::status::{Mark, OperationRecord, ResourceHistory};
+use rota_cib::status::{OperationRecord, RecordFlag, ResourceHistory};
 use rota_ids::{NodeId, NodeName, Text};
 
 use crate::protocol::entry::OperationResult;
 
+use super::node_uuid;
 use super::records::is_watched_at_most;
 use super::roles::{RELOAD, found_promoted, has_successor, is_doubt, last_role};
-use super::uuid;
 
 /// Whether the end of a reload would be all that is known of an instance, and pass for the start of a replica. It is
 /// left out then, and the instance looked for. (A primary was refreshed while it reloaded, and another one promoted.)
@@ -36,7 +36,7 @@ pub fn carry_the_role(
     if !is_meant {
         return;
     }
-    let id = uuid(node);
+    let id = node_uuid(node);
     let states = cib.status.nodes.iter().filter(|state| state.id == id);
     let on_record = states.flat_map(|state| &state.history).find(|one| one.id == result.resource);
     match on_record.or(forgotten).map_or(Known::Nothing, known) {
@@ -80,7 +80,7 @@ fn known(history: &ResourceHistory) -> Known<'_> {
 fn doubt(changes: &mut [Change]) {
     for change in changes {
         if let Change::RecordOperation(recorded) = change {
-            recorded.record.mark(Mark::Doubted);
+            recorded.record.mark(RecordFlag::Doubted);
         }
     }
 }

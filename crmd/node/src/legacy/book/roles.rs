@@ -2,16 +2,16 @@
 //!
 //! One that is taken for a mere replica, and is none, has another one promoted beside it.
 
-use rota_cib::change::{Change, Recorded};
+use rota_cib::change::{Change, RecordedOperation};
 use rota_cib::resource::Resource;
-use rota_cib::status::{self, Mark, OperationRecord, ResourceHistory};
+use rota_cib::status::{self, OperationRecord, RecordFlag, ResourceHistory};
 pub use rota_cib::status::{last_role, may_be_promoted};
 use rota_cib::{Cib, Config};
-use rota_ids::{NodeId, Text, leaf};
+use rota_ids::{NodeId, Text, strip_instance_suffix};
 
 use crate::protocol::entry::OperationResult;
 
-use super::{promoted_max, uuid};
+use super::{node_uuid, promoted_max};
 
 /// The exit code of a monitor that finds a promoted instance (OCF resource agent API 1.1).
 const PROMOTED: i32 = 8;
@@ -23,10 +23,10 @@ pub(super) const RELOAD: &str = "reload-agent";
 /// now, or they have begun or ceased to be told apart.
 pub fn is_surplus(config: &Config, id: &str) -> bool {
     let number = id.rsplit_once(':').and_then(|(_, number)| number.parse::<usize>().ok());
-    match config.resource_holding(leaf(id)) {
-        Some(Resource::Clone(clone)) if config.clone_says(clone, "globally-unique") => {
+    match config.top_level_resource(strip_instance_suffix(id)) {
+        Some(Resource::Clone(clone)) if config.is_clone_flag_set(clone, "globally-unique") => {
             let said =
-                config.clone_sets(clone).filter_map(|set| set.get("clone-max")?.parse().ok());
+                config.clone_meta_sets(clone).filter_map(|set| set.get("clone-max")?.parse().ok());
             let most = said.min().unwrap_or(config.nodes.len());
             number.is_none_or(|number| number >= most)
         }
@@ -46,7 +46,7 @@ pub fn found_in_its_role(config: &Config, history: ResourceHistory) -> ResourceH
 /// What a monitor would find of a resource that runs where nobody knows in which role: then it counts as
 /// promoted, and is demoted before it is stopped.
 pub(super) fn found_at_worst(config: &Config, resource: &str) -> i32 {
-    match config.resource_holding(leaf(resource)) {
+    match config.top_level_resource(strip_instance_suffix(resource)) {
         Some(Resource::Clone(clone)) if config.is_promotable(clone) => PROMOTED,
         _ => 0,
     }
@@ -57,13 +57,13 @@ fn has_roles(config: &Config, resource: &str) -> bool {
     found_at_worst(config, resource) == PROMOTED
 }
 
-/// Before [`crate::protocol::level::CARRIED`]. A stop that failed takes the place of the promotion on record. The instance may
+/// Before [`crate::protocol::level::PROMOTED_ROLE_RETENTION`]. A stop that failed takes the place of the promotion on record. The instance may
 /// be what it was, and stay so where nobody is fenced for it: this keeps its role in its history.
 pub fn keep_its_role(cib: &Cib, node: NodeId, result: &OperationResult) -> Option<Change> {
     if result.record.operation != "stop" || !result.is_unexpected() {
         return None;
     }
-    let id = uuid(node);
+    let id = node_uuid(node);
     let state = cib.status.nodes.iter().find(|state| state.id == id)?;
     let history = state.history.iter().find(|history| history.id == result.resource)?;
     let (last, is_promoted) = last_role(history)?;
@@ -89,15 +89,15 @@ pub(super) fn found_promoted(
         ..last.clone()
     };
     let resource = ResourceHistory { operations: Vec::new(), ..history.clone() };
-    Change::RecordOperation(Box::new(Recorded { node, resource, record: found }))
+    Change::RecordOperation(Box::new(RecordedOperation { node, resource, record: found }))
 }
 
 /// Whether a record says that nobody knows the role.
 pub(super) fn is_doubt(op: &OperationRecord) -> bool {
-    op.is_probe() && op.has_failed() || op.is_marked(Mark::Doubted)
+    op.is_probe() && op.has_failed() || op.is_marked(RecordFlag::Doubted)
 }
 
-/// Before [`crate::protocol::level::CARRIED`]. A stop that failed takes the place of a probe that failed, too, and would pass
+/// Before [`crate::protocol::level::PROMOTED_ROLE_RETENTION`]. A stop that failed takes the place of a probe that failed, too, and would pass
 /// for that of a replica. (After a cleanup another one was promoted beside a primary whose agent failed at everything.)
 pub fn keep_the_doubt(cib: &Cib, node: NodeId, changes: &mut [Change]) {
     for change in changes {
@@ -111,7 +111,7 @@ pub fn keep_the_doubt(cib: &Cib, node: NodeId, changes: &mut [Change]) {
             one.id == *id && last_role(one).is_none() && one.operations.iter().any(is_doubt)
         });
         if is_unknown && has_roles(&cib.config, id) && !has_successor(cib, node, id) {
-            recorded.record.mark(Mark::Doubted);
+            recorded.record.mark(RecordFlag::Doubted);
         }
     }
 }
@@ -120,12 +120,14 @@ pub fn keep_the_doubt(cib: &Cib, node: NodeId, changes: &mut [Change]) {
 /// had died with its host, and could be neither demoted nor stopped when that came back. The one that had taken over
 /// was demoted for it.)
 pub fn has_successor(cib: &Cib, node: NodeId, resource: &str) -> bool {
-    let Some(Resource::Clone(clone)) = cib.config.resource_holding(leaf(resource)) else {
+    let Some(Resource::Clone(clone)) =
+        cib.config.top_level_resource(strip_instance_suffix(resource))
+    else {
         return false;
     };
-    let id = uuid(node);
+    let id = node_uuid(node);
     let serves = |history: &ResourceHistory| {
-        leaf(&history.id) == leaf(resource)
+        strip_instance_suffix(&history.id) == strip_instance_suffix(resource)
             && last_role(history).is_some_and(|(last, promoted)| promoted && !last.has_failed())
     };
     let others = cib.status.nodes.iter().filter(|state| state.id != id);
@@ -171,7 +173,7 @@ pub fn keep_recovered(cib: &Cib, changes: &mut [Change]) {
         let states = cib.status.nodes.iter().filter(|state| state.id == recorded.node);
         let mut known = states.flat_map(|state| &state.history);
         if is_demoted && known.any(|one| one.id == recorded.resource.id && has_recovered(one)) {
-            recorded.record.mark(Mark::Recovered);
+            recorded.record.mark(RecordFlag::Recovered);
         }
     }
 }
@@ -182,7 +184,7 @@ fn has_recovered(history: &ResourceHistory) -> bool {
         history.operations.iter().partition(|op| op.has_failed());
     let Some(failure) = failed.iter().map(|op| op.call_id).max() else { return false };
     let ends_it = |op: &OperationRecord| {
-        matches!(op.operation.as_str(), "start" | "promote") || op.is_marked(Mark::Recovered)
+        matches!(op.operation.as_str(), "start" | "promote") || op.is_marked(RecordFlag::Recovered)
     };
     well.into_iter().any(|op| op.call_id > failure && ends_it(op))
 }

@@ -4,12 +4,12 @@
 use std::collections::BTreeSet;
 
 use rota_cib::Cib;
-use rota_cib::change::{Change, Recorded};
-use rota_cib::status::{Mark, OperationRecord, ResourceHistory};
+use rota_cib::change::{Change, RecordedOperation};
+use rota_cib::status::{OperationRecord, RecordFlag, ResourceHistory};
 use rota_ids::{NodeId, NodeName, Text};
 
+use super::node_uuid;
 use super::roles::is_reload;
-use super::uuid;
 
 /// Whether a resource was promoted on a node and has been looked at since.
 pub fn has_settled(cib: &Cib, node: &NodeName, id: &Text) -> bool {
@@ -20,19 +20,19 @@ pub fn has_settled(cib: &Cib, node: &NodeName, id: &Text) -> bool {
 /// A monitor that is ended takes its record along: this keeps on the promotion that it has been looked at. (The old
 /// primary passed for a new one in the middle of a switch-over, which was called off again and again.)
 pub fn keep_settled(cib: &Cib, node: NodeId, resource: &Text) -> Option<Change> {
-    let node = uuid(node);
+    let node = node_uuid(node);
     let state = cib.status.nodes.iter().find(|state| state.id == node)?;
     let history = state.history.iter().find(|one| one.id == *resource)?;
-    let mut record = settled(history).filter(|op| !op.is_marked(Mark::Seen))?.clone();
-    record.mark(Mark::Seen);
+    let mut record = settled(history).filter(|op| !op.is_marked(RecordFlag::Seen))?.clone();
+    record.mark(RecordFlag::Seen);
     let resource = ResourceHistory { operations: Vec::new(), ..history.clone() };
-    Some(Change::RecordOperation(Box::new(Recorded { node, resource, record })))
+    Some(Change::RecordOperation(Box::new(RecordedOperation { node, resource, record })))
 }
 
 /// The same in a history that is to be planned with, while the end of the monitor is under way.
 pub(super) fn mark_settled(history: &mut ResourceHistory) {
     let Some(id) = settled(history).map(|op| op.id.clone()) else { return };
-    history.operations.iter_mut().filter(|op| op.id == id).for_each(|op| op.mark(Mark::Seen));
+    history.operations.iter_mut().filter(|op| op.id == id).for_each(|op| op.mark(RecordFlag::Seen));
 }
 
 /// Whether it was promoted, and no repeated monitor has ended since.
@@ -55,7 +55,7 @@ fn promoted_by(history: &ResourceHistory) -> Option<&OperationRecord> {
 
 fn is_looked_at_after(history: &ResourceHistory, promotion: &OperationRecord) -> bool {
     let is_later = |op: &OperationRecord| op.interval_ms > 0 && op.call_id > promotion.call_id;
-    promotion.is_marked(Mark::Seen) || history.operations.iter().any(is_later)
+    promotion.is_marked(RecordFlag::Seen) || history.operations.iter().any(is_later)
 }
 
 /// [`super::favour_new_primaries`], by the history.

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use rota_cib::change::{Change, Recorded};
+use rota_cib::change::{Change, RecordedOperation};
 use rota_cib::status::{OperationRecord, ResourceHistory};
 use rota_cib::{Cib, Config};
-use rota_executor::order::Order;
-use rota_ids::{NodeName, Text, WallTime, leaf};
+use rota_executor::action_request::ActionRequest;
+use rota_ids::{NodeName, Text, WallTime, strip_instance_suffix};
 use rota_transition::{OpKey, ResourceOp};
 
 use super::records::{blank_record, is_watched_at_most, name_reload, transition_key};
@@ -23,7 +23,7 @@ pub fn write_pending(
     cib: &mut Cib,
     node: &NodeName,
     op: &ResourceOp,
-    order: Option<&Order>,
+    order: Option<&ActionRequest>,
     now: WallTime,
 ) {
     if !matches!(op.operation.as_str(), "start" | "promote" | "migrate_to" | "migrate_from") {
@@ -46,7 +46,7 @@ pub fn write_done(
     cib: &mut Cib,
     node: &NodeName,
     op: &ResourceOp,
-    order: Option<&Order>,
+    order: Option<&ActionRequest>,
     now: WallTime,
 ) {
     if op.is_notification() || op.is_probe {
@@ -87,7 +87,8 @@ pub fn write_done(
         agent: Some(op.agent.clone()),
         ..ResourceHistory::default()
     };
-    let mut change = Change::RecordOperation(Box::new(Recorded { node: id, resource, record }));
+    let mut change =
+        Change::RecordOperation(Box::new(RecordedOperation { node: id, resource, record }));
     keep_recovered(cib, std::slice::from_mut(&mut change));
     // A record is never refused.
     let _ = rota_cib::change::apply(cib, &change, now);
@@ -209,7 +210,7 @@ pub fn signs(
         let is_active = seems_active(operations) && !had_nothing_to_look_with(operations);
         if is_active || was_sighted(operations) {
             let is_up = is_active && last_once(operations).is_some_and(|last| !last.has_failed());
-            let known = signs.entry(leaf(&one.id).into()).or_insert(Sign::Faint);
+            let known = signs.entry(strip_instance_suffix(&one.id).into()).or_insert(Sign::Faint);
             *known = if is_up { Sign::Up } else { *known };
         }
     }
@@ -240,7 +241,9 @@ pub(super) fn found(config: &Config, what: ResourceHistory) -> ResourceHistory {
 pub fn write_unknown(cib: &mut Cib, node: &NodeName, all: bool) {
     let is_known = |id: &Text| {
         let mut states = cib.status.nodes.iter().filter(|state| state.uname == node.0);
-        states.any(|state| state.history.iter().any(|history| leaf(&history.id) == id))
+        states.any(|state| {
+            state.history.iter().any(|history| strip_instance_suffix(&history.id) == id)
+        })
     };
     let resources = cib.config.resources.iter().flat_map(|resource| resource.primitives());
     let unknown: Vec<ResourceHistory> = resources

@@ -7,7 +7,7 @@ use rota_transition::ResourceOp;
 use crate::event::{AgentOutcome, Effect, Now, RunId};
 use crate::protocol::entry::Entry;
 use crate::state::ClusterState;
-use rota_executor::order::{Order, OrderId, OrderTask};
+use rota_executor::action_request::{ActionRequest, ActionRequestId, RequestedAction};
 
 use super::running::NOT_RUNNING;
 use super::{Local, Run};
@@ -26,9 +26,10 @@ impl Local {
             self.stopped_alone.insert(op.key.resource.clone());
         }
         // The next DC must know of it: what follows would find it half stopped.
-        let id = OrderId::of_own(self.newest.term, self.life.boot, self.new_run());
-        let task = OrderTask::Run(Box::new(op.clone()));
-        let order = Order { id, token: self.newest, task, afterwards: None };
+        let id =
+            ActionRequestId::for_local_action(self.newest.term, self.life.boot, self.new_run());
+        let task = RequestedAction::Run(Box::new(op.clone()));
+        let order = ActionRequest { id, token: self.newest, task, afterwards: None };
         self.open_orders.insert(id, order.clone());
         self.changed = true;
         self.begin(now, op, Some(order), entries, todo)
@@ -42,7 +43,7 @@ impl Local {
     /// A node alone demotes whatever may be promoted, for all it knows. That it was not even running is no failure.
     /// (It counted, and kept the service from that node.)
     pub(super) fn excuse_a_needless_demotion(run: &Run, outcome: &mut AgentOutcome) {
-        let is_own = run.order.as_ref().is_some_and(|order| order.id.is_own());
+        let is_own = run.order.as_ref().is_some_and(|order| order.id.is_local());
         if is_own && run.op.operation == "demote" && outcome.rc == NOT_RUNNING {
             outcome.rc = run.op.expected_rc;
         }
@@ -80,7 +81,7 @@ impl Local {
 
     /// Whether anything that this node began by itself is not in the log yet.
     pub fn has_own_work(&self) -> bool {
-        self.open_orders.keys().any(|order| order.is_own())
+        self.open_orders.keys().any(|order| order.is_local())
     }
 
     /// Nobody knows whether this runs here, whatever the log says: monitors that are ordered before it was
@@ -99,7 +100,7 @@ impl Local {
 
     /// Whether an order is for something that has been stopped since. An agent reloads what does not run, too,
     /// and that is on record as a start. (A service was shown as running for ever.)
-    pub(super) fn is_pointless(&self, op: &ResourceOp, order: OrderId) -> bool {
+    pub(super) fn is_pointless(&self, op: &ResourceOp, order: ActionRequestId) -> bool {
         match op.operation.as_str() {
             _ if op.interval > 0 => self.has_stopped_alone(op) || self.is_overtaken(op, order),
             "reload" | "reload-agent" => self.has_stopped_alone(op),

@@ -1,11 +1,11 @@
 //! What a node keeps of each thing that was begun on it, to look for it and take it down as that.
 
 use rota_cib::Cib;
-use rota_ids::{Text, leaf};
+use rota_ids::{Text, strip_instance_suffix};
 use rota_transition::{Digests, OpKey, Params, ResourceOp};
 use serde::{Deserialize, Serialize};
 
-use crate::limits::LOOK_TIMEOUT_MS;
+use crate::limits::ORPHAN_PROBE_TIMEOUT_MS;
 
 use super::running::NOT_RUNNING;
 
@@ -70,7 +70,8 @@ impl Begun {
 
     /// Whether no configuration names it any more.
     pub(super) fn is_orphan(&self, cib: &Cib) -> bool {
-        !self.resource.is_empty() && cib.config.resource_holding(leaf(&self.resource)).is_none()
+        !self.resource.is_empty()
+            && cib.config.top_level_resource(strip_instance_suffix(&self.resource)).is_none()
     }
 
     /// Whether another agent is to look after it now.
@@ -88,7 +89,7 @@ impl Begun {
             agent: self.agent.clone(),
             key: OpKey { resource: name.clone(), operation: operation.clone(), interval: 0 },
             operation,
-            timeout_ms: LOOK_TIMEOUT_MS,
+            timeout_ms: ORPHAN_PROBE_TIMEOUT_MS,
             expected_rc: NOT_RUNNING,
             is_probe: true,
             params: self.params.clone(),

@@ -37,7 +37,7 @@ impl Local {
             if self.is_being_tried(&op.resource) {
                 self.device_stops.push((op, order));
             } else if let Some(rc) = self.answer_for_device(&op) {
-                let outcome = AgentOutcome::at_once(now, rc);
+                let outcome = AgentOutcome::immediate(now, rc);
                 self.tell(&op, order.as_ref(), &outcome, entries);
             }
         }

@@ -4,7 +4,7 @@
 //! is no failure. (A host without the agent of a database had lost its quorum for a moment. Its stop failed, and the
 //! database was not started anywhere any more.)
 
-use rota_ids::leaf;
+use rota_ids::strip_instance_suffix;
 use rota_transition::ResourceOp;
 
 use crate::event::{AgentOutcome, ExecStatus, RunId};
@@ -39,7 +39,9 @@ impl Local {
     /// Forgets what was guessed of the primitives that `is_meant` says.
     pub fn forget_guesses(&mut self, is_meant: impl Fn(&str) -> bool) {
         let count = self.running.begun.len();
-        self.running.begun.retain(|_, it| !(it.is_guess && is_meant(leaf(&it.resource))));
+        self.running
+            .begun
+            .retain(|_, it| !(it.is_guess && is_meant(strip_instance_suffix(&it.resource))));
         self.changed |= self.running.begun.len() < count;
     }
 
@@ -51,7 +53,7 @@ impl Local {
     /// Such a run goes on record as the first look that it was in effect: plans know from that not to
     /// start it here.
     pub(super) fn look_in_place_of(&self, run: &Run, outcome: &AgentOutcome) -> Option<ResourceOp> {
-        let is_own = run.order.as_ref().is_some_and(|order| order.id.is_own());
+        let is_own = run.order.as_ref().is_some_and(|order| order.id.is_local());
         let takes_down = matches!(run.op.operation.as_str(), "stop" | "demote");
         let has_answered = matches!(outcome.status, ExecStatus::Done | ExecStatus::NotInstalled);
         let name = &run.op.key.resource;

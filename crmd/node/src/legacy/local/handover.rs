@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use rota_executor::{Definition, Memory};
+use rota_executor::{Definition, PersistentState};
 
 use super::Local;
 use super::begun::Begun;
@@ -11,7 +11,7 @@ use crate::event::{Effect, RunId};
 impl Local {
     /// Cancels the monitors. When nothing else is in flight, empties itself and returns its state and
     /// its last run.
-    pub(crate) fn retire(&mut self, todo: &mut Vec<Effect>) -> Option<(Memory, RunId)> {
+    pub(crate) fn retire(&mut self, todo: &mut Vec<Effect>) -> Option<(PersistentState, RunId)> {
         for key in self.recurring.keys().cloned().collect::<Vec<_>>() {
             self.end_recurring(&key, &mut Vec::new(), todo);
         }
@@ -22,7 +22,7 @@ impl Local {
         }
         todo.extend(std::mem::take(&mut self.runs).into_keys().map(Effect::ForgetRun));
         self.open_orders.clear();
-        let mut memory = Memory::default();
+        let mut memory = PersistentState::default();
         memory.sequence = self.call;
         for (name, begun) in std::mem::take(&mut self.running).begun {
             let Begun {

@@ -42,7 +42,7 @@ impl Local {
         todo: &mut Vec<Effect>,
     ) {
         // Fence devices stand in no line.
-        let is_one = op.is_look() && op.interval == 0 && op.class != "stonith";
+        let is_one = op.is_monitor() && op.interval == 0 && op.class != "stonith";
         if !is_one || outcome.status != ExecStatus::Done {
             return;
         }

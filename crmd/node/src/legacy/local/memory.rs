@@ -6,9 +6,9 @@ use rota_ids::{Term, Text};
 use serde::{Deserialize, Serialize};
 
 use crate::event::RunId;
-use crate::fencing::Kept;
+use crate::fencing::SavedPowerOns;
 use crate::protocol::entry::OperationResult;
-use rota_executor::order::{OrderId, Token};
+use rota_executor::action_request::{ActionRequestId, FencingToken};
 
 use super::running::Running;
 use super::{Local, Repeated, Run};
@@ -19,7 +19,7 @@ pub struct Memory {
     /// Which cluster of this host it is about; empty in what older versions left.
     #[serde(default)]
     pub(super) cluster: Text,
-    pub(super) newest: Token,
+    pub(super) newest: FencingToken,
     pub(super) call: i64,
     pub(super) runs: Vec<(RunId, Run)>,
     pub(super) recurring: Vec<Repeated>,
@@ -30,7 +30,7 @@ pub struct Memory {
     #[serde(default)]
     pub(super) stopped_alone: BTreeSet<Text>,
     #[serde(default)]
-    pub(super) steps: BTreeMap<Text, OrderId>,
+    pub(super) steps: BTreeMap<Text, ActionRequestId>,
     /// An earlier memory of the same boot was lost.
     #[serde(default)]
     pub(super) was_lost_before: bool,
@@ -42,12 +42,12 @@ pub struct Memory {
     pub(crate) was_shut_down: bool,
     /// The hosts that this one has to switch on again.
     #[serde(default)]
-    pub(crate) owed: Kept,
+    pub(crate) owed: SavedPowerOns,
 }
 
 impl Memory {
     /// The same, for the cluster that this host belongs to now, and with what it owes.
-    pub(crate) fn about(self, cluster: &Text, owed: &Kept) -> Self {
+    pub(crate) fn about(self, cluster: &Text, owed: &SavedPowerOns) -> Self {
         Self { cluster: cluster.clone(), owed: owed.clone(), ..self }
     }
 
@@ -70,7 +70,7 @@ impl Memory {
     pub(crate) fn believe_up_to(&mut self, term: Term) {
         self.steps.retain(|_, step| step.term <= term);
         if self.newest.term > term {
-            self.newest = Token::default();
+            self.newest = FencingToken::default();
         }
     }
 }
@@ -101,7 +101,7 @@ impl Local {
             was_lost_before: self.has_lost_memory,
             is_in_doubt: self.is_in_doubt,
             was_shut_down: false,
-            owed: Kept::default(),
+            owed: SavedPowerOns::default(),
         })
     }
 

@@ -3,10 +3,10 @@
 use crate::event::{AgentOutcome, Effect, ExecStatus, Now, RunId};
 use crate::hash::fnv;
 use crate::legacy::book;
-use crate::limits::BEHIND_THE_DC;
+use crate::limits::MEMBER_LAG_MAX;
 use crate::protocol::entry::Entry;
 use rota_cib::Cib;
-use rota_executor::order::{Order, OrderId, OrderTask};
+use rota_executor::action_request::{ActionRequest, ActionRequestId, RequestedAction};
 use rota_ids::{Moment, Text};
 use rota_transition::{OpKey, ResourceOp};
 use std::time::Duration;
@@ -40,7 +40,7 @@ impl Local {
         &mut self,
         now: Now,
         op: ResourceOp,
-        order: Order,
+        order: ActionRequest,
         entries: &mut Vec<Entry>,
         todo: &mut Vec<Effect>,
     ) {
@@ -60,8 +60,8 @@ impl Local {
     }
 
     /// Notes an order that changes the state of a resource.
-    pub(super) fn note_step(&mut self, op: &ResourceOp, order: OrderId) {
-        if !op.is_look() && !op.is_notification() {
+    pub(super) fn note_step(&mut self, op: &ResourceOp, order: ActionRequestId) {
+        if !op.is_monitor() && !op.is_notification() {
             self.steps.insert(op.key.resource.clone(), order);
         }
     }
@@ -70,14 +70,14 @@ impl Local {
     /// term their numbers say the opposite. (Each new monitor was ended at once, and ordered again.)
     pub fn forget_own_steps(&mut self) {
         // This is asked at each turn of the loop, and to look costs far less.
-        if self.steps.values().any(|step| step.is_own()) {
-            self.steps.retain(|_, step| !step.is_own());
+        if self.steps.values().any(|step| step.is_local()) {
+            self.steps.retain(|_, step| !step.is_local());
         }
     }
 
     /// Whether a later order has changed what this one was to watch over: letters get lost, are written
     /// again, and come late. (A service that had been stopped meanwhile was reported dead.)
-    pub(super) fn is_overtaken(&self, op: &ResourceOp, order: OrderId) -> bool {
+    pub(super) fn is_overtaken(&self, op: &ResourceOp, order: ActionRequestId) -> bool {
         self.steps.get(&op.key.resource).is_some_and(|step| order < *step)
     }
 
@@ -100,7 +100,7 @@ impl Local {
         }
     }
 
-    pub(super) fn cancelled(&self, order: OrderId, key: &OpKeyOrd) -> Entry {
+    pub(super) fn cancelled(&self, order: ActionRequestId, key: &OpKeyOrd) -> Entry {
         let (resource, operation, interval) = key.clone();
         Entry::Cancelled { node: self.name.clone(), order, resource, operation, interval }
     }
@@ -191,11 +191,11 @@ impl Local {
     /// started elsewhere reported it dead here, and it counted as active on both.)
     ///
     /// A DC that has seen this entry may have ordered a new one before we see it; it is ahead of us by
-    /// less than [`BEHIND_THE_DC`].
+    /// less than [`MEMBER_LAG_MAX`].
     pub fn history_forgotten(&mut self, now: Now, cib: &Cib, todo: &mut Vec<Effect>) {
         let is_old = |recurring: &Recurring| {
             recurring.order.is_none()
-                && now.moment.since(recurring.since) > BEHIND_THE_DC
+                && now.moment.since(recurring.since) > MEMBER_LAG_MAX
                 && !book::has_history(cib, &self.name, &recurring.op.resource)
         };
         let old = self.recurring.iter().filter(|(_, what)| is_old(what));
@@ -219,9 +219,9 @@ impl Local {
 
     /// A first result may be on its way into the log: its order is open until it is there.
     pub(super) fn repeated(&self, recurring: &Recurring) -> Repeated {
-        let is_it = |order: &&Order| match &order.task {
-            OrderTask::Run(op) => op.interval > 0 && op.key == recurring.op.key,
-            OrderTask::Cancel { .. } | OrderTask::Leave => false,
+        let is_it = |order: &&ActionRequest| match &order.task {
+            RequestedAction::Run(op) => op.interval > 0 && op.key == recurring.op.key,
+            RequestedAction::Cancel { .. } | RequestedAction::Leave => false,
         };
         let order = recurring.order.as_ref().or_else(|| self.open_orders.values().rfind(is_it));
         Repeated { op: recurring.op.clone(), told: recurring.told, order: order.cloned() }

@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 use crate::event::{AgentOutcome, Effect, ExecStatus, Now, RunId};
 use crate::legacy::book::{self, Sign};
 use crate::protocol::entry::Entry;
-use rota_executor::order::OrderTask;
+use rota_executor::action_request::RequestedAction;
 
 use super::begun::{Begun, number_of};
 use super::{Local, Run};
@@ -300,7 +300,7 @@ impl Local {
         entries: &mut Vec<Entry>,
         todo: &mut Vec<Effect>,
     ) -> bool {
-        let Some(OrderTask::Run(asked)) = run.order.as_ref().map(|order| &order.task) else {
+        let Some(RequestedAction::Run(asked)) = run.order.as_ref().map(|order| &order.task) else {
             return false;
         };
         if run.looks_for.is_none() && self.running.is_blind(asked, outcome) {
@@ -331,8 +331,8 @@ impl Local {
     pub fn strays(&self, cib: &Cib) -> Vec<ResourceOp> {
         let is_at_work = |look: &ResourceOp| {
             self.open_orders.values().any(|order| match &order.task {
-                OrderTask::Run(op) => op.key.resource == look.key.resource,
-                OrderTask::Cancel { .. } | OrderTask::Leave => false,
+                RequestedAction::Run(op) => op.key.resource == look.key.resource,
+                RequestedAction::Cancel { .. } | RequestedAction::Leave => false,
             })
         };
         let strays = self.running.strays(cib, &self.name);

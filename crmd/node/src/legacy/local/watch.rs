@@ -11,7 +11,7 @@ use rota_transition::ResourceOp;
 
 use crate::event::{Effect, Now};
 use crate::protocol::entry::Entry;
-use rota_executor::order::OrderId;
+use rota_executor::action_request::ActionRequestId;
 
 use super::running::NOT_RUNNING;
 use super::{Local, OpKeyOrd, Recurring, Run};
@@ -107,7 +107,7 @@ impl Local {
     /// Tells the log of the end of a monitor that nobody has ordered to end.
     fn tell_its_end(&mut self, key: &OpKeyOrd, entries: &mut Vec<Entry>) {
         let run = self.new_run();
-        let order = OrderId::of_own(self.newest.term, self.life.boot, run);
+        let order = ActionRequestId::for_local_action(self.newest.term, self.life.boot, run);
         entries.push(self.cancelled(order, key));
     }
 

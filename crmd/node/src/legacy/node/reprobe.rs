@@ -4,10 +4,10 @@
 //! departure clears the node's operation history, but the last nodes of a cluster leave without a
 //! quorum, and their return looks like a daemon restart. So the node clears its history itself.
 
-use rota_ids::leaf;
+use rota_ids::strip_instance_suffix;
 use rota_replica::LogStore;
 
-use crate::consensus::proposals::Purpose;
+use crate::consensus::proposals::ProposalPurpose;
 use crate::context::Context;
 use crate::legacy::Execution;
 use crate::legacy::book;
@@ -47,19 +47,19 @@ impl Execution {
             && cx.state.is_member(me, cx.config.life)
             && !cx.proposals.has_results()
         {
-            let own = cib.status.nodes.iter().filter(|node| node.id == book::uuid(me));
+            let own = cib.status.nodes.iter().filter(|node| node.id == book::node_uuid(me));
             for history in own.flat_map(|node| &node.history) {
                 // An orphan is stopped because of its history, and a shutdown lock is part of it.
-                if cib.config.resource_holding(leaf(&history.id)).is_some()
+                if cib.config.top_level_resource(strip_instance_suffix(&history.id)).is_some()
                     && history.shutdown_lock.is_none()
                 {
                     let clear = Entry::Change(book::forget_history(me, &history.id));
-                    cx.proposals.submit(cx.now, clear, Purpose::Itself);
+                    cx.proposals.submit(cx.now, clear, ProposalPurpose::Itself);
                 }
             }
             self.reprobe = Reprobe::Proposed;
         }
-        if self.reprobe == Reprobe::Proposed && !cx.proposals.waits_for(Purpose::Itself) {
+        if self.reprobe == Reprobe::Proposed && !cx.proposals.has_pending(ProposalPurpose::Itself) {
             self.set_reprobe(Reprobe::Done);
         }
     }

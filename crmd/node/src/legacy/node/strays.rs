@@ -5,10 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use rota_cib::change::{Change, OperationFilter};
 use rota_cib::resource::Primitive;
-use rota_ids::{Text, leaf};
+use rota_ids::{Text, strip_instance_suffix};
 use rota_replica::LogStore;
 
-use crate::consensus::proposals::Purpose;
+use crate::consensus::proposals::ProposalPurpose;
 use crate::context::Context;
 use crate::legacy::book;
 use crate::legacy::local::Suspect;
@@ -30,7 +30,7 @@ impl Execution {
     pub(crate) fn reprobe_after_memory_loss(&mut self, cx: &mut Context<impl LogStore>) {
         self.local.awaits(cx.state.arrivals_on(&cx.config.name));
         if self.knows_itself
-            || cx.state.table().is_some()
+            || cx.state.instance_table().is_some()
             || !cx.state.is_member(cx.config.me, cx.config.life)
         {
             return;
@@ -42,12 +42,13 @@ impl Execution {
         self.local.learn(minority::to_empty_node(state, name, &self.local, cx.now.wall, zone));
         let own = cx.state.cib.status.nodes.iter().filter(|state| state.uname == name.0);
         let resources = own.flat_map(|state| &state.history).map(|history| history.id.clone());
-        let is_configured = |id: &Text| cx.state.cib.config.resource_holding(leaf(id)).is_some();
+        let is_configured =
+            |id: &Text| cx.state.cib.config.top_level_resource(strip_instance_suffix(id)).is_some();
         for resource in resources.filter(is_configured).collect::<Vec<_>>() {
             self.local.doubt(&resource);
-            let (node, filter) = (Some(book::uuid(cx.config.me)), OperationFilter::All);
+            let (node, filter) = (Some(book::node_uuid(cx.config.me)), OperationFilter::All);
             let change = Change::ForgetOperations { resource, node, filter };
-            cx.proposals.submit(cx.now, Entry::Change(change), Purpose::Itself);
+            cx.proposals.submit(cx.now, Entry::Change(change), ProposalPurpose::Itself);
         }
     }
 
@@ -66,7 +67,7 @@ impl Execution {
         let me = &cx.config.me;
         let lives = [state.view.members.get(me), state.unclean.get(me), state.ended.get(me)];
         let has_served = lives.into_iter().flatten().any(|it| it.boot == cx.config.life.boot);
-        !self.knows_itself && has_served && state.table().is_none()
+        !self.knows_itself && has_served && state.instance_table().is_none()
     }
 
     /// What is deleted, or gets other parameters, before [`Self::reprobe_after_memory_loss`] has its turn may run here as it
@@ -97,7 +98,9 @@ impl Execution {
             .collect();
         if !redefined.is_empty() {
             let all = minority::to_empty_node(before, name, &self.local, cx.now.wall, &cx.zone);
-            let old = all.into_iter().filter(|it| redefined.contains(leaf(&it.op.resource)));
+            let old = all
+                .into_iter()
+                .filter(|it| redefined.contains(strip_instance_suffix(&it.op.resource)));
             self.local.learn(old.map(|Suspect { mut op, .. }| {
                 // By this a look knows that it is asked about something else; a stop does not have it.
                 op.digests.start.clone_from(&op.digests.all);
@@ -113,7 +116,7 @@ impl Execution {
         result: &OperationResult,
         cx: &Context<impl LogStore>,
     ) {
-        let was_ordered = result.order.is_some_and(|order| !order.is_own());
+        let was_ordered = result.order.is_some_and(|order| !order.is_local());
         let is_earlier = !self.knows_itself && result.life != cx.config.life;
         if !was_ordered || !is_earlier || !self.local.has_guesses() {
             return;
@@ -125,7 +128,7 @@ impl Execution {
             "start" | "migrate_from" | "reload-agent" | "reload"
         );
         self.local.forget_guesses(|id| {
-            !signs.contains_key(id) || is_anew && id == leaf(&result.resource)
+            !signs.contains_key(id) || is_anew && id == strip_instance_suffix(&result.resource)
         });
     }
 
@@ -137,7 +140,7 @@ impl Execution {
         if !self.is_in_doubt(cx) {
             self.local.knows_itself_again();
         }
-        if !quorate || !cx.retries.take_turn(Retry::LookForStrays, cx.now.moment) {
+        if !quorate || !cx.retries.restart_if_due(Retry::ProbeOrphans, cx.now.moment) {
             return;
         }
         let mut entries = Vec::new();

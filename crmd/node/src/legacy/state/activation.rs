@@ -5,32 +5,32 @@
 
 use std::sync::Arc;
 
-use rota_cib::status::{Mark, OperationRecord, ResourceHistory};
+use rota_cib::status::{OperationRecord, RecordFlag, ResourceHistory};
 use rota_instance::OcfCode;
 
 use super::SideTables;
 use crate::legacy::book;
 use crate::protocol::entry::Member;
-use crate::protocol::level::INSTANCES;
+use crate::protocol::level::INSTANCE_TABLE;
 use crate::state::ClusterState;
-use crate::table::{Event, Key, Records, Role, Table};
+use crate::table::{Event, InstanceRecords, InstanceTable, Key, Role};
 
 impl ClusterState {
     /// Activates the table if the feature level calls for it.
     pub(crate) fn activate_table(&mut self) {
-        if self.reached < INSTANCES || self.instances.is_some() {
+        if self.reached < INSTANCE_TABLE || self.instances.is_some() {
             return;
         }
-        let mut table = Table::default();
+        let mut table = InstanceTable::default();
         self.roster.values().for_each(|member| self.convert_node(member, &mut table));
         (self.instances, self.legacy) = (Some(Arc::new(table)), SideTables::default());
     }
 
-    fn convert_node(&self, Member { id: node, name, .. }: &Member, table: &mut Table) {
+    fn convert_node(&self, Member { id: node, name, .. }: &Member, table: &mut InstanceTable) {
         let present = self.view.members.get(node).or(self.unclean.get(node));
         let present = present.filter(|life| !self.is_fenced(*node, life.boot)).copied();
-        let Some(life) = present.or(self.life_left_behind(*node)) else { return };
-        table.joined(*node, life.boot);
+        let Some(life) = present.or(self.departed_with_resources(*node)) else { return };
+        table.on_node_joined(*node, life.boot);
         let key = |history: &ResourceHistory| Key { node: *node, name: history.id.clone() };
         let states = self.cib.status.nodes.iter().filter(|state| state.uname == name.0);
         let histories = states.flat_map(|state| &state.history);
@@ -43,12 +43,12 @@ impl ClusterState {
         for history in self.legacy_services_on(name).chain(devices).chain(hidden).chain(&migrated) {
             let is_promoted = book::may_be_promoted(&self.cib.config, history);
             let role = if is_promoted { Role::Promoted } else { Role::Started };
-            table.step(&key(history), Event::Suspected(role, Vec::new()));
+            table.apply_event(&key(history), Event::Suspected(role, Vec::new()));
             let has_run = |op: &OperationRecord| {
                 !op.has_failed() && op.operation != "stop" && op.rc != OcfCode::NotRunning.number()
             };
             table.instance_mut(&key(history)).was_running |= history.operations.iter().any(has_run);
-            *table.records_mut(&key(history)) = Records::imported(history, None, None);
+            *table.records_mut(&key(history)) = InstanceRecords::from_history(history, None, None);
         }
         for history in histories {
             if self.is_witness(*node) && table.get(&key(history)).is_none() {
@@ -58,12 +58,12 @@ impl ClusterState {
             }
         }
         if present.is_none() {
-            table.departed(*node);
+            table.on_node_departed(*node);
         }
     }
 }
 
-fn convert_records(history: &ResourceHistory) -> Records {
+fn convert_records(history: &ResourceHistory) -> InstanceRecords {
     let unmarked = |op: &OperationRecord| OperationRecord { other: Vec::new(), ..op.clone() };
     let all = || history.operations.iter();
     let last = all().filter(|op| op.interval_ms == 0).max_by_key(|op| op.call_id);
@@ -76,8 +76,8 @@ fn convert_records(history: &ResourceHistory) -> Records {
         let recovery = all().find(recovers).map(|op| op.call_id);
         (
             unmarked(failure),
-            recovery.or(failure.is_marked(Mark::Over).then_some(failure.call_id + 1)),
+            recovery.or(failure.is_marked(RecordFlag::Over).then_some(failure.call_id + 1)),
         )
     });
-    Records::imported(history, last.map(unmarked), failure)
+    InstanceRecords::from_history(history, last.map(unmarked), failure)
 }

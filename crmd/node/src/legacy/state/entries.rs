@@ -5,14 +5,16 @@ use std::sync::Arc;
 
 use rota_cib::change::Change;
 use rota_executor::OperationResult;
-use rota_fencing::lifecycle::FenceAsked;
+use rota_fencing::lifecycle::ManualFenceRequest;
 use rota_ids::{Incarnation, NodeId, NodeName, Text, WallTime};
 
 use crate::cib;
-use crate::protocol::common::Common;
-use crate::protocol::entry::{Dampening, Entry, Member};
+use crate::protocol::cluster_settings::ClusterSetting;
+use crate::protocol::entry::{DampenedWrite, Entry, Member};
 use crate::protocol::keys::KeySet;
-use crate::protocol::level::{DISPLACED, ROLES, STAYS, VALIDATED};
+use crate::protocol::level::{
+    CONFIRM_REPLACED_HOST, LEADER_VALIDATION, PERSISTENT_LEVEL, ROLE_AFTER_FAILED_STOP,
+};
 use crate::state::attributes::{AttributeReader, Attributes};
 use crate::state::cib_store::CibStore;
 use crate::state::host_lists::HostLists;
@@ -21,7 +23,7 @@ use crate::state::notifications::Notifications;
 use crate::state::rules::changes::{change_cib, classify_change};
 use crate::state::rules::{fencing, node_list};
 use crate::state::settings::rename_change;
-use crate::state::{ApplyError, ClusterState, Ended, Migration, News, rules};
+use crate::state::{ApplyError, ClusterState, Migration, OperationOutcome, StateChange, rules};
 
 impl ClusterState {
     /// Applies an entry while the instance table is not active.
@@ -29,7 +31,7 @@ impl ClusterState {
         &mut self,
         entry: &Entry,
         at: WallTime,
-        news: &mut Vec<News>,
+        news: &mut Vec<StateChange>,
     ) -> Result<Option<Member>, ApplyError> {
         let result = self.carry_out_as_written(entry, at, news);
         self.note_level();
@@ -40,7 +42,7 @@ impl ClusterState {
         &mut self,
         entry: &Entry,
         at: WallTime,
-        news: &mut Vec<News>,
+        news: &mut Vec<StateChange>,
     ) -> Result<Option<Member>, ApplyError> {
         match entry {
             Entry::Found { cluster, member, life } => {
@@ -60,7 +62,12 @@ impl ClusterState {
                 }
                 let key = format!("cancel {resource}_{operation}_{interval}").into();
                 let (order, node) = (Some(*order), node.clone());
-                news.push(News::Operation { order, node, key, ended: Ended::Cancelled });
+                news.push(StateChange::Operation {
+                    order,
+                    node,
+                    key,
+                    ended: OperationOutcome::Cancelled,
+                });
             }
             Entry::Migrating { resource, source, target, arrival } => {
                 self.arrivals.extend(arrival.as_deref().map(|op| (resource.clone(), op.clone())));
@@ -69,7 +76,7 @@ impl ClusterState {
             }
             Entry::View(view) => {
                 self.legacy_install(&self.of_nodes(view), at, news)?;
-                if let Some(News::View(change)) = news.last() {
+                if let Some(StateChange::View(change)) = news.last() {
                     Attributes::new(self).on_membership(change);
                 }
                 let passed = Links::new(self).on_membership();
@@ -78,22 +85,22 @@ impl ClusterState {
             Entry::Verdict(verdict) => return self.verdict(verdict, at, news),
             Entry::FencingNote(note) => self.record_fencing(note, at),
             Entry::FenceAsked { target, wish, by, life } => {
-                let request = FenceAsked { wish: *wish, by: by.clone(), life: *life };
+                let request = ManualFenceRequest { wish: *wish, by: by.clone(), life: *life };
                 self.request_fencing(target, request, at, news)?;
             }
             Entry::FenceTakenBack { target, by } => self.cancel_fencing(target, by, at, news)?,
             Entry::Removed { node, keys } => {
                 self.legacy_remove(*node, keys.as_deref(), at, news)?
             }
-            Entry::Agreed(Common::Name(name)) => {
+            Entry::Agreed(ClusterSetting::Name(name)) => {
                 self.asked(&rename_change(&self.cib.config, name)?, at, news)?;
                 self.name = name.clone();
             }
             Entry::Finalize { level } => {
-                self.unversioned = None;
+                self.first_release_rules = None;
                 self.reached = self.reached.max(*level);
                 self.activate_table();
-                news.push(News::Doubt);
+                news.push(StateChange::Doubt);
             }
             _ => return rules::apply(self, entry, at, news),
         }
@@ -103,12 +110,12 @@ impl ClusterState {
     /// Records the lowest announced level when all nodes are members.
     fn note_level(&mut self) {
         // No member announces a level this high.
-        if self.reached >= VALIDATED {
+        if self.reached >= LEADER_VALIDATION {
             return;
         }
         let is_whole = self.roster.keys().all(|node| self.view.members.contains_key(node));
         let understood = self.lowest_announced_level();
-        if is_whole && understood >= STAYS {
+        if is_whole && understood >= PERSISTENT_LEVEL {
             self.reached = self.reached.max(understood);
         }
     }
@@ -119,23 +126,23 @@ impl ClusterState {
         member: &Member,
         life: Incarnation,
         at: WallTime,
-        news: &mut Vec<News>,
+        news: &mut Vec<StateChange>,
     ) -> Result<Option<Member>, ApplyError> {
         if !self.roster.is_empty() {
             return Err(ApplyError::ClusterExists);
         }
         self.name = cluster.clone();
-        self.cib = Arc::new(cib::first_cib(cluster));
+        self.cib = Arc::new(cib::initial_cib(cluster));
         self.enroll(member.clone(), at)?;
         let view = self.view.next(BTreeMap::from([(member.id, life)]), &BTreeMap::new());
-        news.push(News::Roster);
+        news.push(StateChange::Roster);
         self.legacy_install(&view, at, news)
     }
 
     fn enroll(&mut self, member: Member, at: WallTime) -> Result<(), ApplyError> {
         self.highest_id = self.highest_id.max(member.id.0);
         let is_witness = self.is_witness(member.id);
-        self.change_all(cib::node_enrolled(member.id, &member.name, is_witness), at)?;
+        self.change_all(cib::add_node(member.id, &member.name, is_witness), at)?;
         self.roster.insert(member.id, member);
         Ok(())
     }
@@ -145,7 +152,7 @@ impl ClusterState {
         node: NodeId,
         keys: Option<&KeySet>,
         at: WallTime,
-        news: &mut Vec<News>,
+        news: &mut Vec<StateChange>,
     ) -> Result<(), ApplyError> {
         let name = self.roster.get(&node).map(|member| member.name.clone());
         let result = node_list::remove_node(self, node, keys, at, news);
@@ -157,9 +164,9 @@ impl ClusterState {
 
     fn dampen(
         &mut self,
-        request: &Dampening,
+        request: &DampenedWrite,
         at: WallTime,
-        news: &mut Vec<News>,
+        news: &mut Vec<StateChange>,
     ) -> Result<(), ApplyError> {
         let has_new_delay = Attributes::new(self).set_delay(request);
         if let Some((node, value)) = &request.write {
@@ -173,7 +180,7 @@ impl ClusterState {
         &mut self,
         name: &Text,
         at: WallTime,
-        news: &mut Vec<News>,
+        news: &mut Vec<StateChange>,
     ) -> Result<(), ApplyError> {
         let pending = Attributes::new(self).take_pending(name);
         pending.iter().try_for_each(|change| self.asked(change, at, news))
@@ -184,7 +191,7 @@ impl ClusterState {
         &mut self,
         change: &Change,
         at: WallTime,
-        news: &mut Vec<News>,
+        news: &mut Vec<StateChange>,
     ) -> Result<(), ApplyError> {
         fencing::reset_cost_on_cleanup(self, change);
         if self.legacy_client_change(change, at, news)? {
@@ -198,7 +205,7 @@ impl ClusterState {
         &mut self,
         change: &Change,
         at: WallTime,
-        news: &mut Vec<News>,
+        news: &mut Vec<StateChange>,
     ) -> Result<bool, ApplyError> {
         let before =
             CibStore::new(self).may_unstandby_witness(change).then(|| Arc::clone(&self.cib));
@@ -213,7 +220,7 @@ impl ClusterState {
         &mut self,
         change: &Change,
         at: WallTime,
-        news: &mut Vec<News>,
+        news: &mut Vec<StateChange>,
     ) -> Result<bool, ApplyError> {
         if !matches!(change, Change::Configure(_) | Change::ReplaceConfig(_)) {
             return self.change(change, at);
@@ -244,11 +251,12 @@ impl ClusterState {
     }
 
     pub(super) fn track_notifications(&mut self, result: &OperationResult) {
-        let counts_all = self.level() < DISPLACED;
+        let counts_all = self.feature_level() < CONFIRM_REPLACED_HOST;
         let is_member = |node: &NodeName| {
             let member = self.node_named(node);
             let is_there = |id: &rota_ids::NodeId| {
-                let may_return = self.level() >= ROLES && self.is_lost(*id);
+                let may_return =
+                    self.feature_level() >= ROLE_AFTER_FAILED_STOP && self.is_lost(*id);
                 self.incarnation_of(*id).is_some() || may_return
             };
             counts_all || member.is_some_and(|member| is_there(&member.id))
@@ -257,7 +265,7 @@ impl ClusterState {
             .afterwards
             .as_deref()
             .cloned()
-            .and_then(|mut next| next.keep(|node, _| is_member(node)).then_some(next));
+            .and_then(|mut next| next.retain(|node, _| is_member(node)).then_some(next));
         Notifications::new(self).record_result(result, deliverable);
     }
 }

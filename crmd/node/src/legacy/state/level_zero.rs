@@ -10,9 +10,9 @@ use rota_ids::WallTime;
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
 
-use crate::protocol::entry::{CodecError, Dampening, Entry, Member};
+use crate::protocol::entry::{CodecError, DampenedWrite, Entry, Member};
 use crate::state::attributes::AttributeReader;
-use crate::state::{ApplyError, ClusterState, News};
+use crate::state::{ApplyError, ClusterState, StateChange};
 
 /// Present in the state of a cluster that follows the rules of bbe5289.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -32,16 +32,16 @@ struct SnapshotProbe {
 impl ClusterState {
     /// Whether the cluster still follows the rules of release bbe5289.
     pub const fn is_unversioned(&self) -> bool {
-        self.unversioned.is_some()
+        self.first_release_rules.is_some()
     }
 
     /// Completes a state that was just decoded from `snapshot`.
     pub(crate) fn detect_unversioned(mut self, snapshot: &[u8]) -> Result<Self, CodecError> {
-        if self.unversioned.take().is_some()
+        if self.first_release_rules.take().is_some()
             || self.reached == 0
                 && rmp_serde::from_slice::<SnapshotProbe>(snapshot)?.private.is_none()
         {
-            self.unversioned = Some(Unversioned { as_level_29: Box::new(self.clone()) });
+            self.first_release_rules = Some(Unversioned { as_level_29: Box::new(self.clone()) });
         }
         Ok(self)
     }
@@ -51,9 +51,9 @@ impl ClusterState {
         &mut self,
         entry: &Entry,
         at: WallTime,
-        news: &mut Vec<News>,
+        news: &mut Vec<StateChange>,
     ) -> Result<Option<Member>, ApplyError> {
-        match &mut self.unversioned {
+        match &mut self.first_release_rules {
             Some(Unversioned { as_level_29 }) if entry.is_unversioned() => {
                 let _refused = as_level_29.carry_out(entry, at, &mut Vec::new());
                 return unversioned::apply(self, entry, at, news);
@@ -61,9 +61,11 @@ impl ClusterState {
             // Only releases up to deba5c04 write other entries without finalizing first.
             Some(Unversioned { as_level_29 }) if !matches!(entry, Entry::Finalize { .. }) => {
                 let continued = std::mem::take(&mut **as_level_29);
-                let Self { seen, seen_before, .. } = std::mem::replace(self, continued);
-                (self.seen, self.seen_before) = (seen, seen_before);
-                news.extend([News::Roster, News::Configuration]);
+                let Self { applied_proposals, earlier_applied_proposals, .. } =
+                    std::mem::replace(self, continued);
+                (self.applied_proposals, self.earlier_applied_proposals) =
+                    (applied_proposals, earlier_applied_proposals);
+                news.extend([StateChange::Roster, StateChange::Configuration]);
             }
             _ => {}
         }
@@ -74,7 +76,7 @@ impl ClusterState {
     pub(crate) fn unversioned_equivalent(&self, entry: &Entry) -> Option<Entry> {
         let change = match entry {
             Entry::Private { node, name, value }
-            | Entry::Dampened(Dampening { name, write: Some((node, value)), .. }) => {
+            | Entry::Dampened(DampenedWrite { name, write: Some((node, value)), .. }) => {
                 AttributeReader::new(self).cib_change(node, name, value).ok()?
             }
             Entry::Change(Change::ForgetOperations { resource, node, .. }) => {

@@ -7,12 +7,12 @@
 use std::collections::BTreeSet;
 
 use rota_cib::change::{Change, OperationFilter};
-use rota_ids::{NodeId, NodeName, Text, WallTime, leaf};
+use rota_ids::{NodeId, NodeName, Text, WallTime, strip_instance_suffix};
 
 use crate::legacy::book;
 use crate::legacy::local::NOT_RUNNING;
 use crate::protocol::entry::OperationResult;
-use crate::protocol::level::{VALIDATED, WATCHED};
+use crate::protocol::level::{LEADER_VALIDATION, MONITOR_HISTORY_CLEANUP};
 
 use crate::state::{ApplyError, ClusterState};
 
@@ -26,14 +26,18 @@ impl ClusterState {
         else {
             return Vec::new();
         };
-        if self.level() < WATCHED || !self.may_be_looked_for(leaf(resource)) {
+        if self.feature_level() < MONITOR_HISTORY_CLEANUP
+            || !self.may_be_looked_for(strip_instance_suffix(resource))
+        {
             return Vec::new();
         }
         let members = self.view.members.keys().chain(self.unclean.keys());
-        let meant = members.filter(|id| node.as_ref().is_none_or(|it| *it == book::uuid(**id)));
+        let meant =
+            members.filter(|id| node.as_ref().is_none_or(|it| *it == book::node_uuid(**id)));
         // Instances that are not alike have histories of their own.
         let known = self.cib.status.nodes.iter().flat_map(|state| &state.history).map(|it| &it.id);
-        let mut ids: BTreeSet<&Text> = known.filter(|id| leaf(id) == resource).collect();
+        let mut ids: BTreeSet<&Text> =
+            known.filter(|id| strip_instance_suffix(id) == resource).collect();
         if ids.is_empty() {
             ids.insert(resource);
         }
@@ -43,8 +47,8 @@ impl ClusterState {
     }
 
     fn may_be_looked_for(&self, id: &str) -> bool {
-        self.cib.config.resource_holding(id).is_some()
-            || self.legacy.migrants.keys().any(|sent| leaf(sent) == id)
+        self.cib.config.top_level_resource(id).is_some()
+            || self.legacy.migrants.keys().any(|sent| strip_instance_suffix(sent) == id)
     }
 
     /// Whether a change that forgets nothing has to be written down all the same.
@@ -61,7 +65,7 @@ impl ClusterState {
             return;
         }
         let mut looks = std::mem::take(&mut self.legacy.early_looks);
-        looks.retain(|(resource, _), _| self.may_be_looked_for(leaf(resource)));
+        looks.retain(|(resource, _), _| self.may_be_looked_for(strip_instance_suffix(resource)));
         looks.extend(places.into_iter().map(|place| (place, None)));
         self.legacy.early_looks = looks;
     }
@@ -74,7 +78,7 @@ impl ClusterState {
         result: &OperationResult,
         at: WallTime,
     ) -> Result<(), ApplyError> {
-        let Some(order) = result.order.filter(|order| !order.is_own() && result.recorded) else {
+        let Some(order) = result.order.filter(|order| !order.is_local() && result.recorded) else {
             return Ok(());
         };
         let place = (result.resource.clone(), result.node.clone());
@@ -84,13 +88,17 @@ impl ClusterState {
         }
         if result.record.rc != NOT_RUNNING {
             // A deleted resource is not probed again; it is stopped because of this result.
-            let is_deleted = self.cib.config.resource_holding(leaf(&result.resource)).is_none();
-            if self.level() < VALIDATED || is_deleted {
+            let is_deleted = self
+                .cib
+                .config
+                .top_level_resource(strip_instance_suffix(&result.resource))
+                .is_none();
+            if self.feature_level() < LEADER_VALIDATION || is_deleted {
                 return Ok(());
             }
             // Until the next probe, the result can only add to what may be active here.
             if self.unseen_of(result).is_none() || PROMOTED.contains(&result.record.rc) {
-                let mut changes = book::changes_of_result(&self.cib, node, result);
+                let mut changes = book::changes_for_result(&self.cib, node, result);
                 changes.push(book::forget_history(node, &result.resource));
                 self.change_all(changes, at)?;
             }

@@ -9,16 +9,19 @@ use rota_cib::evaluate::{RuleContext, resolve};
 use rota_cib::index::Index;
 use rota_cib::status::ResourceHistory;
 use rota_cib::value::parse_bool;
-use rota_ids::{NodeName, Text, WallTime, leaf};
+use rota_ids::{NodeName, Text, WallTime, strip_instance_suffix};
 use rota_transition::ResourceOp;
 use serde::{Deserialize, Serialize};
 
 use crate::legacy::book;
 use crate::protocol::entry::OperationResult;
-use crate::protocol::level::{ARRIVALS, OWED, RECOVERIES, SIGHTINGS, WATCHED};
-use rota_executor::order::OrderId;
+use crate::protocol::level::{
+    MIGRATION_TARGET_PROBES, MONITOR_HISTORY_CLEANUP, POSSIBLY_ACTIVE_TRACKING,
+    PROMPT_MIGRATION_PROBES, RECOVERED_FAILURES,
+};
+use rota_executor::action_request::ActionRequestId;
 
-use crate::state::{ApplyError, ClusterState, News};
+use crate::state::{ApplyError, ClusterState, StateChange};
 
 /// A resource that may be on its way.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -34,10 +37,10 @@ pub struct Migration {
 impl ClusterState {
     /// Its source is about to be told.
     pub(crate) fn migration_begins(&mut self, migration: Migration) {
-        if self.level() >= ARRIVALS {
+        if self.feature_level() >= MIGRATION_TARGET_PROBES {
             self.legacy.being_sent.insert((migration.resource.clone(), migration.source.clone()));
         }
-        if self.level() >= SIGHTINGS {
+        if self.feature_level() >= POSSIBLY_ACTIVE_TRACKING {
             book::forget_arrival(Arc::make_mut(&mut self.cib), &migration);
             let known = book::as_sent(&self.cib, &migration);
             self.legacy.migrants.extend(known.map(|known| (migration.resource.clone(), known)));
@@ -69,14 +72,16 @@ impl ClusterState {
     /// What may be active on a node by a migration that did not end well, though its history does not say so. (It left
     /// with that, and the service was started at the other end.)
     pub(crate) fn may_have_migrated(&self, node: &NodeName) -> Vec<ResourceHistory> {
-        if self.level() < ARRIVALS {
+        if self.feature_level() < MIGRATION_TARGET_PROBES {
             return Vec::new();
         }
         let is_open = |resource: &Text| self.legacy_migrating_to(node).any(|open| open == resource);
         let mut found = book::half_migrated(&self.cib, node, is_open);
         found.extend(self.unasked_on(node));
         // Of one that is under way no history says anything yet.
-        found.extend(self.on_its_way_to(node).filter(|_| self.level() >= SIGHTINGS));
+        found.extend(
+            self.on_its_way_to(node).filter(|_| self.feature_level() >= POSSIBLY_ACTIVE_TRACKING),
+        );
         found
     }
 
@@ -117,14 +122,16 @@ impl ClusterState {
         &mut self,
         result: &OperationResult,
         at: WallTime,
-        news: &mut Vec<News>,
+        news: &mut Vec<StateChange>,
     ) -> Result<(), ApplyError> {
         let operation = result.record.operation.as_str();
         let is_to_here =
             |open: &Migration| open.resource == result.resource && open.target == result.node;
         let here = (result.resource.clone(), result.node.clone());
         let was_sending = result.record.interval_ms == 0 && self.legacy.being_sent.remove(&here);
-        if self.level() >= ARRIVALS && result.order.is_none_or(OrderId::is_own) {
+        if self.feature_level() >= MIGRATION_TARGET_PROBES
+            && result.order.is_none_or(ActionRequestId::is_local)
+        {
             // A node without a quorum stops what may be on its way, and that may arrive afterwards. Whichever of
             // the two tells first, the stop is not the last word. (It was started at its source as well.)
             if self.legacy.may_have_arrived.contains(&here)
@@ -142,7 +149,9 @@ impl ClusterState {
         self.sent_late(result, at, news)?;
         // A look in the place of the end of a migration: that is lost with the source's memory. (The source had
         // nothing, and the service was started there beside the one that had arrived.)
-        let is_untold = was_sending && operation == "monitor" && self.level() >= WATCHED;
+        let is_untold = was_sending
+            && operation == "monitor"
+            && self.feature_level() >= MONITOR_HISTORY_CLEANUP;
         if is_untold || operation == "stop" && result.record.rc == 0 {
             let is_from_here =
                 |open: &Migration| open.resource == result.resource && open.source == result.node;
@@ -163,9 +172,9 @@ impl ClusterState {
     pub(crate) fn settle_migrations(
         &mut self,
         at: WallTime,
-        news: &mut Vec<News>,
+        news: &mut Vec<StateChange>,
     ) -> Result<(), ApplyError> {
-        if self.level() < OWED {
+        if self.feature_level() < PROMPT_MIGRATION_PROBES {
             return Ok(());
         }
         let unguarded = self.legacy.migrations.iter().filter(|open| !self.source_owes_a_stop(open));
@@ -186,9 +195,10 @@ impl ClusterState {
         &mut self,
         result: &OperationResult,
         at: WallTime,
-        news: &mut Vec<News>,
+        news: &mut Vec<StateChange>,
     ) -> Result<(), ApplyError> {
-        let is_sent = result.record.operation == "migrate_to" && self.level() >= SIGHTINGS;
+        let is_sent = result.record.operation == "migrate_to"
+            && self.feature_level() >= POSSIBLY_ACTIVE_TRACKING;
         let Some(target) = result.record.migrate_target.clone().filter(|_| is_sent) else {
             return Ok(());
         };
@@ -205,7 +215,7 @@ impl ClusterState {
         &mut self,
         node: &NodeName,
         at: WallTime,
-        news: &mut Vec<News>,
+        news: &mut Vec<StateChange>,
     ) -> Result<(), ApplyError> {
         self.nothing_migrates_on(node);
         self.look_at_targets(|open| open.source == *node, at, news)
@@ -216,9 +226,9 @@ impl ClusterState {
     pub(crate) fn legacy_abandon_lost_sources(
         &mut self,
         at: WallTime,
-        news: &mut Vec<News>,
+        news: &mut Vec<StateChange>,
     ) -> Result<(), ApplyError> {
-        if self.level() < RECOVERIES
+        if self.feature_level() < RECOVERED_FAILURES
             || self.legacy.migrations.is_empty()
             || is_fencing_enabled(&self.cib, at)
         {
@@ -236,7 +246,7 @@ impl ClusterState {
         &mut self,
         is_meant: impl Fn(&Migration) -> bool,
         at: WallTime,
-        news: &mut Vec<News>,
+        news: &mut Vec<StateChange>,
     ) -> Result<(), ApplyError> {
         let (meant, kept) =
             std::mem::take(&mut self.legacy.migrations).into_iter().partition(is_meant);
@@ -247,7 +257,7 @@ impl ClusterState {
             let lives = self.node_named(&target).is_some_and(|member| {
                 self.view.members.contains_key(&member.id) || self.unclean.contains_key(&member.id)
             });
-            if self.level() >= ARRIVALS && lives {
+            if self.feature_level() >= MIGRATION_TARGET_PROBES && lives {
                 self.legacy.may_have_arrived.insert((resource, target));
             }
         }
@@ -259,14 +269,14 @@ impl ClusterState {
         resource: &Text,
         node: &NodeName,
         at: WallTime,
-        news: &mut Vec<News>,
+        news: &mut Vec<StateChange>,
     ) -> Result<(), ApplyError> {
         let Some(id) = self.node_named(node).map(|member| member.id) else { return Ok(()) };
         // What is deleted cannot be looked for, and what is off has nothing.
         let is_there = self.is_deleted(resource) && self.view.members.contains_key(&id);
         let known = self.as_found(resource).filter(|_| is_there);
         self.change(&book::forget_history(id, resource), at)?;
-        news.push(News::Doubt);
+        news.push(StateChange::Doubt);
         known.map_or(Ok(()), |known| self.write_history(id, &known, at))
     }
 
@@ -288,7 +298,8 @@ impl ClusterState {
     }
 
     fn is_deleted(&self, resource: &Text) -> bool {
-        self.level() >= SIGHTINGS && self.cib.config.resource_holding(leaf(resource)).is_none()
+        self.feature_level() >= POSSIBLY_ACTIVE_TRACKING
+            && self.cib.config.top_level_resource(strip_instance_suffix(resource)).is_none()
     }
 }
 

@@ -1,8 +1,8 @@
 //! The six tables that held node and power state. From feature level 31 on they are a projection of the
 //! node records, kept because they were released as public fields.
 
-use rota_fencing::lifecycle::{FenceAsked, NodeEvent};
-use rota_fencing::{HistoryEntry, Outcome, Proof, Verdict, Wish};
+use rota_fencing::lifecycle::{ManualFenceRequest, NodeEvent};
+use rota_fencing::{FenceGoal, HistoryEntry, Outcome, Proof, Verdict};
 use rota_ids::{NodeId, NodeName, WallTime};
 
 use crate::protocol::level;
@@ -21,14 +21,14 @@ impl ClusterState {
     pub(crate) fn legacy_node_event(&mut self, node: NodeId, event: NodeEvent<'_>, at: WallTime) {
         match event {
             NodeEvent::Joined(new) => {
-                if self.has_ended(node, new.boot) {
+                if self.has_boot_ended(node, new.boot) {
                     self.ended.remove(&node);
                 }
                 let old = self.unclean.remove(&node).filter(|old| old.boot != new.boot);
                 self.ended.extend(old.map(|old| (node, old)));
             }
             NodeEvent::Restarted(_) => drop(self.unclean.remove(&node)),
-            NodeEvent::Lost(it) if !self.has_ended(node, it.boot) => {
+            NodeEvent::Lost(it) if !self.has_boot_ended(node, it.boot) => {
                 self.unclean.insert(node, it);
             }
             NodeEvent::Left(it) => drop(self.ended.insert(node, it)),
@@ -56,13 +56,14 @@ impl ClusterState {
                 self.owes_on.remove(name);
                 self.left_off.remove(name);
                 self.switched_on.remove(name);
-                let is_older = |it: &FenceAsked| it.life.map(|old| old.boot) != Some(new.boot);
+                let is_older =
+                    |it: &ManualFenceRequest| it.life.map(|old| old.boot) != Some(new.boot);
                 if self.fence_asked.get(name).is_some_and(is_older) {
                     self.fence_asked.remove(name);
                 }
             }
             NodeEvent::Requested(request) => {
-                if request.wish != Wish::Off {
+                if request.wish != FenceGoal::Off {
                     self.left_off.remove(name);
                 }
                 self.fence_asked.insert(name.clone(), request.clone());
@@ -78,20 +79,20 @@ impl ClusterState {
         let (target, proof) = (&verdict.target, &verdict.proof);
         let asked = self.fence_asked.get(target).filter(|asked| asked.wish.needs_off());
         let boots = asked.and_then(|asked| asked.life).zip(verdict.incarnation);
-        if self.level() >= level::WISHES
+        if self.feature_level() >= level::FENCE_REQUEST_PER_BOOT
             && matches!(proof, Proof::PoweredOff { .. } | Proof::NewBoot { .. })
             && boots.is_some_and(|(meant, ended)| meant.boot != ended.boot)
         {
             return;
         }
         let Some(asked) = self.fence_asked.remove(target) else { return };
-        if matches!(proof, Proof::PoweredOff { .. }) && asked.wish == Wish::Off {
+        if matches!(proof, Proof::PoweredOff { .. }) && asked.wish == FenceGoal::Off {
             self.left_off.insert(target.clone());
         }
         if matches!(proof, Proof::NewBoot { .. })
-            && asked.wish == Wish::Reboot
+            && asked.wish == FenceGoal::Reboot
             && self.member_incarnation(target).is_none()
-            && self.level() >= level::LEFT_RUNNING
+            && self.feature_level() >= level::LEFT_RUNNING
         {
             self.switched_on.insert(target.clone(), at);
         }
@@ -100,21 +101,22 @@ impl ClusterState {
     fn legacy_reported(&mut self, job: &HistoryEntry, at: WallTime) {
         let target = &job.target;
         let was_tried = !matches!(job.outcome, Outcome::Proven(_) | Outcome::Exhausted { .. });
-        if was_tried && self.fence_asked.get(target).is_some_and(|it| it.wish == Wish::On) {
+        if was_tried && self.fence_asked.get(target).is_some_and(|it| it.wish == FenceGoal::On) {
             self.fence_asked.remove(target);
         }
         match (&job.outcome, job.wish) {
-            (Outcome::Proven(Proof::PoweredOff { .. }), Wish::Reboot) => {
+            (Outcome::Proven(Proof::PoweredOff { .. }), FenceGoal::Reboot) => {
                 self.owes_on.insert(target.clone());
                 self.switched_on.remove(target);
             }
-            (Outcome::Proven(Proof::PoweredOff { .. }), Wish::Off) => {
+            (Outcome::Proven(Proof::PoweredOff { .. }), FenceGoal::Off) => {
                 self.owes_on.remove(target);
                 self.switched_on.remove(target);
                 self.left_off.insert(target.clone());
             }
-            (Outcome::TurnedOn, Wish::Reboot)
-                if self.left_off.contains(target) && self.level() >= level::UNSEEN =>
+            (Outcome::TurnedOn, FenceGoal::Reboot)
+                if self.left_off.contains(target)
+                    && self.feature_level() >= level::ACTIVE_UNTIL_PROBED =>
             {
                 self.owes_on.remove(target);
                 self.switched_on.remove(target);

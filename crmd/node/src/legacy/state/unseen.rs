@@ -5,11 +5,11 @@ use std::collections::BTreeSet;
 
 use rota_cib::change::{Change, OperationFilter};
 use rota_cib::status::ResourceHistory;
-use rota_ids::{NodeName, Text, WallTime, leaf};
+use rota_ids::{NodeName, Text, WallTime, strip_instance_suffix};
 
 use crate::legacy::book;
 use crate::protocol::entry::OperationResult;
-use crate::protocol::level::{UNSEEN, WATCHED};
+use crate::protocol::level::{ACTIVE_UNTIL_PROBED, MONITOR_HISTORY_CLEANUP};
 
 use crate::state::{ApplyError, ClusterState};
 
@@ -32,15 +32,16 @@ impl ClusterState {
     /// What may run, and is perhaps forgotten by this change.
     pub(crate) fn known_before(&self, change: &Change) -> Known {
         let only = match change {
-            _ if self.level() < UNSEEN => return Known::new(),
+            _ if self.feature_level() < ACTIVE_UNTIL_PROBED => return Known::new(),
             Change::ForgetOperations { filter: OperationFilter::Repeated { .. }, .. } => {
                 return Known::new();
             }
-            Change::ForgetOperations { resource, .. } => Some(leaf(resource)),
+            Change::ForgetOperations { resource, .. } => Some(strip_instance_suffix(resource)),
             Change::ClearTransient { .. } | Change::NodeGone { .. } => None,
             _ => return Known::new(),
         };
-        let is_meant = |one: &&ResourceHistory| only.is_none_or(|only| only == leaf(&one.id));
+        let is_meant =
+            |one: &&ResourceHistory| only.is_none_or(|only| only == strip_instance_suffix(&one.id));
         let names = self.roster.values().map(|member| &member.name);
         let on = |name| self.legacy_services_on(name).filter(is_meant).map(move |one| (name, one));
         names.flat_map(on).map(|(name, one)| (name.clone(), one.clone())).collect()
@@ -56,7 +57,7 @@ impl ClusterState {
     ) -> Result<(), ApplyError> {
         for (name, one) in known {
             if let Some(node) = self.node_named(name).map(|member| member.id)
-                && self.level() >= WATCHED
+                && self.feature_level() >= MONITOR_HISTORY_CLEANUP
                 && book::is_only_watched(&self.cib, name, &one.id)
             {
                 self.change(&book::forget_history(node, &one.id), at)?;
@@ -70,7 +71,7 @@ impl ClusterState {
         for (node, one) in known {
             let config = &self.cib.config;
             if book::has_history(&self.cib, &node, &one.id)
-                || config.resource_holding(leaf(&one.id)).is_none()
+                || config.top_level_resource(strip_instance_suffix(&one.id)).is_none()
             {
                 continue;
             }
@@ -87,13 +88,13 @@ impl ClusterState {
 
     /// The configuration has changed: some are no longer looked for. Who is about to leave keeps all.
     pub(crate) fn legacy_configuration_changed(&mut self, at: WallTime) -> Result<(), ApplyError> {
-        if self.level() < UNSEEN {
+        if self.feature_level() < ACTIVE_UNTIL_PROBED {
             return Ok(());
         }
         let stays = |name: &NodeName| {
             self.node_named(name).is_some_and(|member| {
                 self.view.members.contains_key(&member.id)
-                    && !book::is_asked_to_leave(&self.cib, member.id)
+                    && !book::has_shutdown_request(&self.cib, member.id)
             })
         };
         let staying: Vec<NodeName> =

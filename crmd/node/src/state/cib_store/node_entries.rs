@@ -25,7 +25,7 @@ pub(super) fn reconcile_members(cib: &mut Cib, before: &[NodeEntry], roster: &Ro
         }
         match roster.values().find(|member| member.name.0 == entry.uname) {
             Some(member) => {
-                entry.id = cib::uuid(member.id);
+                entry.id = cib::node_uuid(member.id);
                 known.insert(member.id)
             }
             None => {
@@ -35,7 +35,7 @@ pub(super) fn reconcile_members(cib: &mut Cib, before: &[NodeEntry], roster: &Ro
         }
     });
     for member in roster.values().filter(|member| !known.contains(&member.id)) {
-        let id = cib::uuid(member.id);
+        let id = cib::node_uuid(member.id);
         let as_before = before.iter().find(|entry| entry.id == id).cloned();
         cib.config.nodes.push(as_before.unwrap_or_else(|| NodeEntry {
             id,
@@ -60,7 +60,7 @@ pub(super) fn reconcile_remotes(
     let mut known = BTreeSet::new();
     cib.config.nodes.retain_mut(|entry| {
         let Some(id) = remotes.get(&entry.uname) else { return true };
-        (entry.id, entry.kind) = (cib::uuid(*id), Some(NodeKind::Remote));
+        (entry.id, entry.kind) = (cib::node_uuid(*id), Some(NodeKind::Remote));
         known.insert(*id)
     });
     let is_missing = |it: &&NodeEntry| remotes.get(&it.uname).is_some_and(|id| !known.contains(id));

@@ -7,20 +7,20 @@ use rota_cib::resource::Resource;
 use rota_cib::status::ResourceHistory;
 use rota_cib::value::parse_bool;
 use rota_cib::{Cib, zone};
-use rota_ids::{NodeId, NodeName, Text, WallTime, leaf};
+use rota_ids::{NodeId, NodeName, Text, WallTime, strip_instance_suffix};
 use rota_instance::{Limits, Op, Refusal, RoleSet};
 use rota_membership::View;
 
 use crate::cib;
-use crate::protocol::entry::Request;
+use crate::protocol::entry::DispatchRequest;
 use crate::state::roster::Directory;
 use crate::state::{ApplyError, ClusterState};
-use crate::table::{Key, Role, Table};
+use crate::table::{InstanceTable, Key, Role};
 
 /// Read access to an active instance table.
 #[derive(Clone, Copy)]
 pub(crate) struct InstanceReader<'a> {
-    table: &'a Table,
+    table: &'a InstanceTable,
     cib: &'a Cib,
     view: &'a View,
     directory: Directory<'a>,
@@ -29,11 +29,11 @@ pub(crate) struct InstanceReader<'a> {
 impl<'a> InstanceReader<'a> {
     /// None below feature level 31.
     pub fn new(state: &'a ClusterState) -> Option<Self> {
-        Some(Self::from_parts(state.table()?, &state.cib, &state.view, state.directory()))
+        Some(Self::from_parts(state.instance_table()?, &state.cib, &state.view, state.directory()))
     }
 
     pub(super) fn from_parts(
-        table: &'a Table,
+        table: &'a InstanceTable,
         cib: &'a Cib,
         view: &'a View,
         directory: Directory<'a>,
@@ -43,16 +43,16 @@ impl<'a> InstanceReader<'a> {
 
     pub(super) fn check_admission(
         &self,
-        request: &Request,
+        request: &DispatchRequest,
         is_target_lost: bool,
     ) -> Result<(), ApplyError> {
-        let Request { key, intent, limits } = request;
+        let DispatchRequest { key, intent, limits } = request;
         // A daemon that has not registered may be about to ask for probes.
         let unregistered = self.unregistered_members().find(|node| limits.probed_on.contains(node));
-        let verdict = match (unregistered.filter(|_| intent.op.activates()), intent.op) {
+        let verdict = match (unregistered.filter(|_| intent.op.is_activation()), intent.op) {
             (Some(node), _) => Err(Refusal::NotProbed(node)),
             (_, Op::MigrateTo(target)) if is_target_lost => Err(Refusal::WrongState(target)),
-            _ => self.table.admit(key, intent.op, limits),
+            _ => self.table.check_admission(key, intent.op, limits),
         };
         let name = |node| self.directory.name_of(node).cloned();
         verdict.map_err(|refusal| match refusal {
@@ -65,8 +65,9 @@ impl<'a> InstanceReader<'a> {
 
     pub fn unregistered_members(self) -> impl Iterator<Item = NodeId> {
         self.view.members.iter().filter_map(move |(&node, &daemon)| {
-            (self.table.accepts(node, daemon) && !self.table.is_registered(node, daemon))
-                .then_some(node)
+            (self.table.accepts_reports_from(node, daemon)
+                && !self.table.is_registered(node, daemon))
+            .then_some(node)
         })
     }
 
@@ -88,21 +89,23 @@ impl<'a> InstanceReader<'a> {
         })
     }
 
-    pub fn migrating_to(&self, node: &NodeName) -> BTreeSet<Text> {
+    pub fn incoming_migrations(&self, node: &NodeName) -> BTreeSet<Text> {
         let rows =
             self.directory.node_named(node).into_iter().flat_map(|it| self.table.rows_on(it.id));
         rows.filter(|(_, row)| row.is_receiving()).map(|(key, _)| key.name.clone()).collect()
     }
 
     /// The services that may still run on nodes that have left the cluster.
-    pub fn left_running(&self) -> BTreeMap<NodeName, Vec<ResourceHistory>> {
+    pub fn resources_left_running(&self) -> BTreeMap<NodeName, Vec<ResourceHistory>> {
         let table = self.table;
-        let on = |node| {
-            let left: Vec<_> =
-                table.services_on(node).map(|(key, row)| table.at_worst(key, row)).collect();
+        let on_node = |node| {
+            let left: Vec<_> = table
+                .services_on(node)
+                .map(|(key, row)| table.worst_case_history(key, row))
+                .collect();
             Some((self.directory.name_of(node).filter(|_| !left.is_empty())?.clone(), left))
         };
-        table.departed_nodes().filter_map(on).collect()
+        table.departed_nodes().filter_map(on_node).collect()
     }
 
     /// Whether an instance is promoted, and a monitor has reported since.
@@ -110,14 +113,14 @@ impl<'a> InstanceReader<'a> {
         let table = self.table;
         let Some(member) = self.directory.node_named(node) else { return false };
         let key = Key { node: member.id, name: name.clone() };
-        table.get(&key).is_some_and(|row| row.possible() == RoleSet::only(Role::Promoted))
+        table.get(&key).is_some_and(|row| row.possible_roles() == RoleSet::only(Role::Promoted))
             && !table.records(&key).awaits_promoted_monitor
     }
 
     /// Whether the promoted instance on this node keeps a healthy replica from taking over.
     pub fn blocks_takeover(&self, node: NodeId, resource: &str) -> bool {
         let table = self.table;
-        let (config, resource) = (&self.cib.config, leaf(resource));
+        let (config, resource) = (&self.cib.config, strip_instance_suffix(resource));
         let healthy = |role| {
             let others = table
                 .rows_of(resource)
@@ -125,10 +128,13 @@ impl<'a> InstanceReader<'a> {
             others.filter(move |(_, row)| row.settled == RoleSet::only(role)).map(|(key, _)| key)
         };
         let is_eligible = |key: &Key| {
-            let mut states = self.cib.status.nodes.iter().filter(|it| it.id == cib::uuid(key.node));
-            states.any(|state| cib::may_be_chosen(self.cib, state, &key.name))
+            let mut states =
+                self.cib.status.nodes.iter().filter(|it| it.id == cib::node_uuid(key.node));
+            states.any(|state| cib::is_promotion_candidate(self.cib, state, &key.name))
         };
-        let Some(Resource::Clone(clone)) = config.resource_holding(resource) else { return false };
+        let Some(Resource::Clone(clone)) = config.top_level_resource(resource) else {
+            return false;
+        };
         table.rows_of(resource).any(|(key, row)| key.node == node && row.presumed == Role::Promoted)
             && healthy(Role::Promoted).count() < cib::promoted_max(config, clone)
             && healthy(Role::Started).any(is_eligible)
@@ -142,17 +148,20 @@ impl<'a> InstanceReader<'a> {
                 let is_selected = |key: &&Key| {
                     let any_row =
                         matches!(filter, OperationFilter::All | OperationFilter::Repeated { .. });
-                    node.as_ref().is_none_or(|node| cib::node_id(node) == Some(key.node))
+                    node.as_ref().is_none_or(|node| cib::parse_node_uuid(node) == Some(key.node))
                         && (any_row || table.records(key).failures().next().is_some())
                 };
                 table.rows_of(resource).map(|(key, _)| key).filter(is_selected).cloned().collect()
             }
             Change::ClearTransient { node, history: true, .. } | Change::NodeGone { node } => {
-                cib::node_id(node).map(|node| table.keys_on(node)).unwrap_or_default()
+                cib::parse_node_uuid(node).map(|node| table.keys_on(node)).unwrap_or_default()
             }
             Change::RecordOperation(recorded) => {
                 let name = recorded.resource.id.clone();
-                cib::node_id(&recorded.node).map(|node| Key { node, name }).into_iter().collect()
+                cib::parse_node_uuid(&recorded.node)
+                    .map(|node| Key { node, name })
+                    .into_iter()
+                    .collect()
             }
             _ => Vec::new(),
         };
@@ -165,27 +174,29 @@ impl<'a> InstanceReader<'a> {
         const STOPS_ORPHANS: [&str; 2] = ["stop-removed-resources", "stop-orphan-resources"];
         let row = self.table.get(key);
         let is_idle = row.is_some_and(|row| {
-            !row.is_receiving() && row.pending.iter().all(|intent| intent.op.observes())
+            !row.is_receiving() && row.pending.iter().all(|intent| intent.op.is_probe_or_monitor())
         });
         // UTC, so that all replicas agree.
-        let stops_orphans = cib::rare_property(self.cib, &STOPS_ORPHANS, at, &zone::UTC);
+        let stops_orphans = cib::property_by_aliases(self.cib, &STOPS_ORPHANS, at, &zone::UTC);
         let is_unmanaged = stops_orphans.is_some_and(|value| parse_bool(&value) == Some(false))
             || cib::is_maintenance_mode(self.cib, at, &zone::UTC)
             || self
                 .directory
                 .name_of(key.node)
                 .is_some_and(|node| cib::is_in_maintenance(self.cib, node));
-        is_idle && is_unmanaged && self.cib.config.resource_holding(leaf(&key.name)).is_none()
+        is_idle
+            && is_unmanaged
+            && self.cib.config.top_level_resource(strip_instance_suffix(&key.name)).is_none()
     }
 
     /// If the request stops or demotes an orphan, the configured instances that may be the same service. A renamed
     /// resource leaves an orphan, and both names can address one service.
-    pub(super) fn aliases_affected_by(&self, request: &Request) -> Vec<Key> {
-        let (Request { key: orphan, intent, limits }, config) = (request, &self.cib.config);
+    pub(super) fn aliases_affected_by(&self, request: &DispatchRequest) -> Vec<Key> {
+        let (DispatchRequest { key: orphan, intent, limits }, config) = (request, &self.cib.config);
         // An orphan has the default limits. Testing them first avoids most searches of the configuration.
         let ends_orphan = matches!(intent.op, Op::Stop | Op::Demote)
             && *limits == Limits::default()
-            && config.resource_holding(leaf(&orphan.name)).is_none();
+            && config.top_level_resource(strip_instance_suffix(&orphan.name)).is_none();
         if !ends_orphan {
             return Vec::new();
         }

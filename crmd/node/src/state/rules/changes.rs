@@ -9,68 +9,73 @@ use rota_ids::{Text, WallTime};
 use super::fencing;
 use super::scheduled_attributes::affects_scheduling;
 use crate::cib;
-use crate::protocol::common::Common;
-use crate::protocol::entry::{Dampening, Entry};
+use crate::protocol::cluster_settings::ClusterSetting;
+use crate::protocol::entry::{DampenedWrite, Entry};
 use crate::state::attributes::{AttributeReader, Attributes};
 use crate::state::cib_store::CibStore;
 use crate::state::host_lists::HostLists;
 use crate::state::instances::{InstanceReader, Instances};
 use crate::state::links::Links;
 use crate::state::settings::{Settings, rename_change};
-use crate::state::{ApplyError, ClusterState, News};
+use crate::state::{ApplyError, ClusterState, StateChange};
 
 /// Applies an [`Entry::Change`] or an [`Entry::Private`].
 pub(super) fn apply_write(
     state: &mut ClusterState,
     entry: &Entry,
     at: WallTime,
-    news: &mut Vec<News>,
+    state_changes: &mut Vec<StateChange>,
 ) -> Result<(), ApplyError> {
     let change = Attributes::new(state).apply(entry, at)?;
-    change.map_or(Ok(()), |change| apply_client_change(state, &change, at, news))
+    change.map_or(Ok(()), |change| apply_client_change(state, &change, at, state_changes))
 }
 
 /// Applies a write with a delay, as attrd_updater(8) specifies.
 pub(super) fn dampen(
     state: &mut ClusterState,
-    request: &Dampening,
+    request: &DampenedWrite,
     at: WallTime,
-    news: &mut Vec<News>,
+    state_changes: &mut Vec<StateChange>,
 ) -> Result<(), ApplyError> {
     let has_new_delay = Attributes::new(state).set_delay(request);
     if let Some((node, value)) = &request.write {
         let change = AttributeReader::new(state).cib_change(node, &request.name, value)?;
-        apply_write(state, &Entry::Change(change), at, news)?;
+        apply_write(state, &Entry::Change(change), at, state_changes)?;
     }
     // "If this causes the value or dampening to change, the attribute will also be written."
-    if has_new_delay { flush_dampened(state, &request.name, at, news) } else { Ok(()) }
+    if has_new_delay { flush_dampened(state, &request.name, at, state_changes) } else { Ok(()) }
 }
 
 pub(super) fn flush_dampened(
     state: &mut ClusterState,
     name: &Text,
     at: WallTime,
-    news: &mut Vec<News>,
+    state_changes: &mut Vec<StateChange>,
 ) -> Result<(), ApplyError> {
     let pending = Attributes::new(state).take_pending(name);
-    pending.iter().try_for_each(|change| apply_client_change(state, change, at, news))
+    pending.iter().try_for_each(|change| apply_client_change(state, change, at, state_changes))
 }
 
 pub(super) fn apply_setting(
     state: &mut ClusterState,
-    setting: &Common,
+    setting: &ClusterSetting,
     at: WallTime,
-    news: &mut Vec<News>,
+    state_changes: &mut Vec<StateChange>,
 ) -> Result<(), ApplyError> {
     match setting {
-        Common::Name(name) => {
-            apply_client_change(state, &rename_change(&state.cib.config, name)?, at, news)?;
+        ClusterSetting::Name(name) => {
+            apply_client_change(
+                state,
+                &rename_change(&state.cib.config, name)?,
+                at,
+                state_changes,
+            )?;
             Settings::new(state).set_cluster_name(name);
         }
-        Common::LinkPriority { link, priority } => {
+        ClusterSetting::LinkPriority { link, priority } => {
             Links::new(state).set_priority(*link, *priority)?
         }
-        Common::LinkMode(mode) => Settings::new(state).set_link_mode(*mode),
+        ClusterSetting::LinkMode(mode) => Settings::new(state).set_link_mode(*mode),
     }
     Ok(())
 }
@@ -79,7 +84,7 @@ fn apply_client_change(
     state: &mut ClusterState,
     change: &Change,
     at: WallTime,
-    news: &mut Vec<News>,
+    state_changes: &mut Vec<StateChange>,
 ) -> Result<(), ApplyError> {
     fencing::reset_cost_on_cleanup(state, change);
     let rows =
@@ -90,7 +95,7 @@ fn apply_client_change(
         let devices = HostLists::new(state).device_definitions();
         let changed = change_cib(state, change, at)?;
         HostLists::new(state).discard_outdated(devices);
-        news.extend(CibStore::new(state).reconcile_nodes(&nodes));
+        state_changes.extend(CibStore::new(state).reconcile_nodes(&nodes));
         changed
     } else {
         change_cib(state, change, at)?
@@ -100,7 +105,7 @@ fn apply_client_change(
     }
     rows.iter().try_for_each(|key| Instances::new(state).apply_status_edit(key, change, at))?;
     if changed || !rows.is_empty() {
-        news.extend(classify_change(&state.cib, change));
+        state_changes.extend(classify_change(&state.cib, change));
     }
     Ok(())
 }
@@ -124,9 +129,9 @@ pub(crate) fn change_cib_all(
 }
 
 /// The news for a CIB change; none for an attribute that the scheduler does not read.
-pub(crate) fn classify_change(cib: &Cib, change: &Change) -> Option<News> {
+pub(crate) fn classify_change(cib: &Cib, change: &Change) -> Option<StateChange> {
     if let Change::SetAttribute(AttributeChange { name, value: NewValue::Set(_), .. }) = change
-        && *name == cib::LET_IN
+        && *name == cib::UNFENCED_ATTRIBUTE
     {
         // Unfencing must not abort the transition that requested it.
         return None;
@@ -139,9 +144,11 @@ pub(crate) fn classify_change(cib: &Cib, change: &Change) -> Option<News> {
     }
     Some(match change {
         Change::Configure(_) | Change::ReplaceConfig(_) | Change::RaiseAdminEpoch(_) => {
-            News::Configuration
+            StateChange::Configuration
         }
-        Change::SetAttribute(write) if write.lifetime == Lifetime::Forever => News::Configuration,
+        Change::SetAttribute(write) if write.lifetime == Lifetime::Forever => {
+            StateChange::Configuration
+        }
         Change::SetAttribute(_)
         | Change::Leader { .. }
         | Change::NodeState(_)
@@ -149,6 +156,6 @@ pub(crate) fn classify_change(cib: &Cib, change: &Change) -> Option<News> {
         | Change::ClearTransient { .. }
         | Change::RecordOperation(_)
         | Change::ForgetOperations { .. }
-        | Change::Ticket { .. } => News::Status,
+        | Change::Ticket { .. } => StateChange::Status,
     })
 }

@@ -1,20 +1,20 @@
 //! Applies fencing requests, results and verdicts.
 
 use rota_cib::change::Change;
-use rota_fencing::lifecycle::{FenceAsked, NodeEvent};
+use rota_fencing::lifecycle::{ManualFenceRequest, NodeEvent};
 use rota_fencing::{HistoryEntry, Proof, Verdict};
 use rota_ids::{BootId, Incarnation, NodeId, NodeName, Text, WallTime};
 
 use super::changes::change_cib_all;
 use super::membership;
 use crate::cib;
-use crate::protocol::watchdog::Word;
+use crate::protocol::watchdog::WatchdogReport;
 use crate::state::fencing_history::FencingHistory;
 use crate::state::instances::{HostEvent, Instances};
 use crate::state::lifecycle::Lifecycle;
 use crate::state::notifications::Notifications;
 use crate::state::roster::Directory;
-use crate::state::{ApplyError, ClusterState, News};
+use crate::state::{ApplyError, ClusterState, StateChange};
 
 pub(super) fn record_job(state: &mut ClusterState, job: &HistoryEntry, at: WallTime) {
     apply_node_event(state, &job.target, NodeEvent::Reported(job), at);
@@ -24,9 +24,9 @@ pub(super) fn record_job(state: &mut ClusterState, job: &HistoryEntry, at: WallT
 pub(super) fn add_request(
     state: &mut ClusterState,
     target: &NodeName,
-    mut request: FenceAsked,
+    mut request: ManualFenceRequest,
     at: WallTime,
-    news: &mut Vec<News>,
+    state_changes: &mut Vec<StateChange>,
 ) -> Result<(), ApplyError> {
     if state.node_named(target).is_none() {
         return Err(ApplyError::UnknownNode { node: target.clone() });
@@ -34,7 +34,7 @@ pub(super) fn add_request(
     // A node that has just started does not know the target's incarnation yet.
     request.life = request.life.or_else(|| state.member_incarnation(target));
     apply_node_event(state, target, NodeEvent::Requested(&request), at);
-    news.push(News::FenceAsked(target.clone()));
+    state_changes.push(StateChange::FenceAsked(target.clone()));
     Ok(())
 }
 
@@ -44,7 +44,7 @@ pub(super) fn cancel_request(
     target: &NodeName,
     user: &Text,
     at: WallTime,
-    news: &mut Vec<News>,
+    state_changes: &mut Vec<StateChange>,
 ) -> Result<(), ApplyError> {
     if state.watchdog_of(target).is_some_and(|armed| armed.is_doomed) {
         return Err(ApplyError::WatchdogResetPending { target: target.clone() });
@@ -54,7 +54,7 @@ pub(super) fn cancel_request(
     };
     apply_node_event(state, target, NodeEvent::Cancelled, at);
     FencingHistory::new(state).record_cancellation(target, &request, user, at);
-    news.push(News::FenceTakenBack);
+    state_changes.push(StateChange::FenceTakenBack);
     Ok(())
 }
 
@@ -67,8 +67,13 @@ fn apply_node_event(state: &mut ClusterState, name: &NodeName, event: NodeEvent<
 
 /// Applies a watchdog change. A node that gets no leases cannot change it, because others are waiting for its
 /// timeout.
-pub(super) fn update_watchdog(state: &mut ClusterState, node: NodeId, boot: BootId, change: &Word) {
-    if state.may_feed(node, boot) {
+pub(super) fn update_watchdog(
+    state: &mut ClusterState,
+    node: NodeId,
+    boot: BootId,
+    change: &WatchdogReport,
+) {
+    if state.may_feed_watchdog(node, boot) {
         state.watchdogs.apply(node, boot, change, state.view.id);
     }
 }
@@ -77,7 +82,7 @@ pub(super) fn apply_verdict(
     state: &mut ClusterState,
     verdict: &Verdict,
     at: WallTime,
-    news: &mut Vec<News>,
+    state_changes: &mut Vec<StateChange>,
 ) -> Result<(), ApplyError> {
     let target = &verdict.target;
     let Some(node) = state.node_named(target).map(|member| member.id) else {
@@ -86,23 +91,25 @@ pub(super) fn apply_verdict(
     state.watchdogs.check_verdict(node, state.node_state(node), verdict)?;
     let present = state.incarnation_of(node);
     let Some(incarnation) = verdict.incarnation else {
-        return apply_without_incarnation(state, node, verdict, at, news);
+        return apply_without_incarnation(state, node, verdict, at, state_changes);
     };
     // A manual confirmation can be outdated. If the incarnation has returned, deleting its history would start its
     // resources a second time.
     let is_manual = matches!(verdict.proof, Proof::Administrator { .. });
-    let unclean = state.node_state(node).lost().or_else(|| state.life_left_behind(node));
+    let unclean = state.node_state(node).lost().or_else(|| state.departed_with_resources(node));
     // An unreachable member whose copy runs on another machine.
     let copy = verdict.in_place_of;
-    let is_displaced =
-        |incarnation: &Incarnation| copy.is_some_and(|new| new.boot.is_elsewhere(incarnation.boot));
+    let is_displaced = |incarnation: &Incarnation| {
+        copy.is_some_and(|new| new.boot.is_other_machine(incarnation.boot))
+    };
     let unclean = unclean.or(present.filter(is_displaced));
     if is_manual && unclean.is_none_or(|unclean| unclean.boot != incarnation.boot) {
         return Err(ApplyError::NotUnclean { target: target.clone() });
     }
     if is_earlier_boot(state, node, incarnation) {
-        let is_same_boot =
-            |request: &FenceAsked| request.life.map(|old| old.boot) == Some(incarnation.boot);
+        let is_same_boot = |request: &ManualFenceRequest| {
+            request.life.map(|old| old.boot) == Some(incarnation.boot)
+        };
         if state.fence_request(target).is_some_and(is_same_boot) {
             Lifecycle::new(state).apply(node, NodeEvent::Answered(verdict), at);
         }
@@ -120,7 +127,7 @@ pub(super) fn apply_verdict(
     }
     Lifecycle::new(state).apply(node, NodeEvent::Answered(verdict), at);
     FencingHistory::new(state).record_confirmation(verdict, at);
-    news.push(News::Ended { node: target.clone(), proof: verdict.proof.clone() });
+    state_changes.push(StateChange::Ended { node: target.clone(), proof: verdict.proof.clone() });
     Ok(())
 }
 
@@ -128,7 +135,7 @@ pub(super) fn apply_verdict(
 /// delayed by a partition, and must not release what waits for the later boot.
 fn is_earlier_boot(state: &ClusterState, node: NodeId, incarnation: Incarnation) -> bool {
     let newer = state.node_state(node).lost().or_else(|| state.incarnation_of(node));
-    let left = state.life_left_behind(node);
+    let left = state.departed_with_resources(node);
     newer.or(left).is_some_and(|newer| newer.boot != incarnation.boot)
 }
 
@@ -139,15 +146,16 @@ fn apply_without_incarnation(
     node: NodeId,
     verdict: &Verdict,
     at: WallTime,
-    news: &mut Vec<News>,
+    state_changes: &mut Vec<StateChange>,
 ) -> Result<(), ApplyError> {
     let target = &verdict.target;
     if state.fence_request(target).is_some_and(|request| request.life.is_none()) {
         Lifecycle::new(state).apply(node, NodeEvent::Answered(verdict), at);
     }
     if state.incarnation_of(node).is_none() && !state.is_lost(node) {
-        change_cib_all(state, cib::node_ended(node, target), at)?;
-        news.push(News::Ended { node: target.clone(), proof: verdict.proof.clone() });
+        change_cib_all(state, cib::mark_node_down(node, target), at)?;
+        state_changes
+            .push(StateChange::Ended { node: target.clone(), proof: verdict.proof.clone() });
     }
     Ok(())
 }
@@ -155,11 +163,11 @@ fn apply_without_incarnation(
 /// Attributes a node's fencing to the resources that failed to stop there. Call it before the node's history is
 /// deleted.
 pub(crate) fn record_cost(state: &mut ClusterState, node: &NodeName, at: WallTime) {
-    let exemptions = state.spared();
-    state.costs.record_fencing(node, &state.cib, &exemptions, at);
+    let exemptions = state.fencing_exemptions();
+    state.fencing_costs.record_fencing(node, &state.cib, &exemptions, at);
 }
 
 pub(crate) fn reset_cost_on_cleanup(state: &mut ClusterState, change: &Change) {
-    let level = state.level();
-    state.costs.on_cleanup(change, Directory::new(&state.roster, &state.remotes), level);
+    let level = state.feature_level();
+    state.fencing_costs.on_cleanup(change, Directory::new(&state.roster, &state.remotes), level);
 }

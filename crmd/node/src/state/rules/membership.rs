@@ -15,19 +15,19 @@ use crate::state::instances::{HostEvent, Instances};
 use crate::state::lifecycle::Lifecycle;
 use crate::state::links::Links;
 use crate::state::notifications::Notifications;
-use crate::state::{ApplyError, ClusterState, News};
+use crate::state::{ApplyError, ClusterState, StateChange};
 
 pub(super) fn apply(
     state: &mut ClusterState,
     view: &View,
     at: WallTime,
-    news: &mut Vec<News>,
+    state_changes: &mut Vec<StateChange>,
 ) -> Result<(), ApplyError> {
-    let change = install(state, &without_stale_members(state, view), at, news)?;
-    news.push(News::View(change.clone()));
+    let change = install(state, &without_stale_members(state, view), at, state_changes)?;
+    state_changes.push(StateChange::View(change.clone()));
     Attributes::new(state).on_membership(&change);
     let passed = Links::new(state).on_membership();
-    node_list::commit_link_change(state, passed, news);
+    node_list::commit_link_change(state, passed, state_changes);
     Ok(())
 }
 
@@ -37,9 +37,10 @@ fn without_stale_members(state: &ClusterState, view: &View) -> View {
     let mut view = view.clone();
     view.members.retain(|node, incarnation| {
         // After a clean shutdown, a node returns with a later start ID.
-        let is_over =
+        let has_ended =
             |ended: Incarnation| ended.boot == incarnation.boot && ended.start >= incarnation.start;
-        state.roster.contains_key(node) && !state.last_ended(*node).is_some_and(is_over)
+        state.roster.contains_key(node)
+            && !state.last_ended_incarnation(*node).is_some_and(has_ended)
     });
     view
 }
@@ -50,21 +51,23 @@ pub(crate) fn install(
     state: &mut ClusterState,
     view: &View,
     at: WallTime,
-    news: &mut Vec<News>,
+    state_changes: &mut Vec<StateChange>,
 ) -> Result<ViewChange, ApplyError> {
     if view.id <= state.view.id {
         return Err(ApplyError::OutdatedMembership);
     }
-    let change = state.view.change_to(view);
-    if let Some((node, _)) =
-        change.joined.iter().find(|(node, incarnation)| state.is_copy(*node, *incarnation))
+    let change = state.view.diff(view);
+    if let Some((node, _)) = change
+        .joined
+        .iter()
+        .find(|(node, incarnation)| state.is_on_other_hardware(*node, *incarnation))
     {
         return Err(ApplyError::DifferentHardware { node: *node });
     }
     Lifecycle::new(state).set_membership(view);
     for (node, incarnation) in &change.lost {
         let Some(name) = state.name_of(*node).cloned() else { continue };
-        let has_ended = state.has_ended(*node, incarnation.boot);
+        let has_ended = state.has_boot_ended(*node, incarnation.boot);
         Lifecycle::new(state).apply(*node, NodeEvent::Lost(*incarnation), at);
         Instances::new(state).on_host_event(*node, HostEvent::Lost);
         // A node that returns in the same incarnation needs the notifications that it missed, or a replica would
@@ -73,8 +76,8 @@ pub(crate) fn install(
             Notifications::new(state).remove_node(&name);
         }
         // A lost witness needs no fencing.
-        let is_idle = has_ended || state.runs_nothing(*node);
-        change_cib_all(state, cib::node_lost(*node, &name, is_idle), at)?;
+        let is_idle = has_ended || state.is_idle_witness(*node);
+        change_cib_all(state, cib::mark_node_lost(*node, &name, is_idle), at)?;
         if is_idle {
             Instances::new(state).on_host_event(*node, HostEvent::Departed);
         }
@@ -84,16 +87,16 @@ pub(crate) fn install(
         Lifecycle::new(state).apply(*node, NodeEvent::Left(*incarnation), at);
         Notifications::new(state).remove_node(&name);
         Instances::new(state).on_host_event(*node, HostEvent::Departed);
-        change_cib_all(state, cib::node_ended(*node, &name), at)?;
+        change_cib_all(state, cib::mark_node_down(*node, &name), at)?;
     }
     for (node, incarnation) in &change.joined {
-        join(state, *node, *incarnation, at, news)?;
+        join(state, *node, *incarnation, at, state_changes)?;
     }
     for (node, incarnation) in &change.restarted {
         Instances::new(state).on_host_event(*node, HostEvent::Joined(incarnation.boot));
         let Some(name) = state.name_of(*node).cloned() else { continue };
         Lifecycle::new(state).apply(*node, NodeEvent::Restarted(*incarnation), at);
-        change_cib_all(state, cib::node_joined(*node, &name, true), at)?;
+        change_cib_all(state, cib::mark_node_joined(*node, &name, true), at)?;
     }
     let unclean = state.lost_nodes().collect();
     state.watchdogs.on_membership(view, &unclean);
@@ -106,7 +109,7 @@ pub(super) fn join(
     node: NodeId,
     incarnation: Incarnation,
     at: WallTime,
-    news: &mut Vec<News>,
+    state_changes: &mut Vec<StateChange>,
 ) -> Result<(), ApplyError> {
     let Some(name) = state.name_of(node).cloned() else { return Ok(()) };
     let lost = state.node_state(node).lost();
@@ -118,9 +121,9 @@ pub(super) fn join(
     if lost.is_some() && !returned {
         fencing::record_cost(state, &name, at);
         let proof = Proof::NewBoot { seen: incarnation };
-        news.push(News::Ended { node: name.clone(), proof });
+        state_changes.push(StateChange::Ended { node: name.clone(), proof });
     }
-    change_cib_all(state, cib::node_joined(node, &name, returned), at)?;
+    change_cib_all(state, cib::mark_node_joined(node, &name, returned), at)?;
     Instances::new(state).on_host_event(node, HostEvent::Joined(incarnation.boot));
     Ok(())
 }
@@ -132,10 +135,10 @@ pub(crate) fn mark_down(
     name: &NodeName,
     at: WallTime,
 ) -> Result<(), ApplyError> {
-    let mut changes = cib::node_ended(node, name);
+    let mut changes = cib::mark_node_down(node, name);
     if state.remote(node).is_some() {
         Arc::make_mut(&mut state.remotes).clear_networks(node)?;
-        changes.push(cib::remote_gateway(node, None));
+        changes.push(cib::set_remote_gateway(node, None));
     }
     change_cib_all(state, changes, at)
 }

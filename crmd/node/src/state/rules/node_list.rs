@@ -16,7 +16,7 @@ use crate::state::instances::{HostEvent, Instances};
 use crate::state::lifecycle::Lifecycle;
 use crate::state::links::Links;
 use crate::state::roster::Enrollment;
-use crate::state::{ApplyError, ClusterState, News};
+use crate::state::{ApplyError, ClusterState, StateChange};
 
 pub(super) fn add_node(
     state: &mut ClusterState,
@@ -29,7 +29,7 @@ pub(super) fn add_node(
     let links = Links::new(state).assign_addresses(addresses)?;
     let id = Enrollment::new(state).allocate_id(name, is_witness)?;
     Credentials::new(state).consume_token(token);
-    change_cib_all(state, cib::node_enrolled(id, name, is_witness), at)?;
+    change_cib_all(state, cib::add_node(id, name, is_witness), at)?;
     let member = Member { id, name: name.clone(), links };
     Enrollment::new(state).insert(member.clone());
     Ok(member)
@@ -40,16 +40,18 @@ pub(crate) fn remove_node(
     node: NodeId,
     keys: Option<&KeySet>,
     at: WallTime,
-    news: &mut Vec<News>,
+    state_changes: &mut Vec<StateChange>,
 ) -> Result<(), ApplyError> {
     if keys.is_some() {
         Credentials::new(state).check_rotation_limit()?;
     }
-    let may_run = state.is_lost(node) && !state.runs_nothing(node);
+    let may_run = state.is_lost(node) && !state.is_idle_witness(node);
     if state.view.members.contains_key(&node) || may_run {
         return Err(ApplyError::NodeNotDown);
     }
-    if let Some(left) = state.name_of(node).and_then(|name| state.left_running().remove(name)) {
+    if let Some(left) =
+        state.name_of(node).and_then(|name| state.resources_left_running().remove(name))
+    {
         // The cluster would forget these resources and start them a second time.
         let resources = left.into_iter().map(|history| history.id).collect();
         return Err(ApplyError::ResourcesLeftRunning { resources });
@@ -60,19 +62,19 @@ pub(crate) fn remove_node(
     Attributes::new(state).remove_node(node, &member.name);
     Instances::new(state).on_host_event(node, HostEvent::PoweredOff);
     Deduplication::new(state).remove_node(node);
-    change_cib_all(state, cib::node_removed(member.id), at)?;
+    change_cib_all(state, cib::remove_node(member.id), at)?;
     Credentials::new(state).on_node_removed(member.name, keys, at);
-    news.push(News::Roster);
+    state_changes.push(StateChange::Roster);
     Ok(())
 }
 
 pub(crate) fn commit_link_change(
     state: &mut ClusterState,
     passed: Option<LinkTrial>,
-    news: &mut Vec<News>,
+    state_changes: &mut Vec<StateChange>,
 ) {
     if let Some(trial) = passed {
         Enrollment::new(state).set_link_addresses(&trial);
-        news.push(News::Roster);
+        state_changes.push(StateChange::Roster);
     }
 }

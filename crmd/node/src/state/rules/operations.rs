@@ -5,21 +5,24 @@ use std::sync::Arc;
 
 use rota_cib::change::{Change, OperationFilter};
 use rota_executor::{Definition, OperationResult, Report};
-use rota_ids::{Incarnation, NodeId, OpKind, Text, WallTime, leaf};
+use rota_ids::{Incarnation, NodeId, OpKind, Text, WallTime, strip_instance_suffix};
 use rota_instance::{Op, ProbeCause};
 
 use super::changes::{change_cib, change_cib_all};
 use super::remote_nodes;
 use crate::cib;
-use crate::protocol::entry::{ExecutorEvent, Member, Request};
+use crate::protocol::entry::{DispatchRequest, ExecutorEvent, Member};
 use crate::state::cib_store::CibStore;
 use crate::state::host_lists::HostLists;
 use crate::state::instances::{InstanceReader, Instances};
 use crate::state::notifications::Notifications;
-use crate::state::{ApplyError, ClusterState, Ended, News};
-use crate::table::{Key, Table};
+use crate::state::{ApplyError, ClusterState, OperationOutcome, StateChange};
+use crate::table::{InstanceTable, Key};
 
-pub(super) fn dispatch(state: &mut ClusterState, request: &Request) -> Result<(), ApplyError> {
+pub(super) fn dispatch(
+    state: &mut ClusterState,
+    request: &DispatchRequest,
+) -> Result<(), ApplyError> {
     let is_target_lost = matches!(request.intent.op, Op::MigrateTo(node) if state.is_lost(node));
     Instances::new(state).dispatch(request, is_target_lost)
 }
@@ -28,10 +31,10 @@ pub(super) fn apply_report(
     state: &mut ClusterState,
     report: &Report,
     at: WallTime,
-    news: &mut Vec<News>,
+    state_changes: &mut Vec<StateChange>,
 ) -> Result<(), ApplyError> {
-    match (Instances::new(state).apply_report(report, news)?, &report.result) {
-        (Some(key), Some(result)) => propagate_result(state, &key, result, at, news),
+    match (Instances::new(state).apply_report(report, state_changes)?, &report.result) {
+        (Some(key), Some(result)) => propagate_result(state, &key, result, at, state_changes),
         _ => Ok(()),
     }
 }
@@ -41,11 +44,11 @@ pub(super) fn apply_late_result(
     state: &mut ClusterState,
     result: &OperationResult,
     at: WallTime,
-    news: &mut Vec<News>,
+    state_changes: &mut Vec<StateChange>,
 ) -> Result<(), ApplyError> {
     let node = state.node_named(&result.node).ok_or(ApplyError::ResultFromUnknownNode)?.id;
     let incarnation = state.view.members.get(&node).copied().or(state.node_state(node).lost());
-    let is_current = state.table().is_some_and(|table| table.is_present(node))
+    let is_current = state.instance_table().is_some_and(|table| table.is_present(node))
         && incarnation.is_some_and(|it| it.boot == result.life.boot);
     if !is_current || result.record.interval_ms > 0 {
         return Err(ApplyError::SupersededResult);
@@ -53,9 +56,9 @@ pub(super) fn apply_late_result(
     let key = Key { node, name: result.resource.clone() };
     if result.recorded {
         Instances::new(state).apply_late_result(&key, result)?;
-        news.push(News::Doubt);
+        state_changes.push(StateChange::Doubt);
     }
-    propagate_result(state, &key, result, at, news)
+    propagate_result(state, &key, result, at, state_changes)
 }
 
 /// What a result changes outside the table.
@@ -64,26 +67,32 @@ fn propagate_result(
     key: &Key,
     result: &OperationResult,
     at: WallTime,
-    news: &mut Vec<News>,
+    state_changes: &mut Vec<StateChange>,
 ) -> Result<(), ApplyError> {
-    state.costs.record_stop_result(result, at);
+    state.fencing_costs.record_stop_result(result, at);
     track_notifications(state, result);
     HostLists::new(state).record_result(&key.name, result);
-    let ended = if result.is_unexpected() { Ended::Unexpectedly } else { Ended::Well };
+    let ended = if result.is_unexpected() {
+        OperationOutcome::Unexpectedly
+    } else {
+        OperationOutcome::Well
+    };
     let operation = result.record.key.clone().unwrap_or_default();
-    news.push(News::Operation {
+    state_changes.push(StateChange::Operation {
         order: result.order,
         node: result.node.clone(),
         key: operation,
         ended,
     });
-    if let Some(since) = cib::shutdown_lock(&state.cib, key.node, result) {
+    if let Some(since) = cib::shutdown_lock_time(&state.cib, key.node, result) {
         CibStore::new(state).project_row(key, Some(since), at);
     }
     let changes = if result.is_failure() {
         cib::count_failure(&state.cib, key.node, result).to_vec()
     } else if result.record.kind() == OpKind::Promote {
-        cib::forget_scores(&state.cib, leaf(&key.name), |id| state.incarnation_of(id).is_some())
+        cib::clear_offline_scores(&state.cib, strip_instance_suffix(&key.name), |id| {
+            state.incarnation_of(id).is_some()
+        })
     } else {
         Vec::new()
     };
@@ -94,7 +103,7 @@ fn track_notifications(state: &mut ClusterState, result: &OperationResult) {
     // Skip incarnations that have ended; their successors need no notification.
     let is_live = |node: &Member| state.incarnation_of(node.id).is_some() || state.is_lost(node.id);
     let deliverable = result.afterwards.as_deref().cloned().and_then(|mut notices| {
-        notices.keep(|node, _| state.node_named(node).is_some_and(is_live)).then_some(notices)
+        notices.retain(|node, _| state.node_named(node).is_some_and(is_live)).then_some(notices)
     });
     Notifications::new(state).record_result(result, deliverable);
 }
@@ -104,11 +113,13 @@ pub(super) fn apply_executor_event(
     node: NodeId,
     event: &ExecutorEvent,
     at: WallTime,
-    news: &mut Vec<News>,
+    state_changes: &mut Vec<StateChange>,
 ) -> Result<(), ApplyError> {
     match event {
         ExecutorEvent::Registered { incarnation, reprobe, running } => {
-            if !state.is_member(node, *incarnation) || state.unregistered().all(|it| it != node) {
+            if !state.is_member(node, *incarnation)
+                || state.unregistered_members().all(|it| it != node)
+            {
                 return Err(ApplyError::OutdatedRegistration);
             }
             register_executor(state, (node, *incarnation), *reprobe, running, at)?;
@@ -129,7 +140,7 @@ pub(super) fn apply_executor_event(
             rows.iter().for_each(|key| CibStore::new(state).project_row(key, None, at));
         }
     }
-    news.push(News::Status);
+    state_changes.push(StateChange::Status);
     Ok(())
 }
 
@@ -142,7 +153,7 @@ pub(super) fn register_executor(
     at: WallTime,
 ) -> Result<(), ApplyError> {
     Instances::new(state).register_executor(node, daemon, running)?;
-    let Some((cause, table)) = reprobe.zip(state.table()) else { return Ok(()) };
+    let Some((cause, table)) = reprobe.zip(state.instance_table()) else { return Ok(()) };
     for key in table.keys_on(node) {
         Instances::new(state).request_probe(&key, cause)?;
         if cause == ProbeCause::Refresh {
@@ -153,20 +164,28 @@ pub(super) fn register_executor(
 }
 
 /// Brings the CIB's operation history up to date with the rows that an entry has changed.
-pub(crate) fn project_changes(state: &mut ClusterState, at: WallTime, news: &mut Vec<News>) {
-    if !state.table().is_some_and(Table::has_changes) {
+pub(crate) fn project_changes(
+    state: &mut ClusterState,
+    at: WallTime,
+    state_changes: &mut Vec<StateChange>,
+) {
+    if !state.instance_table().is_some_and(InstanceTable::has_changes) {
         return;
     }
-    remote_nodes::end_stopped_guests(state, at, news);
+    remote_nodes::end_stopped_guests(state, at, state_changes);
     let changed = Instances::new(state).take_changes();
     changed.iter().for_each(|key| CibStore::new(state).project_row(key, None, at));
     // First, so that the DC dispatches nothing more from a transition that does not know.
     if InstanceReader::new(state).is_some_and(|it| changed.iter().any(|key| it.lacks_probe(key))) {
-        news.insert(0, News::Doubt);
+        state_changes.insert(0, StateChange::Doubt);
     }
-    news.push(News::Instances(changed));
+    state_changes.push(StateChange::Instances(changed));
 }
 
 fn history_deletion(node: NodeId, resource: &Text, filter: OperationFilter) -> Change {
-    Change::ForgetOperations { resource: resource.clone(), node: Some(cib::uuid(node)), filter }
+    Change::ForgetOperations {
+        resource: resource.clone(),
+        node: Some(cib::node_uuid(node)),
+        filter,
+    }
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::sync::Arc;
 
-use rota_cib::remote::{Kind, MANAGEMENT, history_ids};
+use rota_cib::remote::{Kind, MANAGEMENT_NETWORK, history_ids};
 use rota_executor::remote::Hello;
 use rota_fencing::lifecycle::{NodeEvent, NodeState};
 use rota_ids::{Incarnation, NodeId, NodeName, Text, WallTime};
@@ -13,12 +13,12 @@ use super::changes::{change_cib, change_cib_all};
 use super::{membership, operations};
 use crate::cib;
 use crate::protocol::level::REMOTES;
-use crate::protocol::remote::{Loss, RemoteEvent, Response};
+use crate::protocol::remote::{LossResponse, RemoteEvent, RemoteLoss};
 use crate::state::attributes::Attributes;
 use crate::state::instances::{HostEvent, Instances};
 use crate::state::lifecycle::Lifecycle;
 use crate::state::notifications::Notifications;
-use crate::state::{ApplyError, ClusterState, News, RemoteChange, RemoteError};
+use crate::state::{ApplyError, ClusterState, RemoteChange, RemoteError, StateChange};
 use crate::table::Key;
 
 type RemoteChanges = Vec<(NodeId, RemoteChange)>;
@@ -28,16 +28,16 @@ pub(super) fn apply_events(
     state: &mut ClusterState,
     events: &[RemoteEvent],
     at: WallTime,
-    news: &mut Vec<News>,
+    state_changes: &mut Vec<StateChange>,
 ) -> Result<(), ApplyError> {
     if state.reached < REMOTES {
         return Err(RemoteError::NeedsUpgrade.into());
     }
     let (mut changes, mut result) = (RemoteChanges::new(), Ok(()));
     for event in events {
-        result = result.and(apply_event(state, event, at, (&mut changes, news)));
+        result = result.and(apply_event(state, event, at, (&mut changes, state_changes)));
     }
-    news.extend((!changes.is_empty()).then_some(News::Remotes(changes)));
+    state_changes.extend((!changes.is_empty()).then_some(StateChange::Remotes(changes)));
     result
 }
 
@@ -45,7 +45,7 @@ fn apply_event(
     state: &mut ClusterState,
     event: &RemoteEvent,
     at: WallTime,
-    (changes, news): (&mut RemoteChanges, &mut Vec<News>),
+    (changes, state_changes): (&mut RemoteChanges, &mut Vec<StateChange>),
 ) -> Result<(), ApplyError> {
     let (node, change) = match event {
         RemoteEvent::Added(nodes) => return add_remotes(state, nodes, at, changes),
@@ -60,10 +60,10 @@ fn apply_event(
             (node, RemoteChange::Admitted)
         }
         RemoteEvent::Connected { node, gateway, address, hello } => {
-            (node, connect(state, (*node, *gateway), *address, hello, (at, news))?)
+            (node, connect(state, (*node, *gateway), *address, hello, (at, state_changes))?)
         }
         RemoteEvent::Lost { node, epoch, response } => {
-            apply_loss(state, *node, *epoch, Loss { since: at, response: *response })?;
+            apply_loss(state, *node, *epoch, RemoteLoss { since: at, response: *response })?;
             (node, RemoteChange::Lost(*response))
         }
         RemoteEvent::Left { node, incarnation } => {
@@ -88,13 +88,13 @@ fn add_remotes(
 ) -> Result<(), ApplyError> {
     let mut added = Vec::new();
     for (name, kind) in nodes {
-        if state.node_named(name).is_some() || name.check().is_err() {
+        if state.node_named(name).is_some() || name.validate().is_err() {
             continue;
         }
         added.push((Arc::make_mut(&mut state.remotes).add(name, kind), name.clone()));
     }
     changes.extend(added.iter().map(|(id, _)| (*id, RemoteChange::Added)));
-    change_cib_all(state, cib::remotes_enrolled(&state.cib, &added), at)
+    change_cib_all(state, cib::add_remotes(&state.cib, &added), at)
 }
 
 /// Removes remote nodes that the DC found to run no resources, unless they have reconnected.
@@ -118,7 +118,7 @@ fn remove_remotes(
         removed.push(id);
     }
     changes.extend(removed.iter().map(|id| (*id, RemoteChange::Removed)));
-    change_cib_all(state, cib::remotes_removed(&removed), at)
+    change_cib_all(state, cib::remove_remotes(&removed), at)
 }
 
 fn connect(
@@ -126,17 +126,17 @@ fn connect(
     (node, gateway): (NodeId, NodeId),
     address: Option<IpAddr>,
     hello: &Hello,
-    (at, news): (WallTime, &mut Vec<News>),
+    (at, state_changes): (WallTime, &mut Vec<StateChange>),
 ) -> Result<RemoteChange, ApplyError> {
     let remote =
         state.remote(node).filter(|it| it.epoch == hello.epoch).ok_or(RemoteError::Outdated)?;
-    if let Some(why) = state.why_no_session(remote, hello.incarnation) {
-        return Err(why.into());
+    if let Some(refusal) = state.session_refusal(remote, hello.incarnation) {
+        return Err(refusal.into());
     }
     let (daemon, before) = (hello.incarnation, state.node_state(node));
     let change = match before {
         NodeState::Member(_) => RemoteChange::Reconnected,
-        NodeState::Lost(_) if remote.is_given_up() => RemoteChange::Returned,
+        NodeState::Lost(_) if remote.is_being_recovered() => RemoteChange::Returned,
         _ => RemoteChange::Joined,
     };
     Arc::make_mut(&mut state.remotes).open_session(node, gateway, address, hello)?;
@@ -146,11 +146,11 @@ fn connect(
         if before.live().is_none_or(|old| old.boot != daemon.boot) {
             Arc::make_mut(&mut state.remotes).clear_networks(node)?;
         }
-        membership::join(state, node, daemon, at, news)?;
-        set_network(state, node, &MANAGEMENT.into(), true, at)?;
+        membership::join(state, node, daemon, at, state_changes)?;
+        set_network(state, node, &MANAGEMENT_NETWORK.into(), true, at)?;
     }
-    change_cib(state, &cib::remote_gateway(node, state.name_of(gateway)), at)?;
-    if let Some(table) = state.table().filter(|table| !table.is_registered(node, daemon)) {
+    change_cib(state, &cib::set_remote_gateway(node, state.name_of(gateway)), at)?;
+    if let Some(table) = state.instance_table().filter(|table| !table.is_registered(node, daemon)) {
         let mut running = hello.running.clone();
         running.retain(|name, _| match table.get(&Key { node, name: name.clone() }) {
             Some(row) => row.possible_definitions().next().is_none(),
@@ -159,7 +159,7 @@ fn connect(
             None => !is_configured(state, name),
         });
         operations::register_executor(state, (node, daemon), hello.reprobe, &running, at)?;
-        news.extend(hello.reprobe.map(|_| News::Status));
+        state_changes.extend(hello.reprobe.map(|_| StateChange::Status));
     }
     Ok(change)
 }
@@ -173,17 +173,17 @@ fn apply_loss(
     state: &mut ClusterState,
     node: NodeId,
     epoch: u64,
-    loss: Loss,
+    loss: RemoteLoss,
 ) -> Result<(), ApplyError> {
     let (daemon, at) = (state.node_state(node).live().ok_or(RemoteError::Outdated)?, loss.since);
     let name = Arc::make_mut(&mut state.remotes).record_loss(node, epoch, loss)?;
     Lifecycle::new(state).apply(node, NodeEvent::Lost(daemon), at);
     Instances::new(state).on_host_event(node, HostEvent::Lost);
     let mut changes = match loss.response {
-        Response::Recover => cib::node_lost(node, &name, false),
-        _ => vec![cib::remote_suspended(node, &name)],
+        LossResponse::Recover => cib::mark_node_lost(node, &name, false),
+        _ => vec![cib::mark_remote_suspended(node, &name)],
     };
-    changes.push(cib::remote_gateway(node, None));
+    changes.push(cib::set_remote_gateway(node, None));
     change_cib_all(state, changes, at)
 }
 
@@ -209,16 +209,21 @@ fn set_network(
     at: WallTime,
 ) -> Result<(), ApplyError> {
     Arc::make_mut(&mut state.remotes).set_network(node, name, is_up)?;
-    change_cib(state, &cib::remote_network(node, name, is_up), at).map(drop)
+    change_cib(state, &cib::set_remote_network(node, name, is_up), at).map(drop)
 }
 
 /// A guest is off once no instance of the resource that it runs in may be active: that stop, or the
 /// fencing of its host, is the guest's fencing.
-pub(super) fn end_stopped_guests(state: &mut ClusterState, at: WallTime, news: &mut Vec<News>) {
-    let Some(table) = state.table().filter(|_| state.remotes.has_guests()) else { return };
-    let guests = table.changed().filter_map(|key| state.remote(state.guest_in(&key.name)?));
+pub(super) fn end_stopped_guests(
+    state: &mut ClusterState,
+    at: WallTime,
+    state_changes: &mut Vec<StateChange>,
+) {
+    let Some(table) = state.instance_table().filter(|_| state.remotes.has_guests()) else { return };
+    let guests =
+        table.changed_rows().filter_map(|key| state.remote(state.guest_of_resource(&key.name)?));
     let stopped: BTreeMap<NodeId, NodeName> = guests
-        .filter(|guest| table.has_host(guest.node.id) && !state.may_have_power(guest))
+        .filter(|guest| table.has_host(guest.node.id) && !state.may_be_powered_on(guest))
         .map(|guest| (guest.node.id, guest.node.name.clone()))
         .collect();
     for (&node, name) in &stopped {
@@ -233,5 +238,5 @@ pub(super) fn end_stopped_guests(state: &mut ClusterState, at: WallTime, news: &
     }
     let changes: RemoteChanges =
         stopped.into_keys().map(|it| (it, RemoteChange::Stopped)).collect();
-    news.extend((!changes.is_empty()).then_some(News::Remotes(changes)));
+    state_changes.extend((!changes.is_empty()).then_some(StateChange::Remotes(changes)));
 }

@@ -3,7 +3,7 @@
 //! Agents may write attributes on every monitor, and scheduling for each would be wasteful. In doubt, an attribute
 //! counts: an extra run costs only time, while a missed one can cost a service.
 //!
-//! This is the rules' own copy of `rota_policy::reads_attribute`. It decides only whether a write triggers scheduling,
+//! This is the rules' own copy of `rota_policy::depends_on_attribute`. It decides only whether a write triggers scheduling,
 //! so an attribute that the scheduler starts to read must be added here, and needs no feature level.
 
 use rota_cib::Cib;
@@ -49,7 +49,7 @@ fn is_used_by_constraints(cib: &Cib, name: &str) -> bool {
 
 fn is_used_by_sets(cib: &Cib, name: &str) -> bool {
     let mut read = false;
-    cib.config.all_sets(|_, _, set| {
+    cib.config.for_each_set(|_, _, set| {
         read = read || set.rule.as_ref().is_some_and(|rule| is_used_by_rule(rule, name));
     });
     read

@@ -3,32 +3,33 @@
 use std::process::Command;
 use std::time::Duration;
 
-use super::{Node, Server, Word};
-use crate::mark::Known;
+use super::{Node, PublishedState, Server};
+use crate::data_marker::DataState;
+use crate::node_attributes;
 use crate::ocf::Failure;
-use crate::peers;
-use crate::process::done;
+use crate::process::run_checked;
 
 /// How long it may take to reach another node. Most of that is the tool's own start.
-const REACH: Duration = Duration::from_secs(30);
+const PING_TIMEOUT: Duration = Duration::from_secs(30);
 
 impl Node<'_> {
     /// Whether the database was left by a join that reached no peer. RabbitMQ then forms a single-node cluster, which
     /// would look legitimate at the next start.
-    pub(super) fn is_blank(&self, members: &[String]) -> Result<bool, Failure> {
-        Ok(members == [Server::name()] && self.server.mark().read()? == Some(Known::Joins))
+    pub(super) fn is_failed_join(&self, members: &[String]) -> Result<bool, Failure> {
+        Ok(members == [Server::local_node_name()]
+            && self.server.data_marker().read()? == Some(DataState::Joins))
     }
 
     /// Moves the database aside for another join. It is kept because clients may have used it.
-    pub(super) fn move_aside(&self, peers: &[String]) -> Result<(), Failure> {
+    pub(super) fn move_database_aside(&self, peers: &[String]) -> Result<(), Failure> {
         let is_reached = |peer: &String| {
             let mut tool = Command::new("rabbitmqctl");
-            tool.args(["-n", &Server::name_on(peer), "ping"]);
-            done(&mut tool, REACH.min(self.call.time_left())).is_ok()
+            tool.args(["-n", &Server::node_name_for(peer), "ping"]);
+            run_checked(&mut tool, PING_TIMEOUT.min(self.call.time_left())).is_ok()
         };
         // Otherwise every failed attempt would leave another directory.
         if !peers.iter().any(is_reached) {
-            return Err(unreached());
+            return Err(peers_unreachable());
         }
         let moved = self.server.database().move_aside();
         let aside = moved.map_err(|error| {
@@ -46,33 +47,38 @@ impl Node<'_> {
     }
 
     /// Removes the old membership of a node that has lost its data, because the others would refuse its join.
-    pub(super) fn leave_old_place(&self) -> Result<(), Failure> {
-        let me = Server::name();
-        let words = peers::words(&self.attribute)?;
-        let member = words.iter().find(|(_, word)| word.split(',').any(|member| member == me));
+    pub(super) fn remove_stale_membership(&self) -> Result<(), Failure> {
+        let me = Server::local_node_name();
+        let states = node_attributes::query_all_nodes(&self.state_attribute)?;
+        let member = states.iter().find(|(_, state)| state.split(',').any(|member| member == me));
         let Some((peer, _)) = member else { return Ok(()) };
         eprintln!(
             "RabbitMQ on node {peer} still lists {me} as a member, but this broker has lost its \
              data; removing the old membership so that this broker can rejoin"
         );
         let mut tool = Command::new("rabbitmqctl");
-        tool.args(["-n", &Server::name_on(peer), "forget_cluster_node", &me]);
-        done(&mut tool, self.call.time_left()).map(drop)
+        tool.args(["-n", &Server::node_name_for(peer), "forget_cluster_node", &me]);
+        run_checked(&mut tool, self.call.time_left()).map(drop)
     }
 
     /// Fails if a new node reached no peer and formed its own cluster, which would receive a share of the clients.
     pub(super) fn check_has_joined(&self) -> Result<(), Failure> {
-        if self.members()? == [Server::name()] { Err(unreached()) } else { Ok(()) }
+        if self.members()? == [Server::local_node_name()] {
+            Err(peers_unreachable())
+        } else {
+            Ok(())
+        }
     }
 
     /// Fails if this node is a single-node cluster while another cluster is serving, because clients would be split
     /// between them. The agent cannot tell which data to keep.
-    pub(super) fn check_is_no_stranger(&self, members: &[String]) -> Result<(), Failure> {
-        let words = self.words()?;
+    pub(super) fn check_not_separate_cluster(&self, members: &[String]) -> Result<(), Failure> {
+        let states = self.published_states()?;
         let me = self.call.node();
-        let serves = words.iter().find(|(node, word)| **node != me && **word == Word::Serves);
+        let serves =
+            states.iter().find(|(node, state)| **node != me && **state == PublishedState::Serving);
         match serves {
-            Some((other, _)) if members.len() == 1 && !self.is_member_for(other)? => {
+            Some((other, _)) if members.len() == 1 && !self.is_listed_by(other)? => {
                 Err(Failure::generic(format!(
                     "{me} and {other} belong to separate RabbitMQ clusters. On the node whose \
                      queues you do not need, move everything out of mnesia/ in RabbitMQ's home; that node then joins the other"
@@ -83,14 +89,15 @@ impl Node<'_> {
     }
 
     /// Whether `other` lists this node as a member. With Khepri, it may have joined since the local list was saved.
-    fn is_member_for(&self, other: &str) -> Result<bool, Failure> {
-        let words = peers::words(&self.attribute)?;
-        let names_me = |word: &String| word.split(',').any(|member| member == Server::name());
-        Ok(self.server.database().is_khepri() && words.get(other).is_some_and(names_me))
+    fn is_listed_by(&self, other: &str) -> Result<bool, Failure> {
+        let states = node_attributes::query_all_nodes(&self.state_attribute)?;
+        let names_me =
+            |state: &String| state.split(',').any(|member| member == Server::local_node_name());
+        Ok(self.server.database().is_khepri() && states.get(other).is_some_and(names_me))
     }
 }
 
-fn unreached() -> Failure {
+fn peers_unreachable() -> Failure {
     Failure::generic(
         "RabbitMQ could not reach the other brokers to join them. Check that \
              .erlang.cookie is the same on all hosts, that their short names resolve, and \

@@ -6,12 +6,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use rota_cib::change::{
-    self, AttributeChange, AttributeKind, Change, Lifetime, NewValue, OperationFilter, Recorded,
-    Rules,
+    self, AttributeChange, AttributeKind, Change, Lifetime, NewValue, OperationFilter,
+    RecordedOperation, Rules,
 };
 use rota_cib::status::{CANCELLED, ResourceHistory};
 use rota_cib::{failures, value};
-use rota_fencing::{HistoryEntry, Outcome, Proof, Verdict, Wish};
+use rota_fencing::{FenceGoal, HistoryEntry, Outcome, Proof, Verdict};
 use rota_ids::{Incarnation, NodeId, NodeName, Text, WallTime};
 use rota_membership::View;
 
@@ -19,14 +19,16 @@ use crate::legacy::book;
 use crate::protocol::entry::{Entry, Member, OperationResult};
 use crate::state::credentials::Credentials;
 use crate::state::rules::changes::classify_change;
-use crate::state::{ApplyError, ClusterState, Ended, FenceAsked, Migration, News};
+use crate::state::{
+    ApplyError, ClusterState, ManualFenceRequest, Migration, OperationOutcome, StateChange,
+};
 
 /// Applies one entry; returns the new member if it admits one.
 pub(super) fn apply(
     state: &mut ClusterState,
     entry: &Entry,
     at: WallTime,
-    news: &mut Vec<News>,
+    news: &mut Vec<StateChange>,
 ) -> Result<Option<Member>, ApplyError> {
     let mut step = Step { state, at, news };
     match entry {
@@ -38,7 +40,7 @@ pub(super) fn apply(
             }
             let key = format!("cancel {resource}_{operation}_{interval}").into();
             let (order, node) = (Some(*order), node.clone());
-            step.news.push(News::Operation { order, node, key, ended: Ended::Cancelled });
+            step.news.push(StateChange::Operation { order, node, key, ended: OperationOutcome::Cancelled });
         }
         Entry::Migrating { resource, source, target, .. } => {
             let (resource, source, target) = (resource.clone(), source.clone(), target.clone());
@@ -49,9 +51,9 @@ pub(super) fn apply(
         Entry::FencingNote(note) => step.fencing_note(note),
         Entry::FenceAsked { target, wish, by, life } => {
             step.id_of(target)?;
-            let request = FenceAsked { wish: *wish, by: by.clone(), life: *life };
+            let request = ManualFenceRequest { wish: *wish, by: by.clone(), life: *life };
             step.state.fence_asked.insert(target.clone(), request);
-            step.news.push(News::FenceAsked(target.clone()));
+            step.news.push(StateChange::FenceAsked(target.clone()));
         }
         Entry::TokenMade { digest, expires } => Credentials::new(step.state).add_token(*digest, *expires),
         Entry::Admitted { digest, name, links, .. } => {
@@ -67,7 +69,7 @@ pub(super) fn apply(
 struct Step<'a> {
     state: &'a mut ClusterState,
     at: WallTime,
-    news: &'a mut Vec<News>,
+    news: &'a mut Vec<StateChange>,
 }
 
 impl Step<'_> {
@@ -112,11 +114,15 @@ impl Step<'_> {
                 open.resource == result.resource && open.source == result.node
             })?;
         }
-        self.news.push(News::Operation {
+        self.news.push(StateChange::Operation {
             order: result.order,
             node: result.node.clone(),
             key: record.key.clone().unwrap_or_else(|| record.id.clone()),
-            ended: if result.is_unexpected() { Ended::Unexpectedly } else { Ended::Well },
+            ended: if result.is_unexpected() {
+                OperationOutcome::Unexpectedly
+            } else {
+                OperationOutcome::Well
+            },
         });
         Ok(())
     }
@@ -130,7 +136,8 @@ impl Step<'_> {
             agent: Some(result.agent.clone()),
             ..ResourceHistory::default()
         };
-        let recorded = Recorded { node: book::uuid(node), resource, record: record.clone() };
+        let recorded =
+            RecordedOperation { node: book::node_uuid(node), resource, record: record.clone() };
         self.change(&[Change::RecordOperation(Box::new(recorded))])?;
         if result.is_probe || record.op_status == CANCELLED || record.rc == result.expected_rc {
             return Ok(());
@@ -143,7 +150,7 @@ impl Step<'_> {
         let time = NewValue::Set(record.last_rc_change.unwrap_or_default().to_string().into());
         let set = |name: fn(&str, &str, u32) -> Text, value| {
             Change::SetAttribute(AttributeChange {
-                node: book::uuid(node),
+                node: book::node_uuid(node),
                 name: name(&result.resource, &record.operation, record.interval_ms),
                 value,
                 lifetime: Lifetime::UntilReboot,
@@ -151,7 +158,10 @@ impl Step<'_> {
                 set: None,
             })
         };
-        self.change(&[set(failures::count_name, count), set(failures::time_name, time)])
+        self.change(&[
+            set(failures::fail_count_name, count),
+            set(failures::last_failure_name, time),
+        ])
     }
 
     fn probe_migration_targets(
@@ -164,13 +174,13 @@ impl Step<'_> {
         for Migration { resource, target, .. } in ended {
             let Ok(id) = self.id_of(&target) else { continue };
             self.change(&[book::forget_history(id, &resource)])?;
-            self.news.push(News::Status);
+            self.news.push(StateChange::Status);
         }
         Ok(())
     }
 
     fn node_down(&mut self, node: NodeId, name: &NodeName) -> Result<(), ApplyError> {
-        self.change(&book::node_ended(node, name))?;
+        self.change(&book::mark_node_down(node, name))?;
         self.probe_migration_targets(|open| open.source == *name)
     }
 
@@ -181,7 +191,7 @@ impl Step<'_> {
                     .into(),
             ));
         }
-        let change = self.state.view.change_to(view);
+        let change = self.state.view.diff(view);
         self.state.view = view.clone();
         for &(node, incarnation) in &change.lost {
             let Some(name) = self.state.name_of(node).cloned() else { continue };
@@ -189,7 +199,7 @@ impl Step<'_> {
                 self.node_down(node, &name)?;
             } else {
                 self.state.unclean.insert(node, incarnation);
-                self.change(&book::node_lost(node, &name, false))?;
+                self.change(&book::mark_node_lost(node, &name, false))?;
             }
         }
         for &(node, incarnation) in &change.left {
@@ -203,9 +213,9 @@ impl Step<'_> {
         for &(node, _) in &change.restarted {
             let Some(name) = self.state.name_of(node).cloned() else { continue };
             self.state.unclean.remove(&node);
-            self.change(&book::node_joined(node, &name, true))?;
+            self.change(&book::mark_node_joined(node, &name, true))?;
         }
-        self.news.push(News::View(change));
+        self.news.push(StateChange::View(change));
         Ok(())
     }
 
@@ -223,9 +233,9 @@ impl Step<'_> {
         if let Some(old) = unclean.filter(|_| !returned) {
             self.state.ended.insert(node, old);
             let proof = Proof::NewBoot { seen: incarnation };
-            self.news.push(News::Ended { node: name.clone(), proof });
+            self.news.push(StateChange::Ended { node: name.clone(), proof });
         }
-        self.change(&book::node_joined(node, &name, returned))?;
+        self.change(&book::mark_node_joined(node, &name, returned))?;
         self.probe_migration_targets(|open| !returned && open.source == name)
     }
 
@@ -233,11 +243,11 @@ impl Step<'_> {
         let Verdict { target, proof, .. } = verdict;
         let node = self.id_of(target)?;
         let member = self.state.view.members.get(&node).copied();
-        let ended = News::Ended { node: target.clone(), proof: proof.clone() };
+        let ended = StateChange::Ended { node: target.clone(), proof: proof.clone() };
         let Some(incarnation) = verdict.incarnation else {
             self.state.fence_asked.retain(|name, request| name != target || request.life.is_some());
             if member.is_none() && !self.state.unclean.contains_key(&node) {
-                self.change(&book::node_ended(node, target))?;
+                self.change(&book::mark_node_down(node, target))?;
                 self.news.push(ended);
             }
             return Ok(());
@@ -251,7 +261,7 @@ impl Step<'_> {
             self.fencing_note(&HistoryEntry {
                 target: target.clone(),
                 incarnation: Some(incarnation),
-                wish: Wish::Off,
+                wish: FenceGoal::Off,
                 requested_by: who.clone(),
                 why: "confirmed by hand".into(),
                 outcome: Outcome::Proven(proof.clone()),
@@ -274,7 +284,8 @@ impl Step<'_> {
             Outcome::Proven(_) => {}
             Outcome::TurnedOn | Outcome::OnFailed { .. } | Outcome::Withdrawn => {
                 let requests = &mut self.state.fence_asked;
-                requests.retain(|name, request| *name != note.target || request.wish != Wish::On);
+                requests
+                    .retain(|name, request| *name != note.target || request.wish != FenceGoal::On);
             }
         }
         self.state.fencing.append(self.at, note.clone());
@@ -304,9 +315,9 @@ impl Step<'_> {
         self.state.highest_id += 1;
         let id = NodeId(self.state.highest_id);
         let member = Member { id, name: name.clone(), links: links.to_vec() };
-        self.change(&book::node_enrolled(member.id, &member.name, false))?;
+        self.change(&book::add_node(member.id, &member.name, false))?;
         self.state.roster.insert(id, member.clone());
-        self.news.push(News::Roster);
+        self.news.push(StateChange::Roster);
         Ok(member)
     }
 
@@ -321,10 +332,10 @@ impl Step<'_> {
         state.ended.remove(&node);
         state.fence_asked.remove(&member.name);
         state.migrations.retain(|open| open.source != member.name && open.target != member.name);
-        state.seen.remove(&node);
-        state.seen_before.remove(&node);
-        self.change(&book::node_removed(member.id))?;
-        self.news.push(News::Roster);
+        state.applied_proposals.remove(&node);
+        state.earlier_applied_proposals.remove(&node);
+        self.change(&book::remove_node(member.id))?;
+        self.news.push(StateChange::Roster);
         Ok(())
     }
 }

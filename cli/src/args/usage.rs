@@ -1,0 +1,100 @@
+//! Matches arguments against a usage line, to find what may follow them.
+
+/// A keyword or placeholder in a usage line.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct UsageToken {
+    text: &'static str,
+    /// Whether it may be left out.
+    optional: bool,
+    /// Whether it may be repeated.
+    repeated: bool,
+}
+
+/// The positional tokens of a usage line.
+fn positional_tokens(usage: &'static str) -> Vec<UsageToken> {
+    let (mut found, mut depth, mut after_option) = (Vec::new(), 0usize, false);
+    for raw in usage.split_whitespace().filter(|raw| *raw != "|") {
+        let core = raw.trim_end_matches('…');
+        let opened = core.matches(['[', '(']).count();
+        let closed = core.matches([']', ')']).count();
+        let is_wrapped = core.starts_with(['[', '(']) && core.ends_with([']', ')', '…']);
+        let text = match opened.cmp(&closed) {
+            std::cmp::Ordering::Greater => core.trim_start_matches(['[', '(']),
+            std::cmp::Ordering::Less => core.trim_end_matches([']', ')', '…']),
+            std::cmp::Ordering::Equal if is_wrapped => core[1..].trim_end_matches([']', ')', '…']),
+            std::cmp::Ordering::Equal => core,
+        };
+        let optional = depth > 0 || is_wrapped || opened > closed;
+        depth = (depth + opened).saturating_sub(closed);
+        let is_option = text.starts_with("--");
+        let is_value = after_option && text.starts_with(|c: char| c.is_ascii_uppercase());
+        after_option = is_option && !raw.ends_with(']') && !text.contains('=');
+        if !is_option && !is_value {
+            found.push(UsageToken {
+                text: text.trim_end_matches('…'),
+                optional,
+                repeated: raw.contains('…'),
+            });
+        }
+    }
+    found
+}
+
+impl UsageToken {
+    /// Whether an argument matches the token. A placeholder matches anything.
+    fn matches(self, arg: &str) -> bool {
+        self.text.split('|').any(|alternative| match alternative.split_once('=') {
+            _ if !alternative.starts_with(|c: char| c.is_ascii_lowercase()) => true,
+            Some((name, _)) => arg.split_once('=').is_some_and(|(given, _)| given == name),
+            None => alternative == arg,
+        })
+    }
+}
+
+/// The tokens of a usage line that may follow the given arguments.
+pub(super) fn next_tokens(usage: &'static str, args: &[&str]) -> Vec<&'static str> {
+    let tokens = positional_tokens(usage);
+    // The positions reachable from `from` by skipping optional tokens.
+    let reachable = |from: usize| {
+        let passed = tokens[from..].iter().take_while(|token| token.optional).count();
+        from..=(from + passed).min(tokens.len().saturating_sub(1))
+    };
+    let mut positions = vec![0];
+    for word in args {
+        let mut next_positions = Vec::new();
+        for at in positions.into_iter().filter(|at| *at < tokens.len()).flat_map(reachable) {
+            if tokens[at].matches(word) {
+                next_positions.extend(tokens[at].repeated.then_some(at));
+                next_positions.push(at + 1);
+            }
+        }
+        next_positions.sort_unstable();
+        next_positions.dedup();
+        positions = next_positions;
+    }
+    let next = positions.into_iter().filter(|at| *at < tokens.len()).flat_map(reachable);
+    let mut texts: Vec<&str> = next.map(|at| tokens[at].text).collect();
+    texts.dedup();
+    texts
+}
+
+#[cfg(test)]
+mod tests {
+    use super::next_tokens;
+
+    #[test]
+    fn next_tokens_follow_the_usage_line() {
+        let create =
+            "ID [CLASS:[PROVIDER:]]AGENT [NAME=VALUE…] [op ACTION NAME=VALUE…]… [--group GROUP]";
+        assert_eq!(next_tokens(create, &[]), ["ID"]);
+        assert_eq!(next_tokens(create, &["web"]), ["[CLASS:[PROVIDER:]]AGENT"]);
+        assert!(next_tokens(create, &["web", "Dummy"]).starts_with(&["NAME=VALUE", "op"]));
+        assert_eq!(
+            next_tokens("RESOURCE prefers NODE[=SCORE]…", &["web", "prefers"]),
+            ["NODE[=SCORE]"]
+        );
+        assert_eq!(next_tokens("RESOURCE prefers NODE[=SCORE]…", &["web", "avoids"]), [""; 0]);
+        assert_eq!(next_tokens("[NODE… | --all] [--force]", &["n1"]), ["NODE"]);
+        assert_eq!(next_tokens("[ID] [node=NODE] [--strict]", &["web"]), ["node=NODE"]);
+    }
+}

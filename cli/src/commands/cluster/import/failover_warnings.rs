@@ -1,0 +1,57 @@
+//! Failures that the Pacemaker cluster survives today, and that Rota handles differently.
+
+use rota_cib::Config;
+use rota_cib::evaluate::{RuleContext, resolve};
+use rota_cib::index::Index;
+use rota_cib::options::{CLUSTER, find};
+use rota_cib::resource::AgentClass;
+use rota_cib::value::parse_bool;
+
+use crate::document::schema;
+use crate::edit::lint;
+use crate::host::clock;
+
+const NO_POWER_FENCING_WARNING: &str = "no automatic failover: with two nodes, the survivor continues only after it has powered \
+    off its peer, and this configuration cannot do that. Enable fencing with a power device, or add a witness";
+const IGNORE_QUORUM_WARNING: &str = "no effect: no-quorum-policy=ignore does not let a partition without quorum start or recover resources";
+
+/// A line for each loss of protection, and for each setting that would not work.
+pub fn import_warnings(config: &Config) -> Vec<String> {
+    const STORAGE_OR_WATCHDOG: [&str; 4] =
+        ["fence_scsi", "fence_mpath", "fence_sbd", "fence_watchdog"];
+    let devices = config
+        .all_primitives()
+        .chain(&config.templates)
+        .filter(|primitive| primitive.class == Some(AgentClass::Stonith));
+    let cuts_power = |agent: &str| {
+        agent == "external/ipmi"
+            || agent.starts_with("fence_") && !STORAGE_OR_WATCHDOG.contains(&agent)
+    };
+    let can_power_off = parse_bool(&cluster_property(config, "stonith-enabled")) != Some(false)
+        && devices.filter_map(|primitive| primitive.agent.as_deref()).any(cuts_power);
+    let mut lines = Vec::new();
+    if config.nodes.len() == 2 && !can_power_off {
+        lines.push(NO_POWER_FENCING_WARNING.to_owned());
+    }
+    if config.nodes.len() > 2 && cluster_property(config, "no-quorum-policy") == "ignore" {
+        lines.push(IGNORE_QUORUM_WARNING.to_owned());
+    }
+    lines.extend(
+        schema::violations(&schema::config_to_element(config))
+            .iter()
+            .map(|line| format!("error: {line}")),
+    );
+    lines.extend(lint::lint_config(config).iter().map(|line| format!("warning: {line}")));
+    lines
+}
+
+/// The effective value of a cluster property, or an empty text.
+pub fn cluster_property(config: &Config, name: &str) -> String {
+    let index = Index::new(config);
+    let context = RuleContext { zone: clock::zone(), ..RuleContext::new(clock::now(), &index) };
+    let resolved = resolve(&config.properties, Some("cib-bootstrap-options"), &context);
+    find(CLUSTER, name)
+        .and_then(|known| known.value_in(&resolved))
+        .map(ToString::to_string)
+        .unwrap_or_default()
+}

@@ -1,0 +1,119 @@
+//! The part of Pacemaker's status that probes cannot recover: tickets and transient node attributes.
+
+use rota_cib::change::{AttributeChange, AttributeKind, Change, Lifetime, NewValue, TicketAction};
+use rota_cib::status::TicketState;
+use rota_cib::{Cib, Text};
+
+use crate::client::Client;
+use crate::error::Error;
+use crate::status_view::node_id;
+
+/// The state in an exported CIB.
+pub struct TransientState<'c> {
+    tickets: &'c [TicketState],
+    /// Node, name and value.
+    attributes: Vec<[&'c Text; 3]>,
+    fail_counts: Vec<[&'c Text; 3]>,
+    /// Whether the file was written in maintenance mode. Otherwise its tickets and promotion scores may be stale.
+    in_maintenance: bool,
+}
+
+impl<'c> TransientState<'c> {
+    /// Collects the state, without Pacemaker's own bookkeeping.
+    pub fn from_cib(cib: &'c Cib, in_maintenance: bool) -> Self {
+        let all = cib.status.nodes.iter().flat_map(|node| {
+            let pairs = node.attributes.iter().flat_map(|set| &set.pairs);
+            pairs.filter_map(|pair| Some([&node.uname, pair.name.as_ref()?, pair.value.as_ref()?]))
+        });
+        let is_internal = |name: &str| {
+            name.starts_with('#')
+                || name.starts_with("last-failure-")
+                || ["shutdown", "terminate", "probe_complete"].contains(&name)
+        };
+        let (fail_counts, attributes) = all
+            .filter(|[_, name, _]| !is_internal(name))
+            .partition(|[_, name, _]| name.starts_with("fail-count-"));
+        Self { tickets: &cib.status.tickets, attributes, fail_counts, in_maintenance }
+    }
+
+    /// What is carried over and what is not.
+    pub fn describe(&self) -> Vec<String> {
+        let verb = if self.in_maintenance {
+            "carried over"
+        } else {
+            "carried over only from a CIB in maintenance mode"
+        };
+        let tickets = self.tickets.iter().map(|ticket| {
+            let state = if ticket.granted == Some(true) { "granted" } else { "revoked" };
+            format!(
+                "{verb}: ticket {} ({state}); Rota does not run booth, and does not expire tickets",
+                ticket.id
+            )
+        });
+        let attributes = self
+            .attributes
+            .iter()
+            .map(|[node, name, _]| format!("{verb}: attribute {name} of {node}"));
+        let counts = self.fail_counts.iter().map(|[node, name, value]| {
+            format!("left out: {name}={value} of {node}; the resource may move back there")
+        });
+        tickets.chain(attributes).chain(counts).collect()
+    }
+
+    /// Writes what the cluster does not have yet, so that a repeated import keeps newer values. Returns the changes
+    /// that remove it again.
+    pub fn restore(&self, client: &mut Client, current: &Cib) -> Result<Vec<Change>, Error> {
+        let mut undo = Vec::new();
+        if !self.in_maintenance {
+            return Ok(undo);
+        }
+        for &[uname, name, value] in &self.attributes {
+            let Some(node) = node_id(current, uname) else {
+                out!("left out: attribute {name} of {uname}, which has not joined");
+                continue;
+            };
+            let mut sets = current
+                .status
+                .nodes
+                .iter()
+                .filter(|state| state.id == node)
+                .flat_map(|state| &state.attributes);
+            if sets.any(|set| set.get(name).is_some()) {
+                continue;
+            }
+            let unset = AttributeChange {
+                node,
+                name: name.clone(),
+                value: NewValue::Unset,
+                lifetime: Lifetime::UntilReboot,
+                kind: AttributeKind::Plain,
+                set: None,
+            };
+            client.commit_change(&Change::SetAttribute(AttributeChange {
+                value: NewValue::Set(value.clone()),
+                ..unset.clone()
+            }))?;
+            undo.push(Change::SetAttribute(unset));
+        }
+        for ticket in self
+            .tickets
+            .iter()
+            .filter(|ticket| current.status.tickets.iter().all(|known| known.id != ticket.id))
+        {
+            let others = ticket
+                .other
+                .iter()
+                .map(|(name, value)| TicketAction::Attribute(name.clone(), Some(value.clone())));
+            let grant = if ticket.granted == Some(true) {
+                TicketAction::Grant
+            } else {
+                TicketAction::Revoke
+            };
+            for action in others.chain(ticket.standby.map(TicketAction::Standby)).chain([grant]) {
+                client.commit_change(&Change::Ticket { id: ticket.id.clone(), action })?;
+            }
+            undo.push(Change::Ticket { id: ticket.id.clone(), action: TicketAction::Forget });
+        }
+        Ok(undo)
+    }
+}

@@ -1,0 +1,183 @@
+//! Runs `rota` on other hosts over ssh, which works while their daemons are down.
+
+use std::io::Write as _;
+use std::net::{IpAddr, SocketAddr};
+use std::process::{Command, Stdio};
+use std::sync::OnceLock;
+use std::time::Duration;
+
+use crate::error::Error;
+use crate::host::config_directory;
+
+pub use crate::compat::commands_cluster_ssh_aliases::*;
+
+/// The variable that names another program than ssh, as `RSYNC_RSH` does; words are split at blanks.
+pub const RSH_ENV_VAR: &str = "ROTA_RSH";
+
+/// The default ssh connection timeout.
+const DEFAULT_CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// The timeout from `--request-timeout`.
+static CONNECT_TIMEOUT_OVERRIDE: OnceLock<Duration> = OnceLock::new();
+
+/// Sets the ssh connection timeout for this process.
+pub fn set_connect_timeout(time: Duration) {
+    // Only the first call has an effect.
+    let _ = CONNECT_TIMEOUT_OVERRIDE.set(time);
+}
+
+/// The ssh connection timeout.
+pub fn connect_timeout() -> Duration {
+    CONNECT_TIMEOUT_OVERRIDE.get().copied().unwrap_or(DEFAULT_CONNECT_TIMEOUT)
+}
+
+/// ssh's error for an unresolvable name. The command has not run in that case.
+const RESOLVE_ERROR: &str = "Could not resolve hostname";
+
+/// An ssh destination.
+pub struct SshHost<'a> {
+    /// The name passed to ssh, so that per-host ssh settings apply.
+    pub name: &'a str,
+    /// The fallback if the name does not resolve.
+    pub address: Option<IpAddr>,
+}
+
+impl<'a> SshHost<'a> {
+    /// The host of this name, with the address that the cluster has for it, if it is a node.
+    pub fn from_roster(name: &'a str) -> Self {
+        let roster = config_directory(None).roster().unwrap_or_default();
+        let member = roster.members.iter().find(|member| member.name == name);
+        let link = member.and_then(|member| member.links.first());
+        Self { name, address: link.map(SocketAddr::ip) }
+    }
+}
+
+/// The result of a command on one host.
+pub struct HostResult {
+    /// The host.
+    pub host: String,
+    /// The command's output, or the error.
+    pub said: Result<String, String>,
+}
+
+/// Runs `rota WORDS` on all these hosts at once.
+pub fn run_on_nodes(hosts: &[String], args: &[&str]) -> Vec<HostResult> {
+    run_on_nodes_with_timeout(connect_timeout(), hosts, args)
+}
+
+/// Like [`run_on_nodes`], with a connection timeout.
+pub fn run_on_nodes_with_timeout(
+    timeout: Duration,
+    hosts: &[String],
+    args: &[&str],
+) -> Vec<HostResult> {
+    let hosts: Vec<SshHost<'_>> = hosts.iter().map(|name| SshHost::from_roster(name)).collect();
+    run_in_parallel(timeout, &hosts, args)
+}
+
+/// Like [`run_on_nodes_with_timeout`], for hosts that need not be nodes yet.
+pub fn run_in_parallel(timeout: Duration, hosts: &[SshHost<'_>], args: &[&str]) -> Vec<HostResult> {
+    let run = |host: &SshHost<'_>| HostResult {
+        host: host.name.to_owned(),
+        said: run_with_address_fallback(timeout, host, args, "").map_err(|error| error.to_string()),
+    };
+    std::thread::scope(|scope| {
+        let threads: Vec<_> = hosts.iter().map(|host| scope.spawn(move || run(host))).collect();
+        threads.into_iter().filter_map(|thread| thread.join().ok()).collect()
+    })
+}
+
+/// Runs `rota WORDS` on a host with `input` on standard input, and returns its output.
+///
+/// # Errors
+/// The error output, if the command fails or the host is unreachable.
+pub fn run_on_host(host: &SshHost<'_>, args: &[&str], input: &str) -> Result<String, String> {
+    run_with_address_fallback(connect_timeout(), host, args, input)
+        .map_err(|error| error.to_string())
+}
+
+/// Why a command on another host failed.
+#[derive(Debug, thiserror::Error)]
+enum SshError {
+    #[error("could not run ssh: {0}")]
+    Spawn(#[from] std::io::Error),
+    #[error("{stderr}")]
+    Failed { stderr: String },
+}
+
+fn run_with_address_fallback(
+    timeout: Duration,
+    host: &SshHost<'_>,
+    args: &[&str],
+    input: &str,
+) -> Result<String, SshError> {
+    match (run_ssh(None, timeout, host.name, args, input), host.address) {
+        (Err(SshError::Failed { stderr }), Some(_)) if stderr.contains(RESOLVE_ERROR) => {
+            run_ssh(host.address, timeout, host.name, args, input)
+        }
+        (output, _) => output,
+    }
+}
+
+fn run_ssh(
+    address: Option<IpAddr>,
+    timeout: Duration,
+    host: &str,
+    args: &[&str],
+    input: &str,
+) -> Result<String, SshError> {
+    // Batch mode never prompts for a password.
+    let ssh = || format!("ssh -o BatchMode=yes -o ConnectTimeout={}", timeout.as_secs().max(1));
+    let shell = std::env::var(RSH_ENV_VAR).unwrap_or_else(|_| ssh());
+    let mut shell = shell.split_whitespace();
+    let address = address.map(|address| format!("HostName={address}"));
+    let mut child = Command::new(shell.next().unwrap_or("ssh"))
+        .args(shell)
+        .args(address.iter().flat_map(|address| ["-o", address.as_str()]))
+        .args([host, "rota"])
+        .args(args)
+        .stdin(Stdio::piped())
+        .stdout(Stdio::piped())
+        .stderr(Stdio::piped())
+        .spawn()?;
+    if let Some(mut stdin) = child.stdin.take() {
+        // The command may exit without reading its input.
+        let _ = stdin.write_all(input.as_bytes());
+    }
+    let finished = child.wait_with_output()?;
+    let text = |output: &[u8]| String::from_utf8_lossy(output).trim().to_owned();
+    if finished.status.success() {
+        return Ok(text(&finished.stdout));
+    }
+    // Strip the remote prefix and error code, since the caller adds its own.
+    let output = text(&finished.stderr);
+    let coded = output.strip_prefix("rota: [").and_then(|rest| rest.split_once("] "));
+    Err(SshError::Failed { stderr: coded.map_or(output.as_str(), |(_, args)| args).to_owned() })
+}
+
+/// Prints each host's output.
+///
+/// # Errors
+/// When any host failed. The message gives the command to run there.
+pub fn print_results(results: &[HostResult], args: &[&str]) -> Result<(), Error> {
+    let mut failed = String::new();
+    for HostResult { host, said: output } in results {
+        match output {
+            Ok(output) => {
+                let prefix = format!("{host}: ");
+                output.lines().for_each(|line| {
+                    out!("{prefix}{}", line.strip_prefix(&prefix).unwrap_or(line))
+                });
+            }
+            Err(reason) => failed.push_str(&format!("\n  {host}: {reason}")),
+        }
+    }
+    if failed.is_empty() {
+        return Ok(());
+    }
+    let args = args.join(" ");
+    Err(Error::Refused(format!(
+        "the command failed on some hosts:{failed}\nRota reaches other hosts over ssh. Without ssh, run this on \
+         each: rota {args}"
+    )))
+}

@@ -1,0 +1,450 @@
+//! Items that only earlier releases used. New code must not use them.
+
+pub(crate) mod app_completion_aliases {
+    pub use crate::app::completion::complete_if_requested as answer;
+}
+
+pub(crate) mod app_help_aliases {
+    pub use crate::app::help::{command_tree as tree, visible_commands as visible};
+}
+
+pub(crate) mod args_aliases {
+    pub use crate::args::{
+        CommandArgs as Words, CommandTarget as Target, GroupDescriptions as Groups,
+        ParseStyle as Style, build_tree as tree, deepest_subcommand as descend,
+        find_command as find, render_man_page as manual,
+    };
+}
+
+pub(crate) mod commands_aliases {
+    pub use crate::commands::{
+        COMMAND_GROUPS as ALL, pcs_output as pcs, resource_debug as debug, unsupported as foreign,
+    };
+}
+
+pub(crate) mod commands_backup_aliases {
+    pub use crate::commands::backup::create_backup as write;
+}
+
+pub(crate) mod commands_cib_aliases {
+    pub use crate::commands::cib::{
+        check_fencing_preserved as keeps_fencing, has_redacted_secrets as holds_veils,
+        is_initial_config as has_nothing_to_lose, push_config as push, read_xml_file as read,
+        version_label as as_of,
+    };
+}
+
+pub(crate) mod commands_cluster_aliases {
+    pub use crate::commands::cluster::{
+        raft_store as store, setup as enroll, sibling_program as sibling, ssh as remote,
+        start_stop as hosts, systemd as boot,
+    };
+}
+
+pub(crate) mod commands_cluster_import_corosync_aliases {
+    pub use crate::commands::cluster::import::corosync::CorosyncConf as Conf;
+}
+
+pub(crate) mod commands_cluster_keys_aliases {
+    pub use crate::commands::cluster::keys::rotate_keys as rotate;
+}
+
+pub(crate) mod commands_cluster_links_aliases {
+    pub use crate::commands::cluster::links::{
+        add_link as add, remove_links as remove, set_link_mode as use_mode, show_links as show,
+        update_link as update,
+    };
+}
+
+pub(crate) mod commands_cluster_members_aliases {
+    pub use crate::commands::cluster::members::{
+        numbered_links as links, query_witnesses as witnesses, setup_commands as command,
+        show_config as show,
+    };
+}
+
+pub(crate) mod commands_cluster_raft_store_aliases {
+    pub use crate::commands::cluster::raft_store::export_store as export;
+}
+
+pub(crate) mod commands_cluster_rename_aliases {
+    pub use crate::commands::cluster::rename::{
+        rename_cluster as cluster, rename_node as node, rename_node_in_cib as in_configuration,
+    };
+}
+
+pub(crate) mod commands_cluster_setup_aliases {
+    pub use crate::commands::cluster::setup::{
+        add_node as add, host_auth as trust, remove_nodes as remove,
+    };
+}
+
+pub(crate) mod commands_cluster_ssh_aliases {
+    pub use crate::commands::cluster::ssh::{
+        HostResult as Answer, RSH_ENV_VAR as VARIABLE, SshHost as Host,
+        connect_timeout as patience, print_results as report, run_in_parallel as at_once,
+        run_on_host as on, run_on_nodes as everywhere,
+        run_on_nodes_with_timeout as everywhere_within, set_connect_timeout as answer_within,
+    };
+}
+
+pub(crate) mod commands_cluster_systemd_aliases {
+    pub use crate::commands::cluster::systemd::run_enable_disable as run;
+}
+
+pub(crate) mod commands_cluster_timing_aliases {
+    pub use crate::commands::cluster::timing::{
+        print_failure_timeout as show, update_config as update,
+    };
+}
+
+pub(crate) mod commands_history_aliases {
+    pub use crate::commands::history::{
+        diff_entries as diff, list_history as list, show_entry as show, show_events as events,
+    };
+}
+
+pub(crate) mod commands_history_undo_aliases {
+    pub use crate::commands::history::undo::config_after_entry as after;
+}
+
+pub(crate) mod commands_pcs_output_aliases {
+    pub use crate::commands::pcs_output::{
+        print_status as status, print_version as version, render_nodes as nodes,
+        run_resource_status as resources,
+    };
+}
+
+pub(crate) mod commands_status_aliases {
+    pub use crate::commands::status::{
+        describe_any_node as of_any_node, describe_node as of_node,
+        describe_resource as of_resource, fetch_status as seen, render_totals as counts,
+        subcommands as views,
+    };
+}
+
+pub(crate) mod commands_stonith_aliases {
+    pub use crate::commands::stonith::{
+        check_fence_devices as check, confirm_fencing as confirm, resolve_node_name as node_named,
+        show_fencing_history as history,
+    };
+}
+
+pub(crate) mod edit_aliases {
+    pub use crate::edit::{
+        CibCommand as Verb, CibScope as Needs, EditRequest as Request,
+        PromotedRoleMove as MovedRole, REDACTED as VEIL, RESTART_BAN_PREFIX as RESTART,
+        TEMPORARY_CONSTRAINT_LIFETIME as PASSING, WaitTimeout as Wait,
+        adapt_pacemaker_config as adopt, cib_commands as verbs, cleanup_guard as forgetting,
+        completion_candidates as candidates, expand_to_primitives as members_of,
+        failure_filter as failed, ignored_options as idle, lint as pointless,
+        no_fencing_warning as unfenced, preview_transition as consequences,
+        remote_agent_metadata as connection_agent,
+    };
+}
+
+pub(crate) mod edit_cleanup_guard_aliases {
+    pub use crate::edit::cleanup_guard::UnfencedNodes as Lost;
+}
+
+pub(crate) mod edit_failure_filter_aliases {
+    pub use crate::edit::failure_filter::FailureFilter as Meant;
+}
+
+pub(crate) mod edit_ignored_options_aliases {
+    pub use crate::edit::ignored_options::IGNORED_OPTIONS as IDLE;
+}
+
+pub(crate) mod edit_lint_aliases {
+    pub use crate::edit::lint::{lint_config as all, new_warnings as new_in};
+}
+
+pub(crate) mod error_codes_aliases {
+    pub use crate::error::codes::{ErrorCode as Code, render_help as help};
+}
+
+pub(crate) mod transaction_aliases {
+    pub use crate::transaction::{
+        MAX_ATTEMPTS as ATTEMPTS, verify as verdict, version_check_change as nothing_since,
+        wait_if_requested as wait_if_asked, wait_timeout as timeout,
+    };
+}
+
+pub(crate) mod transaction_merge_aliases {
+    pub use crate::transaction::merge::MergeError as Unmerged;
+}
+
+pub(crate) mod transaction_verify_aliases {
+    pub use crate::transaction::verify::{
+        StateBeforeCommand as Before, fenced_message as was_fenced, stop_reasons as reasons,
+        verify_and_print as check, verify_result as found,
+    };
+}
+
+/// The released names of renamed methods. Clippy rejects their use in this workspace.
+mod renamed_methods {
+    use std::collections::BTreeSet;
+    use std::process::ExitCode;
+    use std::time::Duration;
+
+    use rota_cib::Cib;
+    use rota_cib::change::{Author, Change, OperationFilter};
+    use rota_cib::status::{NodeState, OperationRecord};
+    use rota_ids::{Text, WallTime};
+
+    use crate::args::{Arguments, Command, CommandArgs, CommandTarget, Syntax};
+    use crate::client::Client;
+    use crate::commands::cluster::import::corosync::CorosyncConf;
+    use crate::commands::cluster::ssh::SshHost;
+    use crate::edit::cleanup_guard::UnfencedNodes;
+    use crate::edit::failure_filter::FailureFilter;
+    use crate::edit::{
+        AgentInfo, AgentSpec, CibScope, EditRequest, Outcome, PromotedRoleMove, Restart,
+    };
+    use crate::error::{Error, UserError};
+
+    #[doc(hidden)]
+    #[cfg_attr(clippy, deprecated)]
+    impl AgentInfo {
+        pub fn doubled_at_boot(
+            &self,
+            agent: &AgentSpec,
+            clone_options: Option<&[&str]>,
+        ) -> Option<String> {
+            self.boot_conflict_warning(agent, clone_options)
+        }
+    }
+
+    #[doc(hidden)]
+    #[cfg_attr(clippy, deprecated)]
+    impl Arguments {
+        pub fn words(&self) -> CommandArgs<'_> {
+            self.view()
+        }
+    }
+
+    #[doc(hidden)]
+    #[cfg_attr(clippy, deprecated)]
+    impl Command {
+        pub const fn with_code(
+            name: &'static str,
+            usage: &'static str,
+            description: &'static str,
+            run: fn(&CommandArgs<'_>) -> Result<ExitCode, Error>,
+        ) -> Self {
+            Self::with_exit_code(name, usage, description, run)
+        }
+
+        pub const fn unnecessary(name: &'static str, reason: &'static str) -> Self {
+            Self::no_op(name, reason)
+        }
+
+        pub const fn on(self, target: CommandTarget) -> Self {
+            self.with_target(target)
+        }
+
+        pub const fn raw(self) -> Self {
+            self.with_raw_args()
+        }
+
+        pub const fn implying(self, flags: &'static [&'static str]) -> Self {
+            self.with_implied_flags(flags)
+        }
+    }
+
+    #[doc(hidden)]
+    #[cfg_attr(clippy, deprecated)]
+    impl CorosyncConf {
+        pub fn founding(&self) -> Vec<String> {
+            self.setup_commands()
+        }
+    }
+
+    #[doc(hidden)]
+    #[cfg_attr(clippy, deprecated)]
+    impl EditRequest {
+        pub fn line(&self) -> Vec<String> {
+            self.command_line()
+        }
+
+        pub fn about(&self) -> Option<Vec<String>> {
+            self.excerpt_resource_ids()
+        }
+
+        pub fn needs(&self) -> CibScope {
+            self.required_cib_scope()
+        }
+    }
+
+    #[doc(hidden)]
+    #[cfg_attr(clippy, deprecated)]
+    impl Error {
+        pub fn duration(text: &str) -> Self {
+            Self::invalid_duration(text)
+        }
+
+        pub fn unreadable(path: &str, error: &std::io::Error) -> Self {
+            Self::unreadable_file(path, error)
+        }
+
+        pub fn document(path: &str, error: &rota_cib::xml::Error) -> Self {
+            Self::invalid_document(path, error)
+        }
+    }
+
+    #[doc(hidden)]
+    #[cfg_attr(clippy, deprecated)]
+    impl Outcome {
+        pub fn changes_for(&self, cib: &Cib, author: Author) -> Vec<Change> {
+            self.changes_to_commit(cib, author)
+        }
+    }
+
+    #[doc(hidden)]
+    #[cfg_attr(clippy, deprecated)]
+    impl PromotedRoleMove {
+        pub fn has_failed(&self, cib: &Cib) -> Option<(Text, Vec<Text>)> {
+            self.new_promotion_failure(cib)
+        }
+
+        pub fn follow(&self, cib: &Cib, now: WallTime) -> Vec<Change> {
+            self.score_changes(cib, now)
+        }
+    }
+
+    #[doc(hidden)]
+    #[cfg_attr(clippy, deprecated)]
+    impl Restart {
+        pub fn is_about(&self, id: &str, parents: &[Text]) -> bool {
+            self.includes_instance(id, parents)
+        }
+
+        pub fn see_through(
+            &self,
+            client: &mut Client,
+            constraints: &[String],
+            wait_limit: Option<Duration>,
+            check: &dyn Fn(&mut Client) -> Result<(), Error>,
+        ) -> Result<(), Error> {
+            self.run_to_completion(client, constraints, wait_limit, check)
+        }
+
+        pub fn stop(
+            &self,
+            client: &mut Client,
+            constraints: &[String],
+            timeout: Duration,
+        ) -> Result<(), Error> {
+            self.wait_for_stop(client, constraints, timeout)
+        }
+
+        pub fn start(&self, client: &mut Client, timeout: Duration) -> Result<(), Error> {
+            self.wait_for_start(client, timeout)
+        }
+    }
+
+    #[doc(hidden)]
+    #[cfg_attr(clippy, deprecated)]
+    impl Syntax {
+        pub fn forms(&self) -> String {
+            self.usage_lines()
+        }
+
+        pub fn next(&self, args: &[&str]) -> Vec<&'static str> {
+            self.next_tokens(args)
+        }
+
+        pub fn named_by(&self, args: &[&str]) -> Option<usize> {
+            self.matched_name_len(args)
+        }
+    }
+
+    #[doc(hidden)]
+    #[cfg_attr(clippy, deprecated)]
+    impl<'a> CommandArgs<'a> {
+        pub const LONGEST_WAIT: Duration = Self::DEFAULT_WAIT_TIMEOUT;
+
+        pub fn words(&self) -> &[&'a str] {
+            self.positionals()
+        }
+
+        pub fn owned(&self) -> &'a [String] {
+            self.positional_strings()
+        }
+
+        pub fn has(&self, name: &str) -> bool {
+            self.has_option(name)
+        }
+
+        pub fn wait(&self) -> Result<Option<Duration>, Error> {
+            self.wait_timeout()
+        }
+
+        pub fn file(&self) -> Option<String> {
+            self.cib_file()
+        }
+
+        pub fn refuse_unread(&self) -> Result<(), UserError> {
+            self.reject_unused_options()
+        }
+    }
+
+    #[doc(hidden)]
+    #[cfg_attr(clippy, deprecated)]
+    impl<'a> FailureFilter<'a> {
+        pub fn read(args: &[&'a str]) -> Result<Self, UserError> {
+            Self::parse(args)
+        }
+
+        pub fn takes(&self, operation: Option<(&str, u32)>) -> bool {
+            self.matches_operation(operation)
+        }
+
+        pub fn filter(&self) -> OperationFilter {
+            self.operation_filter()
+        }
+
+        pub fn failed<'c>(&self, cib: &'c Cib) -> BTreeSet<&'c str> {
+            self.failed_resources(cib)
+        }
+
+        pub fn misses(&self, cib: &Cib, resources: &BTreeSet<Text>) -> Option<String> {
+            self.no_match_warning(cib, resources)
+        }
+
+        pub fn on_nodes<'c>(
+            &self,
+            cib: &'c Cib,
+        ) -> impl Iterator<Item = (&'c str, &'c OperationRecord)> {
+            self.failures_on_nodes(cib)
+        }
+    }
+
+    #[doc(hidden)]
+    #[cfg_attr(clippy, deprecated)]
+    impl<'a> SshHost<'a> {
+        pub fn known(name: &'a str) -> Self {
+            Self::from_roster(name)
+        }
+    }
+
+    #[doc(hidden)]
+    #[cfg_attr(clippy, deprecated)]
+    impl<'c> UnfencedNodes<'c> {
+        pub fn of(cib: &'c Cib, now: WallTime) -> Self {
+            Self::from_cib(cib, now)
+        }
+
+        pub fn keeping(&self, resource: &Text, filter: &OperationFilter) -> Vec<&'c NodeState> {
+            self.protected_nodes(resource, filter)
+        }
+
+        pub fn why(node: &str) -> String {
+            Self::skip_reason(node)
+        }
+
+        pub fn way_out(node: &str) -> String {
+            Self::fencing_advice(node)
+        }
+    }
+}

@@ -1,0 +1,124 @@
+//! Node attributes, tickets and bans as XML.
+
+use rota_cib::Text;
+use rota_cib::constraint::Constraint;
+
+use super::bool_str;
+use crate::host::clock::ctime;
+use crate::status_view::{Node, ResourceStatus, StatusView};
+use rota_xml::{Element, element};
+
+/// A node's attributes for display, sorted by name.
+pub fn visible_attributes(view: &StatusView, node: &Node) -> Vec<(Text, Text)> {
+    let states = view.cib.status.nodes.iter().filter(|state| state.id == node.id);
+    let entries = view.cib.config.nodes.iter().filter(|entry| entry.id == node.id);
+    let sets = states.flat_map(|s| &s.attributes).chain(entries.flat_map(|e| &e.attributes));
+    let mut found: Vec<(Text, Text)> = Vec::new();
+    for pair in sets.flat_map(|set| &set.pairs) {
+        let (Some(name), Some(value)) = (&pair.name, &pair.value) else { continue };
+        let is_internal = name.starts_with("fail-count-")
+            || name.starts_with("last-failure-")
+            || name.starts_with('#')
+            || ["standby", "terminate", "probe_complete", "shutdown"].contains(&name.as_str());
+        if !is_internal && !found.iter().any(|(known, _)| known == name) {
+            found.push((name.clone(), value.clone()));
+        }
+    }
+    found.sort();
+    found
+}
+
+pub(super) fn attributes_element(view: &StatusView) -> Option<Element> {
+    let mut section = element("node_attributes", &[]);
+    for node in view.snapshot.nodes.iter().filter(|node| node.online) {
+        let found = visible_attributes(view, node);
+        if found.is_empty() {
+            continue;
+        }
+        let mut shown = element("node", &[("name", &node.name)]);
+        let each = |(name, value): &(Text, Text)| {
+            element("attribute", &[("name", name), ("value", value)])
+        };
+        shown.children = found.iter().map(each).collect();
+        section.children.push(shown);
+    }
+    Some(section).filter(|section| !section.children.is_empty())
+}
+
+pub(super) fn tickets_element(view: &StatusView) -> Option<Element> {
+    let mut section = element("tickets", &[]);
+    for ticket in &view.cib.status.tickets {
+        let status = if ticket.granted == Some(true) { "granted" } else { "revoked" };
+        let standby = bool_str(ticket.standby == Some(true));
+        let mut shown =
+            element("ticket", &[("id", &ticket.id), ("status", status), ("standby", standby)]);
+        if let Some(at) = ticket.last_granted.as_ref().and_then(|at| at.parse().ok()) {
+            shown.set("last-granted", &ctime(at));
+        }
+        section.children.push(shown);
+    }
+    Some(section).filter(|section| !section.children.is_empty())
+}
+
+pub(super) fn bans_element(view: &StatusView) -> Option<Element> {
+    let mut section = element("bans", &[]);
+    for ban in negative_locations(view) {
+        let promoted = bool_str(ban.promoted_only);
+        section.children.push(element(
+            "ban",
+            &[
+                ("id", &ban.id),
+                ("resource", &ban.resource),
+                ("node", &ban.node),
+                ("weight", &ban.weight.to_string()),
+                ("promoted-only", promoted),
+                ("master_only", promoted),
+            ],
+        ));
+    }
+    Some(section).filter(|section| !section.children.is_empty())
+}
+
+/// A constraint that keeps a resource off a node.
+pub struct Ban {
+    /// The constraint.
+    pub id: Text,
+    /// The resource.
+    pub resource: Text,
+    /// The node.
+    pub node: Text,
+    /// The score.
+    pub weight: i32,
+    /// Whether only the promoted role is kept off.
+    pub promoted_only: bool,
+}
+
+/// Constraints with a negative score for a node.
+pub fn negative_locations(view: &StatusView) -> Vec<Ban> {
+    let mut bans = Vec::new();
+    for constraint in &view.cib.config.constraints {
+        let Constraint::Location(location) = constraint else { continue };
+        let (Some(resource), Some(node), Some(score)) =
+            (&location.rsc, &location.node, location.score)
+        else {
+            continue;
+        };
+        let is_configured = view.cib.config.nodes.iter().any(|known| known.uname == *node);
+        if score.value() >= 0 || view.node(node).is_none() && !is_configured {
+            continue;
+        }
+        // A ban on a cloned resource applies to its clone.
+        let clones = view.snapshot.resources.iter().find_map(|shown| match shown {
+            ResourceStatus::Clone(clone) if clone.child == *resource => Some(&clone.whole.id),
+            _ => None,
+        });
+        bans.push(Ban {
+            id: location.id.clone(),
+            resource: clones.unwrap_or(resource).clone(),
+            node: node.clone(),
+            weight: score.value(),
+            promoted_only: location.role == Some(rota_cib::constraint::Role::Promoted),
+        });
+    }
+    bans
+}

@@ -1,0 +1,58 @@
+//! Protects a lost node's operation history from cleanup. The node cannot be probed, so until it is fenced its history
+//! is the only record of what may still run there.
+
+use rota_cib::change::{Change, OperationFilter, is_noop};
+use rota_cib::status::NodeState;
+use rota_cib::value::parse_bool;
+use rota_cib::{Cib, Text};
+use rota_ids::{WallTime, strip_instance_suffix};
+
+pub use crate::compat::edit_cleanup_guard_aliases::*;
+
+/// The nodes that have left the membership and are not fenced yet.
+pub struct UnfencedNodes<'c> {
+    cib: &'c Cib,
+    nodes: Vec<&'c NodeState>,
+}
+
+impl<'c> UnfencedNodes<'c> {
+    /// Finds the lost nodes. A member awaiting fencing is excluded, because a cleanup may spare it.
+    pub fn from_cib(cib: &'c Cib, now: WallTime) -> Self {
+        let has_left =
+            |node: &&NodeState| node.in_ccm.as_deref().and_then(parse_bool) == Some(false);
+        let mut nodes: Vec<_> = cib.status.nodes.iter().filter(has_left).collect();
+        if !nodes.is_empty() {
+            let unclean = rota_policy::unclean_nodes(cib, now, &rota_settings::system_zone());
+            nodes.retain(|node| unclean.iter().any(|name| name.0 == node.uname));
+        }
+        Self { cib, nodes }
+    }
+
+    /// The lost nodes whose history of `resource` this filter would change. Fence devices are exempt: they hold no
+    /// data, and need cleanup in just this situation.
+    pub fn protected_nodes(&self, resource: &Text, filter: &OperationFilter) -> Vec<&'c NodeState> {
+        let would_lose_history = |node: &&NodeState| {
+            let mut known = node
+                .history
+                .iter()
+                .filter(|one| strip_instance_suffix(&one.id) == strip_instance_suffix(resource));
+            let (resource, node, filter) =
+                (resource.clone(), Some(node.id.clone()), filter.clone());
+            known.any(|one| one.class.as_deref() != Some("stonith"))
+                && !is_noop(self.cib, &Change::ForgetOperations { resource, node, filter })
+        };
+        self.nodes.iter().copied().filter(would_lose_history).collect()
+    }
+
+    /// Why a node is left out.
+    pub fn skip_reason(node: &str) -> String {
+        format!("{node} is lost and not fenced yet: its resource history is kept")
+    }
+
+    /// The advice for a lost node.
+    pub fn fencing_advice(node: &str) -> String {
+        format!(
+            "fence it (rota stonith fence {node}), or confirm that it is off (rota stonith confirm {node})"
+        )
+    }
+}

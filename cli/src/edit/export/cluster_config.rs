@@ -1,0 +1,112 @@
+//! Exports properties, node attributes, fencing levels, tags and defaults as commands.
+
+use rota_cib::Config;
+use rota_cib::fencing::Level;
+use rota_cib::nvset::NvSet;
+
+use super::super::stonith::format_target;
+use super::alerts_and_acls::{export_acls, export_alerts};
+use super::{
+    command_line, conditional_set_comments, export_constraint, export_resources, is_unconditional,
+    name_value_args, not_exported_comment, optional_arg, rule_expression, with_keyword,
+};
+
+fn owned_args<const N: usize>(args: [&str; N]) -> Vec<String> {
+    args.map(str::to_owned).to_vec()
+}
+
+/// Options of the cluster.
+pub(in super::super) fn export_properties(config: &Config) -> Vec<String> {
+    let set = |set: &NvSet| {
+        command_line([owned_args(["property", "set", "--force", "--"]), set_args(set)].concat())
+    };
+    let plain =
+        config.properties.iter().filter(is_unconditional).filter(|set| !set.pairs.is_empty());
+    plain.map(set).chain(conditional_set_comments("properties", &[&config.properties])).collect()
+}
+
+fn set_args(set: &NvSet) -> Vec<String> {
+    name_value_args(std::slice::from_ref(set))
+}
+
+/// The values of a set whose rule is written, too.
+fn set_args_ignoring_rule(set: &NvSet) -> Vec<String> {
+    set_args(&NvSet { rule: None, ..set.clone() })
+}
+
+/// Node attributes and utilization.
+pub(in super::super) fn export_nodes(config: &Config) -> Vec<String> {
+    let mut lines = Vec::new();
+    for node in &config.nodes {
+        for (verb, sets) in [("attribute", &node.attributes), ("utilization", &node.utilization)] {
+            let pairs = name_value_args(sets);
+            if !pairs.is_empty() {
+                lines.push(command_line([owned_args(["node", verb, &node.uname]), pairs].concat()));
+            }
+            lines.extend(conditional_set_comments(&node.uname, &[sets]));
+        }
+    }
+    lines
+}
+
+/// Levels of fencing.
+pub(in super::super) fn export_fencing_levels(config: &Config) -> Vec<String> {
+    let one = |level: &Level| {
+        let prefix = owned_args(["stonith", "level", "add", "--force", "--"]);
+        let target = [level.index.to_string(), format_target(&level.target)].to_vec();
+        let devices = level.devices.iter().map(ToString::to_string).collect();
+        command_line([prefix, target, devices, vec![format!("id={}", level.id)]].concat())
+    };
+    config.fencing_topology.iter().map(one).collect()
+}
+
+/// Tags.
+pub(in super::super) fn export_tags(config: &Config) -> Vec<String> {
+    let one = |tag: &rota_cib::tag::Tag| {
+        let members = tag.references.iter().map(ToString::to_string).collect();
+        command_line([owned_args(["tag", "create", &tag.id]), members].concat())
+    };
+    config.tags.iter().map(one).collect()
+}
+
+/// Sets of defaults. `command_prefix` is the command prefix before `defaults`.
+pub(in super::super) fn export_defaults(command_prefix: &[&str], sets: &[NvSet]) -> Vec<String> {
+    let one = |set: &NvSet| {
+        let rule = set.rule.as_ref().map(rule_expression);
+        if set.id_ref.is_some() || rule == Some(None) {
+            return conditional_set_comments("defaults", &[std::slice::from_ref(set)]).concat();
+        }
+        let prefix: Vec<String> = command_prefix.iter().map(|word| (*word).to_owned()).collect();
+        let options = [optional_arg("id", set.id.as_ref()), optional_arg("score", set.score)];
+        let rule = rule.flatten().into_iter().collect();
+        command_line(
+            [
+                prefix,
+                owned_args(["defaults", "set", "create", "--force", "--"]),
+                options.into_iter().flatten().collect(),
+                with_keyword("meta", set_args_ignoring_rule(set)),
+                with_keyword("rule", rule),
+            ]
+            .concat(),
+        )
+    };
+    sets.iter().map(one).collect()
+}
+
+/// The whole configuration, in dependency order.
+pub(in super::super) fn export_config(config: &Config, show_secrets: bool) -> Vec<String> {
+    [
+        export_properties(config),
+        export_nodes(config),
+        export_defaults(&["resource"], &config.rsc_defaults),
+        export_defaults(&["resource", "op"], &config.op_defaults),
+        config.templates.iter().map(|one| not_exported_comment(&one.id, "a template")).collect(),
+        export_resources(config.resources.iter(), show_secrets),
+        export_fencing_levels(config),
+        export_tags(config),
+        config.constraints.iter().flat_map(export_constraint).collect(),
+        export_alerts(config, show_secrets),
+        export_acls(config),
+    ]
+    .concat()
+}

@@ -1,0 +1,56 @@
+//! Pacemaker options that Rota ignores. They are accepted with a warning, because scripts set them.
+
+use rota_cib::value::parse_bool;
+
+use super::session::EditSession;
+
+pub use crate::compat::edit_ignored_options_aliases::*;
+
+/// Each ignored option, and what Rota does instead.
+pub const IGNORED_OPTIONS: [(&str, &str); 14] = [
+    ("cluster-delay", "each action uses only its own timeout"),
+    ("dc-deadtime", "Raft elects a DC within a second"),
+    ("election-timeout", "Raft elects a DC within a second"),
+    ("enable-startup-probes", "a joining node is always probed"),
+    ("interval-origin", "a recurring operation runs at intervals from its first run"),
+    (
+        "join-finalization-timeout",
+        "a node joins through the Raft log, without a separate join phase",
+    ),
+    (
+        "join-integration-timeout",
+        "a node joins through the Raft log, without a separate join phase",
+    ),
+    ("load-threshold", "'batch-limit' limits the concurrent actions"),
+    ("pe-error-series-max", "Rota has no separate limits for saved scheduler inputs of each kind"),
+    ("pe-input-series-max", "Rota has no separate limits for saved scheduler inputs of each kind"),
+    ("pe-warn-series-max", "Rota has no separate limits for saved scheduler inputs of each kind"),
+    ("shutdown-escalation", "a shutdown waits for at most 20 minutes"),
+    ("stonith_enabled", "write stonith-enabled"),
+    ("transition-delay", "Rota schedules again as soon as an event arrives"),
+];
+
+/// Says which of the given options have no effect.
+pub(super) fn warn_about_ignored(session: &mut EditSession<'_>, pairs: &[(&str, &str)]) {
+    for (name, value) in pairs {
+        if let Some(reason) = ignored_reason(name, value) {
+            session.add_message(format!("warning: '{name}' has no effect here: {reason}"));
+        }
+    }
+}
+
+/// What Rota does instead, if this setting is ignored.
+pub(super) fn ignored_reason(name: &str, value: &str) -> Option<&'static str> {
+    if name == "startup-fencing" && parse_bool(value) == Some(false) {
+        return Some(
+            "a node that has joined and is absent without a clean shutdown is always fenced",
+        );
+    }
+    // A value that matches Rota's behaviour needs no warning.
+    let matches_behaviour =
+        value.is_empty() || (name == "enable-startup-probes" && parse_bool(value) == Some(true));
+    IGNORED_OPTIONS
+        .iter()
+        .find(|(ignored, _)| *ignored == name && !matches_behaviour)
+        .map(|(_, reason)| *reason)
+}

@@ -1,0 +1,33 @@
+//! RabbitMQ's configuration.
+
+use super::HostFiles;
+use crate::placement::ServiceTier;
+use crate::spec::AgentProvider;
+
+pub(super) fn add_rabbitmq_config(files: &mut HostFiles<'_>) {
+    let (placement, address) = (files.placement, files.host.address);
+    let mut text = format!(
+        "cluster_partition_handling = pause_minority\nlisteners.tcp.default = {address}:5672\n"
+    );
+    // This fails where the host's own name resolves to a loopback address.
+    let binds_erlang = placement.site.settings.distribution.is_some();
+    if binds_erlang {
+        text += &format!("distribution.listener.interface = {address}\n");
+    }
+    // Rota's agent forms the cluster itself.
+    if placement.site.agents == AgentProvider::Upstream {
+        text += "cluster_formation.peer_discovery_backend = classic_config\n";
+        for (number, host) in (1..).zip(placement.hosts(ServiceTier::Queue)) {
+            let name = &host.name;
+            text += &format!("cluster_formation.classic_config.nodes.{number} = rabbit@{name}\n");
+        }
+    }
+    files.add("/etc/rabbitmq/rabbitmq.conf", &text);
+    if binds_erlang {
+        let sockets = format!(
+            "[Socket]\nListenStream=\nListenStream=127.0.0.1:4369\nListenStream={address}:4369\n\
+             FreeBind=true\n"
+        );
+        files.add("/etc/systemd/system/epmd.socket.d/60-rota.conf", &sockets);
+    }
+}

@@ -1,0 +1,79 @@
+//! The HAProxy clone and the VIPs colocated with it.
+
+use super::{CommandBuilder, FAILURE_TIMEOUT_META};
+use crate::files::{config_revision, frontend_ports};
+use crate::placement::ServiceTier;
+use crate::site::{DATABASE_VIP, Vip};
+use crate::spec::DatabaseKind;
+
+/// HAProxy and the VIPs that it answers on.
+pub(super) fn add_haproxy_and_vips(builder: &mut CommandBuilder<'_>) {
+    let agent = match builder.uses_rota_agents() {
+        true => {
+            format!(
+                "ocf:rota:haproxy check_backends=true revision={}",
+                config_revision(builder.placement)
+            )
+        }
+        false => format!("systemd:{}", builder.placement.site.unit_name("haproxy")),
+    };
+    builder.push_command(&format!(
+        "resource create haproxy {agent} op monitor interval=2s meta {FAILURE_TIMEOUT_META} clone interleave=true"
+    ));
+    builder.place_resource("haproxy-clone", ServiceTier::Balancer);
+    let site = builder.placement.site;
+    let follows_data =
+        |vip: &&Vip| vip.name == DATABASE_VIP && site.database.kind != DatabaseKind::Galera;
+    let vips: Vec<&Vip> = site.vips.iter().filter(|vip| !follows_data(vip)).collect();
+    for (at, vip) in vips.iter().enumerate() {
+        let create = vip_create_command(builder, vip);
+        builder.push_command(&create);
+        builder.place_resource(&vip.id, ServiceTier::Balancer);
+        builder.push_command(&format!("constraint colocation add {} with haproxy-clone", vip.id));
+        if !drain_params(builder, vip).is_empty() {
+            // HAProxy must outlast the draining of the VIP.
+            builder.push_command(&format!(
+                "constraint order stop {} then stop haproxy-clone kind=Optional symmetrical=false",
+                vip.id
+            ));
+        }
+        // Spread VIPs of the same name over the nodes to share the load.
+        for other in vips[..at].iter().filter(|other| other.name == vip.name) {
+            builder.push_command(&format!(
+                "constraint colocation add {} with {} score=-100",
+                vip.id, other.id
+            ));
+        }
+    }
+}
+
+/// The command that creates a VIP. Stickiness prevents failback, because each move is an outage.
+pub(super) fn vip_create_command(builder: &CommandBuilder<'_>, vip: &Vip) -> String {
+    let (agent, interval) = if builder.uses_rota_agents() {
+        ("ocf:rota:vip", "2s")
+    } else {
+        ("ocf:heartbeat:IPaddr2", "10s")
+    };
+    format!(
+        "resource create {} {agent} ip={} cidr_netmask={}{} op monitor interval={interval} meta \
+         resource-stickiness=1000 {FAILURE_TIMEOUT_META}",
+        vip.id,
+        vip.address,
+        vip.prefix,
+        drain_params(builder, vip)
+    )
+}
+
+/// The parameters that let API requests finish before a VIP moves. Database connections are pooled and
+/// never close, so they are not drained.
+fn drain_params(builder: &CommandBuilder<'_>, vip: &Vip) -> String {
+    let ports: Vec<String> = frontend_ports(builder.placement).iter().map(u16::to_string).collect();
+    if !builder.uses_rota_agents() || vip.name == DATABASE_VIP || ports.is_empty() {
+        return String::new();
+    }
+    format!(
+        " drain={} drain_ports={}",
+        builder.placement.site.settings.vip_drain.0,
+        ports.join(",")
+    )
+}

@@ -1,0 +1,169 @@
+//! Connects the containers of bundles to this member.
+//!
+//! The scheduler describes a container as Pacemaker does, with a shared key and a control port. Here they
+//! are replaced by this host's programs and by a socket that identifies the replica. The recorded
+//! definition does not include those, so an upgrade restarts no container.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use std::sync::{Mutex, PoisonError};
+
+use anyhow::{Context, Result};
+use rota_cib::remote::Kind;
+use rota_cib::resource::Resource;
+use rota_host::bundle_replica::{HOST_VARIABLE, NAME_VARIABLE, PROGRAMS_DIR, SOCKET, SOCKET_DIR};
+use rota_ids::{NodeId, NodeName};
+use rota_node::state::ClusterState;
+use rota_settings::Settings;
+use rota_transition::ResourceOp;
+use tokio_stream::wrappers::UnixListenerStream;
+
+use super::service::GatewayServices;
+
+const PACEMAKER_COMMAND: &str = "/usr/sbin/pacemaker-remoted";
+const PACEMAKER_KEY: &str = " -v /etc/pacemaker/authkey:/etc/pacemaker/authkey";
+
+/// The replicas that have run on this host since its boot.
+pub struct BundleReplicas {
+    local_node: (NodeId, String),
+    /// Has one directory per replica, so that a container keeps its mount when the socket is replaced.
+    sockets_dir: PathBuf,
+    programs_dir: PathBuf,
+    services: GatewayServices,
+    served_replicas: Mutex<BTreeSet<NodeName>>,
+}
+
+impl BundleReplicas {
+    /// Listens on no socket yet.
+    pub fn new(settings: &Settings, services: GatewayServices) -> Self {
+        let own = std::env::current_exe().unwrap_or_default();
+        Self {
+            local_node: (settings.node_id, settings.node.clone()),
+            sockets_dir: settings.run_dir.join("replicas"),
+            programs_dir: own.parent().map(Path::to_owned).unwrap_or_default(),
+            services,
+            served_replicas: Mutex::default(),
+        }
+    }
+
+    /// Listens for the containers that an earlier daemon started.
+    pub fn resume_listeners(&self) {
+        for entry in std::fs::read_dir(&self.sockets_dir).into_iter().flatten().flatten() {
+            self.listen(&NodeName::from(&*entry.file_name().to_string_lossy()));
+        }
+    }
+
+    /// Adapts an operation on the container of a replica. Others are returned unchanged.
+    pub fn adapt_container_op(&self, mut op: ResourceOp, state: &ClusterState) -> ResourceOp {
+        let guest = state.guest_of_resource(&op.resource).and_then(|id| state.remote(id));
+        let Some(replica) = guest.filter(|it| matches!(it.kind, Kind::Replica(_))) else {
+            return op;
+        };
+        let name = &replica.node.name;
+        if op.operation == "start" {
+            self.listen(name);
+        }
+        for (parameter, value) in &mut op.params {
+            match parameter.as_str() {
+                "run_cmd" if value == PACEMAKER_COMMAND => {
+                    *value = format!("{PROGRAMS_DIR}/rota-remoted").into()
+                }
+                "run_opts" => {
+                    *value =
+                        (self.container_options(name, state) + &without_control_port(value)).into()
+                }
+                _ => {}
+            }
+        }
+        op
+    }
+
+    fn container_options(&self, name: &NodeName, state: &ClusterState) -> String {
+        let (host, socket) = (&self.local_node.1, self.sockets_dir.join(name.as_str()));
+        let own = format!(
+            "-e {NAME_VARIABLE}={name} -e {HOST_VARIABLE}={host} -v {}:{SOCKET_DIR}",
+            socket.display()
+        );
+        let programs =
+            ["rota-remoted", "rota", "rota-keeper"].map(|it| (it, format!("{PROGRAMS_DIR}/{it}")));
+        let agent = builtin_agent_name(name, state)
+            .map(|it| ("rota-agent", format!("/usr/lib/ocf/resource.d/rota/{it}")));
+        programs.into_iter().chain(agent).fold(own, |options, (program, target)| {
+            format!("{options} -v {}:{target}:ro", self.programs_dir.join(program).display())
+        })
+    }
+
+    fn listen(&self, name: &NodeName) {
+        let mut listening = self.served_replicas.lock().unwrap_or_else(PoisonError::into_inner);
+        if listening.contains(name) {
+            return;
+        }
+        match self.serve(name) {
+            Ok(()) => drop(listening.insert(name.clone())),
+            Err(error) => {
+                tracing::error!(
+                    "could not create the socket through which the bundle container {name} connects to the cluster: \
+                 {error:#}"
+                )
+            }
+        }
+    }
+
+    fn serve(&self, name: &NodeName) -> Result<()> {
+        let dir = self.sockets_dir.join(name.as_str());
+        rota_settings::permissions::prepare_state_dir(&dir)?;
+        // A socket's path is limited to 108 bytes.
+        let opened = std::fs::File::open(&dir)
+            .context("could not open the directory of the socket through which a bundle container connects to the cluster")?;
+        let short = format!("/proc/self/fd/{}/{SOCKET}", std::os::fd::AsRawFd::as_raw_fd(&opened));
+        let connections =
+            UnixListenerStream::new(rota_host::socket::listen(Path::new(&short), None)?);
+        tokio::spawn(
+            self.services
+                .replica_router(name.clone(), self.local_node.0)
+                .serve_with_incoming(connections),
+        );
+        Ok(())
+    }
+}
+
+/// The name of the agent in a replica, if Rota provides it.
+fn builtin_agent_name<'s>(replica: &NodeName, state: &'s ClusterState) -> Option<&'s str> {
+    let (bundle, _) = replica.as_str().rsplit_once('-')?;
+    let Resource::Bundle(bundle) = state.cib.config.top_level_resource(bundle)? else {
+        return None;
+    };
+    let primitive =
+        bundle.primitive.as_ref().filter(|it| it.provider.as_deref() == Some("rota"))?;
+    primitive.agent.as_deref()
+}
+
+fn without_control_port(options: &str) -> String {
+    let port = options
+        .split(' ')
+        .find_map(|arg| arg.strip_prefix("PCMK_remote_port="))
+        .unwrap_or_default();
+    let mapping = format!("{port}:{port}");
+    let is_control = |arg: &&str| *arg == mapping || arg.ends_with(&format!(":{mapping}"));
+    let options = options.replacen(PACEMAKER_KEY, "", 1);
+    match options.split(" -p ").skip(1).filter_map(|rest| rest.split(' ').next()).find(is_control) {
+        Some(arg) => options.replacen(&format!(" -p {arg} "), " ", 1),
+        None => options,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_key_and_the_control_port_are_removed() {
+        let given = format!(
+            " -e PCMK_remote_port=3121{PACEMAKER_KEY} -p 10.0.0.1:80:80 -p 10.0.0.1:3121:3121 --user=root "
+        );
+        assert_eq!(
+            without_control_port(&given),
+            " -e PCMK_remote_port=3121 -p 10.0.0.1:80:80 --user=root "
+        );
+    }
+}

@@ -1,0 +1,10 @@
+//! The history: configuration changes, transitions, operation results and availability.
+
+mod availability_tracker;
+mod recorder;
+
+pub use crate::compat::history_aliases::*;
+pub use recorder::{HistoryRecorder, RecordTimes};
+pub use rota_status::history::{
+    ConfigChange, HistoryEvent, NodeChange, Record, RecordPosition, TransitionId, availability,
+};

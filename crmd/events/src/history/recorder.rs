@@ -1,0 +1,485 @@
+//! Turns log entries into history records.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+
+use rota_cib::change::{Author, Change, diff};
+use rota_cib::resource::AgentClass;
+use rota_cib::status::CANCELLED;
+use rota_cib::{Cib, Config};
+use rota_fencing::{FenceGoal, HistoryEntry, Outcome, Proof, Verdict};
+use rota_ids::{Incarnation, NodeId, NodeName, Text};
+use rota_membership::ViewChange;
+use rota_node::TransitionSummary;
+use rota_node::entry::Entry;
+use rota_node::links::LinkChangeRequest;
+use rota_node::state::{ClusterState, StateChange};
+use rota_status::history::Operation;
+
+use super::availability_tracker::{AvailabilityChange, AvailabilityTracker};
+use super::{ConfigChange, HistoryEvent, NodeChange, Record, TransitionId};
+use crate::cluster_event::{ClusterEvent, remote_node_change};
+use crate::watcher::{AppliedEntry, LocalNode, LogUpdate, PreviousConfig, config_epoch};
+
+/// How many transitions are kept, since the DC computes new ones during a slow stop.
+const TRANSITIONS_MAX: usize = 16;
+
+/// Produces history records.
+#[derive(Debug)]
+pub struct HistoryRecorder {
+    /// The local node.
+    me: LocalNode,
+    availability: AvailabilityTracker,
+    /// The latest transitions, newest last, which supply the reasons for actions.
+    recent_transitions: VecDeque<(TransitionId, Box<TransitionSummary>)>,
+    /// The resources whose unplanned outage is already recorded.
+    recorded_outages: BTreeSet<Text>,
+    /// When each node became unreachable while there was no quorum, in milliseconds since 1970.
+    unreachable_since_ms: BTreeMap<NodeId, i64>,
+}
+
+/// The times used for new records.
+#[derive(Clone, Copy, Debug)]
+pub struct RecordTimes {
+    /// Now, in milliseconds since 1970.
+    pub now_ms: i64,
+    /// When this host's previous incarnation was last running.
+    pub awake_ms: Option<i64>,
+}
+
+impl HistoryRecorder {
+    /// A keeper on this node that has seen nothing yet.
+    pub fn new(me: LocalNode) -> Self {
+        let (availability, recent_transitions, recorded_outages, unreachable_since_ms) =
+            Default::default();
+        Self { me, availability, recent_transitions, recorded_outages, unreachable_since_ms }
+    }
+
+    /// The records for an event. `state` already includes it.
+    pub fn records_for(
+        &mut self,
+        update: &LogUpdate,
+        state: &ClusterState,
+        clock: RecordTimes,
+    ) -> Vec<Record> {
+        match update {
+            LogUpdate::Step(applied) => self.record_entry(applied, state, clock),
+            LogUpdate::CaughtUp { before, .. } => {
+                self.record_catch_up(before.as_deref(), state, clock)
+            }
+            LogUpdate::Planned { dc, plan: transition } => {
+                let id = TransitionId { term: transition.term.0, number: transition.number };
+                let history_event = HistoryEvent::Planned {
+                    plan: id,
+                    dc: dc.clone(),
+                    why: transition.why.clone(),
+                    actions: transition.actions.clone(),
+                };
+                self.recent_transitions.push_back((id, transition.clone()));
+                while self.recent_transitions.len() > TRANSITIONS_MAX {
+                    self.recent_transitions.pop_front();
+                }
+                vec![Record { at_ms: clock.now_ms, via: Some(dc.clone()), what: history_event }]
+            }
+            LogUpdate::Missing(all) => {
+                all.iter().filter_map(|one| self.record_reachability(one, clock)).collect()
+            }
+        }
+    }
+
+    /// Records a change of reachability. Services are not marked down, since this node may be the isolated one.
+    fn record_reachability(&mut self, event: &ClusterEvent, clock: RecordTimes) -> Option<Record> {
+        let ClusterEvent::Node { node, id, is_member } = event else { return None };
+        match is_member {
+            true => self.unreachable_since_ms.remove(id),
+            false => self.unreachable_since_ms.insert(*id, clock.now_ms),
+        };
+        let kind = if *is_member { NodeChange::Heard } else { NodeChange::Unheard };
+        Some(Record {
+            at_ms: clock.now_ms,
+            via: None,
+            what: HistoryEvent::Node { node: node.clone(), how: kind },
+        })
+    }
+
+    fn record_catch_up(
+        &mut self,
+        before: Option<&PreviousConfig>,
+        state: &ClusterState,
+        clock: RecordTimes,
+    ) -> Vec<Record> {
+        let is_member = |name: &str| {
+            let member = state.node_named(&NodeName::from(name));
+            member.is_some_and(|member| state.incarnation_of(member.id).is_some())
+        };
+        let config = &state.cib.config;
+        let services = AvailabilityTracker::from_cib(&state.cib, is_member);
+        let earlier = std::mem::replace(&mut self.availability, services);
+        let Some(before) = before else { return Vec::new() };
+        let cause = Text::from("detected after a gap in this node's history");
+        let changes = self.availability.changes_since(&earlier, config);
+        let changes = changes
+            .into_iter()
+            .map(|availability| self.availability_event(availability, cause.clone(), false));
+        let changed = config_change_event(before, &state.cib, Author::default(), true);
+        let history_event = changed.into_iter().chain(changes);
+        history_event
+            .map(|history_event| Record { at_ms: clock.now_ms, via: None, what: history_event })
+            .collect()
+    }
+
+    fn record_entry(
+        &mut self,
+        applied: &AppliedEntry,
+        state: &ClusterState,
+        clock: RecordTimes,
+    ) -> Vec<Record> {
+        let entry = &applied.proposal.entry;
+        let at_ms = if applied.is_live {
+            clock.now_ms
+        } else {
+            applied.proposal.at.0.saturating_mul(1_000)
+        };
+        let at_ms = unlogged_op_time_ms(entry).map_or(at_ms, |then| then.min(at_ms));
+        let mut lost_ms = at_ms;
+        let mut all: Vec<HistoryEvent> = Vec::new();
+        if let Some(before) = &applied.before {
+            all.extend(config_change_event(before, &state.cib, entry_author(entry), false));
+        }
+        for state_change in &applied.news {
+            if let StateChange::View(change) = state_change {
+                // If all nodes were down, no node recorded the loss, so services ended when this host last ran. The
+                // loss of the current incarnation is only a partition, and is dated normally.
+                let is_before = |(node, incarnation): &(NodeId, Incarnation)| {
+                    *node == self.me.node && *incarnation != self.me.life
+                };
+                let has_anybody_stayed = change.joined.len() < state.view.members.len();
+                let were_all_away = change.lost.iter().any(is_before) && !has_anybody_stayed;
+                if let Some(awake) = clock.awake_ms.filter(|_| were_all_away) {
+                    lost_ms = awake;
+                }
+                // Without quorum the membership change was delayed, so backdate the loss.
+                let since = change
+                    .lost
+                    .iter()
+                    .filter_map(|(node, _)| self.unreachable_since_ms.remove(node));
+                lost_ms = since.min().filter(|_| applied.is_live).unwrap_or(lost_ms);
+                all.extend(self.membership_events(change, state));
+            }
+            if let StateChange::Remotes(changes) = state_change {
+                for &(node, change) in changes {
+                    all.extend(
+                        remote_node_change(change)
+                            .into_iter()
+                            .flat_map(|kind| self.node_events(node, kind, state)),
+                    );
+                }
+            }
+        }
+        if let Some(operation) = Operation::from_entry(entry).filter(|_| applied.is_done) {
+            all.extend(self.operation_events(operation, entry, &state.cib));
+        }
+        all.extend(fencing_or_admin_event(applied, state));
+        // Failures have their own records, so skip their counters.
+        let counts =
+            |name: &str| name.starts_with("fail-count-") || name.starts_with("last-failure-");
+        let attributes =
+            applied.attributes.iter().filter(|state_change| !counts(&state_change.name));
+        all.extend(attributes.map(|state_change| HistoryEvent::Attribute {
+            node: state_change.node.clone(),
+            name: state_change.name.clone(),
+            value: state_change.value.clone(),
+        }));
+        let via = state.name_of(applied.proposal.id.node).cloned();
+        let record = |history_event| {
+            let is_loss = matches!(
+                history_event,
+                HistoryEvent::Node { how: NodeChange::Lost, .. }
+                    | HistoryEvent::Service { up: false, .. }
+            );
+            let at_ms = if is_loss { lost_ms } else { at_ms };
+            Record { at_ms, via: via.clone(), what: history_event }
+        };
+        all.into_iter().map(record).collect()
+    }
+
+    fn membership_events(
+        &mut self,
+        change: &ViewChange,
+        state: &ClusterState,
+    ) -> Vec<HistoryEvent> {
+        let kinds = [
+            (NodeChange::Lost, &change.lost),
+            (NodeChange::Left, &change.left),
+            (NodeChange::Came, &change.joined),
+            (NodeChange::Restarted, &change.restarted),
+        ];
+        let nodes =
+            kinds.into_iter().flat_map(|(kind, nodes)| nodes.iter().map(move |it| (it.0, kind)));
+        nodes.flat_map(|(node, kind)| self.node_events(node, kind, state)).collect()
+    }
+
+    /// A node's arrival or departure, and the resources that become available or unavailable with it.
+    fn node_events(
+        &mut self,
+        node: NodeId,
+        kind: NodeChange,
+        state: &ClusterState,
+    ) -> Vec<HistoryEvent> {
+        let (Some(node), config) = (state.name_of(node), &state.cib.config) else {
+            return Vec::new();
+        };
+        let (changes, cause) = match kind {
+            NodeChange::Lost => (self.availability.remove_node(node, config), "was lost"),
+            NodeChange::Left => (self.availability.remove_node(node, config), "left"),
+            // A node that was only cut off still runs its resources. A new boot has no history.
+            _ => {
+                let own = state.cib.status.nodes.iter().find(|own| {
+                    kind == NodeChange::Came && own.uname == node.0 && !own.history.is_empty()
+                });
+                (
+                    own.map(|own| self.availability.restore_node(own, config)).unwrap_or_default(),
+                    "is back",
+                )
+            }
+        };
+        let changes = changes.into_iter().map(|availability| {
+            self.availability_event(
+                availability,
+                format!("{node} {cause}").into(),
+                kind == NodeChange::Left,
+            )
+        });
+        [HistoryEvent::Node { node: node.clone(), how: kind }].into_iter().chain(changes).collect()
+    }
+
+    fn operation_events(
+        &mut self,
+        operation: Operation,
+        entry: &Entry,
+        cib: &Cib,
+    ) -> Vec<HistoryEvent> {
+        let is_device = cib.config.all_primitives().any(|primitive| {
+            primitive.id == operation.resource() && primitive.class == Some(AgentClass::Stonith)
+        });
+        let transition = transition_id(entry);
+        let availability_event =
+            if is_device { None } else { self.availability_change(&operation, transition, cib) };
+        let is_noise = operation.status == CANCELLED
+            || operation.task == "notify"
+            || !operation.should_alert();
+        let operation = (!is_noise)
+            .then(|| HistoryEvent::Operation { operation: Box::new(operation), plan: transition });
+        operation.into_iter().chain(availability_event).collect()
+    }
+
+    /// The change of availability that an operation causes, if any.
+    fn availability_change(
+        &mut self,
+        operation: &Operation,
+        transition: Option<TransitionId>,
+        cib: &Cib,
+    ) -> Option<HistoryEvent> {
+        let Some(availability) = self.availability.apply_operation(operation, &cib.config) else {
+            return self.failed_start_event(operation, &cib.config);
+        };
+        // A promotable resource becomes unavailable with its demotion.
+        let is_stop = matches!(operation.task.as_str(), "stop" | "demote") && operation.succeeded();
+        let planned = self.recent_transitions.iter().find(|(id, _)| Some(*id) == transition);
+        let Operation { instance, task, interval_ms, node, .. } = operation;
+        // The action's name in the transition.
+        let key = format!("{instance}_{task}_{interval_ms} on {node}");
+        let reason = planned.and_then(|(_, summary)| {
+            let action = summary.actions.iter().find(|(action, _)| *action == key);
+            action.and_then(|(_, cause)| cause.clone())
+        });
+        let is_user_requested = planned.is_some_and(|(_, summary)| summary.by_people)
+            || is_shutdown_requested(cib, node);
+        let cause = match reason {
+            Some(reason) if operation.succeeded() => {
+                format!("{}: {reason}", operation.describe())
+            }
+            _ => operation.describe(),
+        };
+        Some(self.availability_event(availability, cause.into(), is_stop && is_user_requested))
+    }
+
+    /// Records an unplanned outage when the start or promotion of an unavailable resource fails.
+    fn failed_start_event(
+        &mut self,
+        operation: &Operation,
+        config: &Config,
+    ) -> Option<HistoryEvent> {
+        let resource = Text::from(operation.resource());
+        let has_failed = matches!(operation.task.as_str(), "start" | "promote")
+            && operation.status != CANCELLED
+            && !operation.succeeded();
+        if !has_failed
+            || self.availability.is_available(&resource, config)
+            || !self.recorded_outages.insert(resource.clone())
+        {
+            return None;
+        }
+        let cause = operation.describe().into();
+        Some(HistoryEvent::Service { resource, up: false, why: cause, wanted: false, still: true })
+    }
+
+    fn availability_event(
+        &mut self,
+        AvailabilityChange { resource, is_available }: AvailabilityChange,
+        cause: Text,
+        is_planned: bool,
+    ) -> HistoryEvent {
+        match is_available || is_planned {
+            true => self.recorded_outages.remove(&resource),
+            false => self.recorded_outages.insert(resource.clone()),
+        };
+        HistoryEvent::Service {
+            resource,
+            up: is_available,
+            why: cause,
+            wanted: is_planned,
+            still: false,
+        }
+    }
+}
+
+/// The time of an operation that ran without quorum, and was logged later.
+fn unlogged_op_time_ms(entry: &Entry) -> Option<i64> {
+    let result = entry.result()?;
+    let is_own = result.order.is_some_and(|order| order.is_local());
+    result.record.last_rc_change.filter(|_| is_own).map(|at| at.saturating_mul(1_000))
+}
+
+/// Whether a node's shutdown was requested, which is recorded in its status and not in the configuration.
+fn is_shutdown_requested(cib: &Cib, node: &NodeName) -> bool {
+    let own = cib.status.nodes.iter().filter(|state| state.uname == node.0);
+    let mut request = own.flat_map(|state| &state.attributes).filter_map(|set| set.get("shutdown"));
+    request.any(|at| at != "0")
+}
+
+/// The change of the configuration, if there is one.
+fn config_change_event(
+    before: &PreviousConfig,
+    cib: &Cib,
+    requester: Author,
+    is_combined: bool,
+) -> Option<HistoryEvent> {
+    let to = config_epoch(cib);
+    if before.epoch == to {
+        return None;
+    }
+    let (edits, inverse_edits) =
+        (diff(&before.config, &cib.config), diff(&cib.config, &before.config));
+    let other_passwords =
+        Some(rota_status::history::devices_with_changed_passwords(&edits, &inverse_edits));
+    let from = before.epoch;
+    let change = ConfigChange {
+        by: requester,
+        from,
+        to,
+        edits,
+        back: inverse_edits,
+        several: is_combined,
+        other_passwords,
+    };
+    Some(HistoryEvent::Configured(Box::new(change)))
+}
+
+fn entry_author(entry: &Entry) -> Author {
+    match entry {
+        Entry::Change(Change::Configure(request)) => request.author.clone(),
+        Entry::Change(Change::ReplaceConfig(request)) => request.author.clone(),
+        _ => Author::default(),
+    }
+}
+
+/// An operation's transition, from its key `action:transition:expected-rc:uuid`. The UUID ends with the DC's term.
+fn transition_id(entry: &Entry) -> Option<TransitionId> {
+    let result = entry.result()?;
+    result.order?;
+    let key = result.record.transition_key.as_deref()?;
+    let mut parts = key.split(':').skip(1);
+    let number = parts.next()?.parse().ok()?;
+    let term = u64::from_str_radix(parts.nth(1)?.rsplit('-').next()?, 16).ok()?;
+    Some(TransitionId { term, number })
+}
+
+/// The record for a fencing event or an administrative request.
+fn fencing_or_admin_event(applied: &AppliedEntry, state: &ClusterState) -> Option<HistoryEvent> {
+    Some(match &applied.proposal.entry {
+        _ if !applied.is_done => return None,
+        Entry::FencingNote(fencing_entry) if !applied.is_repeated => {
+            fencing_event(fencing_entry, state)
+        }
+        Entry::FenceAsked { target, by: requester, .. } => {
+            HistoryEvent::FenceAsked { target: target.clone(), by: requester.clone() }
+        }
+        // A manual confirmation has no fencing note, and the recovery would look unfenced without this.
+        Entry::Verdict(Verdict { target, proof: proof @ Proof::Administrator { who }, .. }) => {
+            HistoryEvent::Fencing {
+                target: target.clone(),
+                action: "off".into(),
+                asked_by: who.clone(),
+                why: "fencing was confirmed manually".into(),
+                outcome: format!("fenced: {proof}").into(),
+                took_ms: 0,
+            }
+        }
+        Entry::Agreed(common) => HistoryEvent::Agreed { common: common.clone() },
+        Entry::Finalize { level } => HistoryEvent::Altered {
+            words: format!("upgrade finalized: feature level {level}").into(),
+        },
+        Entry::KeysMade(_) => HistoryEvent::Altered { words: "cluster keys rotated".into() },
+        Entry::LinksWanted(request) => {
+            HistoryEvent::Altered { words: describe_link_request(request).into() }
+        }
+        Entry::LinksTried { refused: Some(cause), .. } => {
+            HistoryEvent::Altered { words: format!("link change rejected: {cause}").into() }
+        }
+        Entry::LostAfter(time) => HistoryEvent::Timing {
+            lost_after_ms: time.and_then(|time| time.as_millis().try_into().ok()),
+        },
+        _ => return None,
+    })
+}
+
+/// Describes a link change as a request, because any node that fails to apply it cancels it.
+fn describe_link_request(request: &LinkChangeRequest) -> String {
+    let all = |addresses: &BTreeMap<NodeName, std::net::SocketAddr>| {
+        addresses.iter().map(|(node, address)| format!(" {node}={address}")).collect::<String>()
+    };
+    match request {
+        LinkChangeRequest::Add(addresses) => format!("new link requested:{}", all(addresses)),
+        LinkChangeRequest::Remove(link) => format!("removal of link {link} requested"),
+        LinkChangeRequest::Update(link, addresses) => {
+            format!("new addresses requested for link {link}:{}", all(addresses))
+        }
+    }
+}
+
+fn fencing_event(fencing_entry: &HistoryEntry, state: &ClusterState) -> HistoryEvent {
+    let outcome = match &fencing_entry.outcome {
+        Outcome::Proven(proof) => format!("fenced: {}", state.describe_fencing_proof(proof)),
+        Outcome::TurnedOn => "powered on".to_owned(),
+        Outcome::OnFailed { why } => {
+            format!("power-on failed: {}", crate::with_node_names(why, state))
+        }
+        Outcome::Exhausted { why } => {
+            format!("all fence devices failed: {}", crate::with_node_names(why, state))
+        }
+        Outcome::Withdrawn => "cancelled".to_owned(),
+    };
+    let action = match fencing_entry.wish {
+        FenceGoal::Off => "off",
+        FenceGoal::Reboot => "reboot",
+        FenceGoal::On => "on",
+    };
+    HistoryEvent::Fencing {
+        target: fencing_entry.target.clone(),
+        action: action.into(),
+        asked_by: fencing_entry.requested_by.clone(),
+        why: fencing_entry.why.clone(),
+        outcome: outcome.into(),
+        took_ms: u64::try_from(fencing_entry.took.as_millis()).unwrap_or(u64::MAX),
+    }
+}

@@ -1,0 +1,275 @@
+//! A second copy of the cluster state for observers, so that the node's event loop never waits for them.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use rota_cib::{Cib, Config};
+use rota_ids::{Incarnation, NodeId, NodeName, Text};
+use rota_node::entry::{Entry, Proposal};
+use rota_node::state::{ClusterState, ProposalOutcome, StateChange};
+use rota_node::{ObserverEvent, TransitionSummary};
+use rota_replica::LogIndex;
+
+use crate::cluster_event::{self, ClusterEvent};
+
+/// The node that watches.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct LocalNode {
+    /// Its number.
+    pub node: NodeId,
+    /// Its incarnation. Events from before it joined are not reported again.
+    pub life: Incarnation,
+}
+
+/// Transient attributes, by node and name.
+type Attributes = BTreeMap<(NodeId, Text), Text>;
+
+/// Applies log entries to its own copy of the state.
+pub struct LogWatcher {
+    me: LocalNode,
+    state: ClusterState,
+    applied_index: LogIndex,
+    attributes: Attributes,
+    /// The nodes that were unreachable when quorum was lost, which no entry can record.
+    unreachable_nodes: BTreeSet<NodeId>,
+}
+
+/// An update from the log.
+#[derive(Clone, Debug, PartialEq)]
+pub enum LogUpdate {
+    /// An entry.
+    Step(Box<AppliedEntry>),
+    /// The state was restored, skipping individual entries.
+    CaughtUp {
+        /// The last entry included.
+        at: LogIndex,
+        /// The configuration before; none if nothing was known before.
+        before: Option<Box<PreviousConfig>>,
+    },
+    /// The DC has computed a transition.
+    Planned {
+        /// The DC.
+        dc: NodeName,
+        /// The transition.
+        plan: Box<TransitionSummary>,
+    },
+    /// Nodes became unreachable or reachable as quorum was lost or regained.
+    Missing(Vec<ClusterEvent>),
+}
+
+/// An applied entry and its effects.
+#[derive(Clone, Debug, PartialEq)]
+pub struct AppliedEntry {
+    /// Its log index.
+    pub at: LogIndex,
+    /// What was proposed.
+    pub proposal: Box<Proposal>,
+    /// Whether it is current rather than replayed: this incarnation is a member.
+    pub is_live: bool,
+    /// Whether it took effect and was not a duplicate.
+    pub is_done: bool,
+    /// Whether it only repeats a fencing failure.
+    pub is_repeated: bool,
+    /// The resulting state changes.
+    pub news: Vec<StateChange>,
+    /// The transient attributes that it changed.
+    pub attributes: Vec<AttributeUpdate>,
+    /// The events that this node must report.
+    pub happenings: Vec<ClusterEvent>,
+    /// The previous configuration, if the entry may change it.
+    pub before: Option<Box<PreviousConfig>>,
+}
+
+/// A configuration that may have changed since.
+#[derive(Clone, Debug, PartialEq)]
+pub struct PreviousConfig {
+    /// `admin_epoch` and `epoch`.
+    pub epoch: (u64, u64),
+    /// The configuration.
+    pub config: Config,
+}
+
+/// A transient attribute of a node changed.
+#[derive(Clone, Debug, PartialEq)]
+pub struct AttributeUpdate {
+    /// The node's name.
+    pub node: NodeName,
+    /// Its number.
+    pub id: NodeId,
+    /// The attribute.
+    pub name: Text,
+    /// Its value; none if there is none any more.
+    pub value: Option<Text>,
+}
+
+impl LogWatcher {
+    /// A watcher that has seen nothing yet.
+    pub fn new(me: LocalNode) -> Self {
+        let state = ClusterState::default();
+        Self {
+            me,
+            state,
+            applied_index: LogIndex(0),
+            attributes: Attributes::new(),
+            unreachable_nodes: BTreeSet::new(),
+        }
+    }
+
+    /// The state up to the last entry taken.
+    pub fn state(&self) -> &ClusterState {
+        &self.state
+    }
+
+    /// The last entry taken.
+    pub fn applied_index(&self) -> LogIndex {
+        self.applied_index
+    }
+
+    /// Applies the next update. Returns `None` for an entry that was already applied.
+    pub fn process(&mut self, update: ObserverEvent) -> Option<LogUpdate> {
+        match update {
+            ObserverEvent::Restored { at: index, state } => {
+                let before = (self.applied_index.0 > 0).then(|| self.capture_config());
+                self.state = *state;
+                self.applied_index = index;
+                self.attributes = transient_attributes(&self.state.cib);
+                Some(LogUpdate::CaughtUp { at: index, before })
+            }
+            ObserverEvent::Applied { at: index, proposal } if index > self.applied_index => {
+                Some(LogUpdate::Step(Box::new(self.apply(index, proposal))))
+            }
+            ObserverEvent::Applied { .. } => None,
+            ObserverEvent::Planned { dc, plan } => Some(LogUpdate::Planned { dc, plan }),
+            ObserverEvent::Missing(nodes) => {
+                Some(LogUpdate::Missing(self.update_unreachable(nodes)))
+            }
+        }
+    }
+
+    /// Reports reachability changes, which no membership entry can record without quorum.
+    fn update_unreachable(&mut self, nodes: BTreeSet<NodeId>) -> Vec<ClusterEvent> {
+        let before = std::mem::replace(&mut self.unreachable_nodes, nodes);
+        if !self.state.is_member(self.me.node, self.me.life) {
+            return Vec::new();
+        }
+        let node_event = |id: &NodeId, is_member| {
+            Some(ClusterEvent::Node { node: self.state.name_of(*id)?.clone(), id: *id, is_member })
+        };
+        let lost =
+            self.unreachable_nodes.difference(&before).filter_map(|node| node_event(node, false));
+        let returned =
+            before.difference(&self.unreachable_nodes).filter_map(|node| node_event(node, true));
+        lost.chain(returned).collect()
+    }
+
+    /// Whether this is a node loss that was already reported.
+    fn was_reported(&self, event: &ClusterEvent) -> bool {
+        matches!(event, ClusterEvent::Node { id, is_member: false, .. } if self.unreachable_nodes.contains(id))
+    }
+
+    fn capture_config(&self) -> Box<PreviousConfig> {
+        let config = self.state.cib.config.clone();
+        Box::new(PreviousConfig { epoch: config_epoch(&self.state.cib), config })
+    }
+
+    fn apply(&mut self, index: LogIndex, proposal: Box<Proposal>) -> AppliedEntry {
+        let entry = &proposal.entry;
+        let before = cluster_event::may_change_config(entry).then(|| self.capture_config());
+        let is_repeated =
+            matches!(entry, Entry::FencingNote(note) if self.state.fencing.repeats_last(note));
+        let applied = self.state.apply(&proposal);
+        self.applied_index = index;
+        let is_live = self.state.is_member(self.me.node, self.me.life);
+        let is_done =
+            matches!(applied.answer, Some(ProposalOutcome::Done(_) | ProposalOutcome::Admitted(_)));
+        let attributes = self.attribute_updates(entry, &applied.news);
+        let mut events = Vec::new();
+        if is_live && is_done && !is_repeated {
+            events =
+                cluster_event::cluster_wide_events(entry, &self.state, &applied.news, &self.me);
+            events.retain(|event| !self.was_reported(event));
+        }
+        if let Some(StateChange::View(change)) =
+            applied.news.iter().find(|n| matches!(n, StateChange::View(_)))
+        {
+            let known = [&change.joined, &change.restarted, &change.lost, &change.left];
+            let known: BTreeSet<NodeId> =
+                known.into_iter().flatten().map(|(node, _)| *node).collect();
+            self.unreachable_nodes.retain(|node| !known.contains(node));
+        }
+        // Only the incarnation that wrote the entry reports these events.
+        if is_done && proposal.id.node == self.me.node && proposal.id.life == self.me.life {
+            events.extend(cluster_event::local_events(entry, &attributes));
+        }
+        let changes = applied.news;
+        AppliedEntry {
+            at: index,
+            proposal,
+            is_live,
+            is_done,
+            is_repeated,
+            news: changes,
+            attributes,
+            happenings: events,
+            before,
+        }
+    }
+
+    /// The attribute changes of an entry, except for removals with a departing node.
+    fn attribute_updates(
+        &mut self,
+        entry: &Entry,
+        changes: &[StateChange],
+    ) -> Vec<AttributeUpdate> {
+        let is_node_change = |changes: &StateChange| {
+            matches!(
+                changes,
+                StateChange::View(_)
+                    | StateChange::Ended { .. }
+                    | StateChange::Roster
+                    | StateChange::Remotes(_)
+            )
+        };
+        let is_written = cluster_event::touches_attributes(entry);
+        if !is_written && !changes.iter().any(is_node_change) {
+            return Vec::new();
+        }
+        let now = transient_attributes(&self.state.cib);
+        let before = std::mem::replace(&mut self.attributes, now);
+        if !is_written {
+            return Vec::new();
+        }
+        let now = &self.attributes;
+        let names = before.keys().chain(now.keys().filter(|key| !before.contains_key(key)));
+        let changed = names.filter(|key| before.get(key) != now.get(key));
+        let changes = changed.filter_map(|key| {
+            let (id, name) = key;
+            let node = self.state.name_of(*id)?.clone();
+            Some(AttributeUpdate {
+                node,
+                id: *id,
+                name: name.clone(),
+                value: now.get(key).cloned(),
+            })
+        });
+        changes.collect()
+    }
+}
+
+/// `admin_epoch` and `epoch`: they change with the configuration.
+pub(crate) fn config_epoch(cib: &Cib) -> (u64, u64) {
+    let version = cib.header.version;
+    (version.admin_epoch, version.epoch)
+}
+
+fn transient_attributes(cib: &Cib) -> Attributes {
+    let mut all = Attributes::new();
+    for node in &cib.status.nodes {
+        let Ok(id) = node.id.parse().map(NodeId) else { continue };
+        for pair in node.attributes.iter().flat_map(|set| &set.pairs) {
+            if let (Some(name), Some(value)) = (&pair.name, &pair.value) {
+                all.insert((id, name.clone()), value.clone());
+            }
+        }
+    }
+    all
+}

@@ -1,0 +1,8 @@
+//! The integration tests of `rota-events`, linked as one executable.
+
+// Tells clippy that helper functions are test code too.
+#![cfg(test)]
+
+mod alerts;
+mod history;
+mod test_cluster;

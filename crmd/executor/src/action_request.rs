@@ -1,0 +1,113 @@
+//! Action requests from the DC, and their fencing token.
+
+use rota_ids::{BootId, OpKind, Term, Text, ViewId};
+use rota_instance::IntentId;
+use rota_transition::{Interval, ResourceOp};
+use serde::{Deserialize, Serialize};
+
+use crate::agent::RunId;
+use crate::notifications::PostNotifications;
+
+pub use crate::compat::action_request_aliases::*;
+
+/// The fencing token of an action request. A node refuses tokens older than the newest it has seen, so a deposed DC can
+/// start nothing.
+#[derive(
+    Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
+)]
+pub struct FencingToken {
+    /// The Raft term of the requesting DC.
+    pub term: Term,
+    /// The membership that the transition was computed for.
+    pub view: ViewId,
+    /// The transition's number, from 1 in each term.
+    pub transition: u64,
+}
+
+/// Uniquely identifies an action request: its DC's term, and a number within it.
+#[derive(
+    Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
+)]
+pub struct ActionRequestId {
+    /// The term of the DC that gave it.
+    pub term: Term,
+    /// Counted from 1 in that term.
+    pub number: u64,
+}
+
+impl ActionRequestId {
+    /// The bit that marks actions which a node starts without a DC.
+    const LOCAL_BIT: u64 = 1 << 63;
+
+    /// An id for an action that a node starts by itself, so that a DC can wait for it. Random boot ids keep it unique
+    /// across nodes. Later runs get higher numbers, by which the scheduler orders them.
+    pub fn for_local_action(term: Term, boot: BootId, run: RunId) -> Self {
+        Self { term, number: boot.0.wrapping_add(run.0) | Self::LOCAL_BIT }
+    }
+
+    /// Whether the node began it without a DC.
+    pub fn is_local(self) -> bool {
+        self.number & Self::LOCAL_BIT != 0
+    }
+}
+
+/// An action request to a node.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct ActionRequest {
+    /// Its id, which the result refers to.
+    pub id: ActionRequestId,
+    /// Its fencing token.
+    pub token: FencingToken,
+    /// What to do.
+    pub task: RequestedAction,
+    /// The notifications that follow it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub afterwards: Option<Box<PostNotifications>>,
+}
+
+impl From<ActionRequestId> for IntentId {
+    fn from(id: ActionRequestId) -> Self {
+        Self(id.term.0, id.number)
+    }
+}
+
+impl ActionRequest {
+    /// The call of an agent that it asks for, if any.
+    pub fn operation(&self) -> Option<&ResourceOp> {
+        match &self.task {
+            RequestedAction::Run(op) => Some(op),
+            RequestedAction::Cancel { .. } | RequestedAction::Leave => None,
+        }
+    }
+
+    /// The `on-fail` setting of its operation.
+    pub fn on_fail(&self) -> Option<&str> {
+        let mut meta = self.operation()?.meta.iter();
+        meta.find(|(name, _)| name == "CRM_meta_on_fail").map(|(_, value)| value.as_str())
+    }
+
+    /// Whether it may start, promote or receive a service.
+    pub fn is_activation(&self) -> bool {
+        let RequestedAction::Run(op) = &self.task else { return false };
+        op.class != "stonith"
+            && matches!(op.kind(), OpKind::Start | OpKind::Promote | OpKind::MigrateFrom)
+    }
+}
+
+/// The requested action.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub enum RequestedAction {
+    /// Run an operation, once or recurring.
+    Run(Box<ResourceOp>),
+    /// Stop repeating an operation.
+    Cancel {
+        /// The resource.
+        resource: Text,
+        /// The operation.
+        operation: Text,
+        /// Its interval.
+        interval: Interval,
+    },
+    /// Leave the cluster: all resources on the node are stopped.
+    Leave,
+}

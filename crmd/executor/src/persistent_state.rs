@@ -1,0 +1,62 @@
+//! What the executor keeps across a restart of the daemon, until the host reboots.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::sync::Arc;
+
+use rota_ids::Text;
+use serde::{Deserialize, Serialize};
+
+use crate::definition::Definition;
+use crate::job::Job;
+use crate::report::Report;
+
+/// The executor's persistent state. Losing it is safe: pending intents run again, and every instance
+/// is probed.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct PersistentState {
+    /// The number of the latest report.
+    pub sequence: i64,
+    /// The instances that may be running, so that they can be stopped even without a Raft log.
+    /// Fence devices run nothing, and are left out.
+    pub running: BTreeMap<Text, Vec<Arc<Definition>>>,
+    /// Those of them that may be promoted, and need a demotion first.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    promoted: BTreeSet<Text>,
+    /// The operations of each instance other than monitors. The first one is running.
+    pub(crate) jobs: BTreeMap<Text, VecDeque<Job>>,
+    /// Reports that are not known to be committed.
+    pub(crate) reports: VecDeque<Report>,
+}
+
+impl PersistentState {
+    /// Whether an instance in [`Self::running`] may be promoted.
+    pub fn may_be_promoted(&self, instance: &str) -> bool {
+        self.promoted.contains(instance)
+    }
+
+    /// Records whether an instance may be promoted. Returns whether that is a change.
+    pub(crate) fn set_promoted(&mut self, instance: &Text, promoted: bool) -> bool {
+        if promoted {
+            self.promoted.insert(instance.clone())
+        } else {
+            self.promoted.remove(instance)
+        }
+    }
+
+    /// Records the definitions that an instance may run with. Returns whether that is a change.
+    pub(crate) fn set_running(
+        &mut self,
+        instance: &Text,
+        definitions: Option<&[Arc<Definition>]>,
+    ) -> bool {
+        let is_service =
+            |all: &&[Arc<Definition>]| all.is_empty() || all.iter().any(|it| !it.is_fence_device());
+        let definitions = definitions.filter(is_service);
+        let is_change = self.running.get(instance).map(Vec::as_slice) != definitions;
+        if is_change {
+            self.running.remove(instance);
+            self.running.extend(definitions.map(|all| (instance.clone(), all.to_vec())));
+        }
+        is_change
+    }
+}

@@ -1,8 +1,0 @@
-//! The integration tests of `rota-lookout`, linked as one executable.
-
-// Tells clippy that helper functions are test code too.
-#![cfg(test)]
-
-mod alerts;
-mod metrics;
-mod web;

@@ -1,0 +1,212 @@
+//! Runs alert agents. Each recipient has its own queue, so a hanging agent delays no other.
+
+use std::collections::BTreeMap;
+use std::convert::Infallible;
+use std::future::pending;
+use std::os::unix::process::ExitStatusExt;
+use std::process::Stdio;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+
+use jiff::Zoned;
+use nix::sys::signal::{Signal, killpg};
+use nix::unistd::{Pid, User, geteuid};
+use rota_events::alert::{AlertTarget, alert_variables};
+use rota_events::cluster_event::ClusterEvent;
+use rota_ids::Text;
+use tokio::io::AsyncReadExt;
+use tokio::process::{Child, ChildStderr, Command};
+use tokio::runtime::Handle;
+use tokio::sync::Semaphore;
+
+use crate::alert_health::AlertHealth;
+use crate::limits::{
+    CONCURRENT_ALERTS_MAX, QUEUED_ALERTS_MAX, STDERR_BYTES_MAX, STDERR_DRAIN_TIMEOUT,
+};
+use crate::metrics::Counters;
+use crate::timestamp;
+
+pub use crate::compat::alerts_aliases::*;
+
+/// The users for alert agents if the daemon is root. "Pacemaker Explained" specifies the first, which may not exist.
+const AGENT_USERS: [&str; 2] = ["hacluster", "nobody"];
+
+/// Calls alert agents.
+pub struct AlertDispatcher {
+    health: Arc<AlertHealth>,
+    runtime: Handle,
+    /// The base environment of all agents.
+    environment: BTreeMap<String, String>,
+    /// The version passed to agents.
+    version: &'static str,
+    user: Option<User>,
+    /// Counts the calls ("node_sequence").
+    sequence: u64,
+    queues: BTreeMap<(Text, Text), RecipientQueue>,
+    counters: Arc<Counters>,
+}
+
+/// The calls for one recipient of an alert.
+#[derive(Clone)]
+struct RecipientQueue {
+    /// Limits the calls that are queued or running.
+    queue_permits: Arc<Semaphore>,
+    run_permits: Arc<Semaphore>,
+    dropped_calls: Arc<AtomicU64>,
+}
+
+impl RecipientQueue {
+    fn new() -> Self {
+        Self {
+            queue_permits: Arc::new(Semaphore::new(QUEUED_ALERTS_MAX)),
+            run_permits: Arc::new(Semaphore::new(CONCURRENT_ALERTS_MAX)),
+            dropped_calls: Arc::default(),
+        }
+    }
+}
+
+impl AlertDispatcher {
+    /// A caller that runs its agents on this runtime.
+    pub fn new(
+        runtime: Handle,
+        environment: BTreeMap<String, String>,
+        version: &'static str,
+        counters: Arc<Counters>,
+        health: AlertHealth,
+    ) -> Self {
+        let find = |name| User::from_name(name).ok().flatten();
+        let user = if geteuid().is_root() { AGENT_USERS.into_iter().find_map(find) } else { None };
+        let (queues, health) = (BTreeMap::new(), Arc::new(health));
+        Self { health, runtime, environment, version, user, sequence: 0, queues, counters }
+    }
+
+    /// Queues a call of an agent, without waiting for it.
+    pub fn dispatch(&mut self, target: &AlertTarget, event: &ClusterEvent, at: &Zoned) {
+        self.sequence += 1;
+        let queue_key = (target.alert.clone(), target.recipient.clone());
+        let queue = self.queues.entry(queue_key).or_insert_with(RecipientQueue::new).clone();
+        let Ok(permit) = Arc::clone(&queue.queue_permits).try_acquire_owned() else {
+            if queue.dropped_calls.fetch_add(1, Ordering::Relaxed) == 0 {
+                tracing::warn!(
+                    alert = %target.alert, recipient = %target.recipient,
+                    "the alert agent is too slow: {QUEUED_ALERTS_MAX} calls are queued, \
+                         and further ones are dropped"
+                );
+            }
+            self.counters.count_alert(&target.alert, "dropped");
+            return;
+        };
+        let command = self.build_command(target, event, at);
+        let (alert, timeout) = (target.alert.clone(), target.timeout);
+        let (counters, health) = (Arc::clone(&self.counters), Arc::clone(&self.health));
+        let target = target.clone();
+        self.runtime.spawn(async move {
+            // Never closed.
+            let _run_permit = queue.run_permits.acquire().await;
+            let result = run_agent(command, timeout).await;
+            drop(permit);
+            let left_out = queue.dropped_calls.swap(0, Ordering::Relaxed);
+            if left_out > 0 {
+                tracing::warn!(%alert, left_out, "calls were dropped");
+            }
+            counters.count_alert(&alert, if result.is_ok() { "ok" } else { "failed" });
+            health
+                .record_result(&target, result.as_ref().err().map(|failed| failed.reason.as_str()));
+            if let Err(AgentFailure { reason, stderr }) = result {
+                let colon = if stderr.is_empty() { "" } else { ": " };
+                tracing::warn!(%alert, "the alert agent failed: {reason}{colon}{stderr}");
+            }
+        });
+    }
+
+    fn build_command(&self, target: &AlertTarget, event: &ClusterEvent, at: &Zoned) -> Command {
+        let mut command = Command::new(target.path.as_str());
+        command.env_clear().envs(&self.environment);
+        let is_name = |name: &str| !name.is_empty() && !name.contains(['=', '\0']);
+        let settings = target.settings.iter().filter(|(name, _)| is_name(name));
+        command.envs(settings.map(|(name, value)| (name.as_str(), value.as_str())));
+        let mut all = alert_variables(event);
+        let time = at.timestamp();
+        all.extend([
+            ("recipient", target.recipient.to_string()),
+            ("version", self.version.to_owned()),
+            ("node_sequence", self.sequence.to_string()),
+            ("timestamp", timestamp::format_timestamp(at, &target.timestamp_format)),
+            ("timestamp_epoch", time.as_second().to_string()),
+            ("timestamp_usec", (time.subsec_nanosecond() / 1_000).to_string()),
+        ]);
+        for (name, value) in &all {
+            command.env(format!("CRM_alert_{name}"), value);
+            // For scripts written for ocf:pacemaker:ClusterMon.
+            command.env(format!("CRM_notify_{name}"), value);
+        }
+        if let Some(user) = &self.user {
+            command.uid(user.uid.as_raw()).gid(user.gid.as_raw());
+        }
+        command.current_dir("/").process_group(0).kill_on_drop(true);
+        command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::piped());
+        command
+    }
+}
+
+/// The failure of an agent.
+struct AgentFailure {
+    reason: String,
+    /// Its error output. Only for the daemon log, because it may contain a secret such as a webhook URL.
+    stderr: String,
+}
+
+/// Runs an agent, and ends it with all its children if it takes too long.
+async fn run_agent(mut command: Command, timeout: Duration) -> Result<(), AgentFailure> {
+    let spawn_failure = |error| AgentFailure {
+        reason: format!("could not run the alert agent: {error}"),
+        stderr: String::new(),
+    };
+    let mut child = command.spawn().map_err(spawn_failure)?;
+    let group = child.id().and_then(|id| i32::try_from(id).ok()).map(Pid::from_raw);
+    let (mut stderr, mut output) = (child.stderr.take(), Vec::new());
+    let result = tokio::select! {
+        result = tokio::time::timeout(timeout, child.wait()) => result,
+        never = async { capture_stderr(&mut stderr, &mut output).await; pending::<Infallible>().await } => {
+            match never {}
+        }
+    };
+    let reason = match result {
+        Ok(Ok(status)) if status.success() => return Ok(()),
+        Ok(Ok(status)) => match status.signal() {
+            Some(signal) => format!("signal {signal}"),
+            None => format!("exit code {}", status.code().unwrap_or_default()),
+        },
+        Ok(Err(error)) => error.to_string(),
+        Err(_) => {
+            kill_process_group(&mut child, group).await;
+            format!("the alert agent timed out after {} s", timeout.as_secs())
+        }
+    };
+    // Children of it may hold its output open for ever.
+    let _ =
+        tokio::time::timeout(STDERR_DRAIN_TIMEOUT, capture_stderr(&mut stderr, &mut output)).await;
+    let error_output = String::from_utf8_lossy(&output).trim().replace('\n', "; ");
+    Err(AgentFailure { reason, stderr: error_output })
+}
+
+async fn kill_process_group(child: &mut Child, group: Option<Pid>) {
+    if let Some(group) = group {
+        // It may have ended just now.
+        let _ = killpg(group, Signal::SIGKILL);
+    }
+    let _ = child.wait().await;
+}
+
+/// Keeps the start of an agent's error output, and drains the rest so that the agent does not block.
+async fn capture_stderr(stderr: &mut Option<ChildStderr>, output: &mut Vec<u8>) {
+    let Some(stderr) = stderr else { return };
+    let mut chunk = [0; 1_024];
+    while let Ok(length) = stderr.read(&mut chunk).await
+        && length > 0
+    {
+        let remaining = STDERR_BYTES_MAX.saturating_sub(output.len());
+        output.extend_from_slice(&chunk[..length.min(remaining)]);
+    }
+}

@@ -1,0 +1,95 @@
+//! Keeps the history within its size on disk. sled's files grow well beyond their content and hardly shrink, so the
+//! newest records are copied into a new database.
+
+use std::fs;
+use std::path::Path;
+use std::time::Duration;
+
+use rota_store::{Archive, Error, Key};
+
+/// Whether the directory is close to its limit. The margin is for the writes until the next check.
+pub fn needs_compaction(dir: &Path, bytes_max: u64) -> bool {
+    disk_usage(dir) > bytes_max / 8 * 7
+}
+
+/// Replaces the archive with one that holds its newest records in about half of `bytes_max`.
+pub fn rewrite(
+    archive: Archive,
+    dir: &Path,
+    key: Option<Key>,
+    bytes_max: u64,
+) -> Result<Archive, Error> {
+    let (new, old) = (dir.with_extension("new"), dir.with_extension("old"));
+    for leftover in [&new, &old].into_iter().filter(|path| path.exists()) {
+        fs::remove_dir_all(leftover)?;
+    }
+    let mut copy = Archive::open(&new)?.with_encryption(key.clone());
+    let mut unmeasured = 0;
+    for event in archive.range(..).rev() {
+        let (record_key, record) = event?;
+        copy.add(&record_key, &record, bytes_max)?;
+        unmeasured += (record_key.len() + record.len()) as u64;
+        if unmeasured > bytes_max / 128 {
+            unmeasured = 0;
+            copy.flush()?;
+            if disk_usage(&new) >= bytes_max / 2 {
+                break;
+            }
+        }
+    }
+    copy.flush()?;
+    // sled addresses its files by path, so both databases are closed first.
+    drop((archive, copy));
+    fs::rename(dir, &old)?;
+    fs::rename(&new, dir)?;
+    fs::remove_dir_all(old)?;
+    Ok(reopen(dir)?.with_encryption(key))
+}
+
+/// sled's background threads hold the lock for a moment after a database is dropped.
+fn reopen(dir: &Path) -> Result<Archive, Error> {
+    for _ in 0..100 {
+        match Archive::open(dir) {
+            Err(Error::InUse) => std::thread::sleep(Duration::from_millis(50)),
+            opened => return opened,
+        }
+    }
+    Err(Error::InUse)
+}
+
+fn disk_usage(path: &Path) -> u64 {
+    match fs::read_dir(path) {
+        Ok(entries) => entries.flatten().map(|entry| disk_usage(&entry.path())).sum(),
+        Err(_) => fs::metadata(path).map_or(0, |file| file.len()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn slow_the_directory_stays_within_its_limit_and_keeps_the_newest_records() {
+        const LIMIT: u64 = 8 << 20;
+        let parent = tempfile::tempdir().unwrap();
+        let dir = parent.path().join("history");
+        let mut archive = Archive::open(&dir).unwrap();
+        for number in 0..12_000_u32 {
+            archive.add(&number.to_be_bytes(), &[7; 1_000], LIMIT).unwrap();
+            if number % 50 == 0 {
+                archive.flush().unwrap();
+                assert!(disk_usage(parent.path()) <= LIMIT, "after {number} records");
+                if needs_compaction(&dir, LIMIT) {
+                    archive = rewrite(archive, &dir, None, LIMIT).unwrap();
+                }
+            }
+        }
+        let kept: Vec<_> = archive.range(..).rev().map(|event| event.unwrap().0).collect();
+        assert!(kept.len() > 500, "{}", kept.len());
+        assert!(
+            kept.iter()
+                .zip((0..12_000_u32).rev())
+                .all(|(key, number)| *key == number.to_be_bytes())
+        );
+    }
+}

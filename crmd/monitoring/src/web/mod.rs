@@ -1,0 +1,112 @@
+//! The HTTP server for the web UI and [`crate::metrics`].
+//!
+//! The page is the files in `page/`, built into the program. It polls the status report and
+//! the newest history entries. Only a signed-in user ([`SessionStore`]) can make changes, which run as
+//! `rota` commands ([`commands`], [`edits`]).
+
+pub mod commands;
+pub mod edits;
+mod options;
+mod routes;
+mod serve;
+mod sessions;
+mod status;
+
+use std::pin::Pin;
+use std::sync::Arc;
+
+use rota_events::history::{HistoryEvent, NodeChange, Record};
+use serde_json::{Value, json};
+
+pub use crate::compat::status_json;
+pub use crate::compat::web_aliases::*;
+pub use routes::{AccessPolicy, FqdnPolicy};
+pub use serve::{serve, tls_acceptor};
+pub use sessions::{SessionStore, SessionUser};
+pub use status::render_status;
+
+use crate::history_store::{HistoryQuery, HistoryStore};
+use crate::limits::WEB_EVENTS_MAX;
+
+/// A document that is generated for each request.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Document {
+    /// Metrics in the text format of OpenMetrics.
+    Metrics,
+    /// The status report, as JSON.
+    Status,
+    /// The newest records of the history, as JSON, oldest first.
+    Events,
+}
+
+/// Generates documents for one user.
+pub type DocumentSource = Arc<
+    dyn Fn(Document) -> Pin<Box<dyn Future<Output = Result<String, DocumentError>> + Send>>
+        + Send
+        + Sync,
+>;
+
+/// Why there is no document.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum DocumentError {
+    /// The daemon is shutting down.
+    #[error("the daemon is shutting down")]
+    Ending,
+    /// The user may not read it, for this reason.
+    #[error("{0}")]
+    Forbidden(String),
+    /// The user's identity has changed since sign-in, as described.
+    #[error("{0}")]
+    Stranger(String),
+}
+
+/// Whether a record is a monitor with the expected result.
+fn is_routine(event: &HistoryEvent) -> bool {
+    matches!(event, HistoryEvent::Operation { operation, .. }
+        if operation.task == "monitor" && operation.succeeded())
+}
+
+/// The newest history records for [`Document::Events`]. This may block on the disk.
+pub fn events_json(history: Option<&HistoryStore>) -> String {
+    let newest = HistoryQuery { newest: Some(WEB_EVENTS_MAX), ..HistoryQuery::default() };
+    let found = history.and_then(|history| history.read(newest).ok()).unwrap_or_default();
+    let records = found.iter().filter_map(|(position, bytes)| {
+        let record = Record::decode(bytes).filter(|record| !is_routine(&record.what))?;
+        let text = record.what.to_string();
+        let number = position.to_string();
+        Some(json!({ "number": number, "at_ms": record.at_ms, "text": text, "kind": event_category(&record.what) }))
+    });
+    serde_json::Value::from_iter(records).to_string()
+}
+
+/// A record's category for the web UI.
+fn event_category(event: &HistoryEvent) -> Value {
+    match event {
+        HistoryEvent::Configured(_) => json!({ "is": "change" }),
+        HistoryEvent::Operation { operation, .. } if operation.succeeded() => {
+            json!({ "is": "operation" })
+        }
+        HistoryEvent::Operation { .. } => json!({ "is": "failure" }),
+        HistoryEvent::Planned { .. } => json!({ "is": "plan" }),
+        HistoryEvent::Node { node, how: change } => {
+            let category = if matches!(change, NodeChange::Lost | NodeChange::Unheard) {
+                "failure"
+            } else {
+                "node"
+            };
+            json!({ "is": category, "node": node })
+        }
+        HistoryEvent::Fencing { target, .. } | HistoryEvent::FenceAsked { target, .. } => {
+            json!({ "is": "fencing", "node": target })
+        }
+        HistoryEvent::Attribute { .. }
+        | HistoryEvent::Timing { .. }
+        | HistoryEvent::Agreed { .. }
+        | HistoryEvent::Altered { .. } => {
+            json!({ "is": "attribute" })
+        }
+        HistoryEvent::Service { resource, up, wanted: planned, .. } => {
+            json!({ "is": "service", "resource": resource, "up": up, "wanted": planned })
+        }
+    }
+}

@@ -1,0 +1,302 @@
+//! HTTP routes and their access control.
+
+use std::net::IpAddr;
+use std::sync::Arc;
+use std::time::Instant;
+
+use axum::Router;
+use axum::body::{Body, to_bytes};
+use axum::extract::{Request, State};
+use axum::http::header::{
+    AUTHORIZATION, CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE, HOST, HeaderValue,
+    REFERRER_POLICY, X_CONTENT_TYPE_OPTIONS,
+};
+use axum::http::{HeaderMap, StatusCode};
+use axum::middleware::{self, Next};
+use axum::response::{IntoResponse, Response};
+use axum::routing::{get, post};
+use serde_json::json;
+use tokio::sync::Semaphore;
+
+use super::commands::CommandRequest;
+use super::edits::{EditForm, Invocation};
+use super::sessions::{SessionStore, SessionUser};
+use super::{Document, DocumentError, DocumentSource, options};
+use crate::limits::{COMMANDS_MAX, REQUEST_BYTES_MAX, REQUEST_TIMEOUT};
+
+/// The embedded files of the web UI: path, content type and text.
+const FILES: &[(&str, &str, &str)] = &[
+    ("/", "text/html", include_str!("page/page.html")),
+    ("/page.css", "text/css", include_str!("page/page.css")),
+    ("/page.js", "text/javascript", include_str!("page/page.js")),
+    ("/parts.js", "text/javascript", include_str!("page/parts.js")),
+    ("/server.js", "text/javascript", include_str!("page/server.js")),
+    ("/now.js", "text/javascript", include_str!("page/now.js")),
+    ("/past.js", "text/javascript", include_str!("page/past.js")),
+    ("/acts.js", "text/javascript", include_str!("page/acts.js")),
+    ("/command.js", "text/javascript", include_str!("page/command.js")),
+    ("/config.js", "text/javascript", include_str!("page/config.js")),
+    ("/config-forms.js", "text/javascript", include_str!("page/config-forms.js")),
+    ("/constraints.js", "text/javascript", include_str!("page/constraints.js")),
+    ("/dependencies.js", "text/javascript", include_str!("page/dependencies.js")),
+    ("/forms.js", "text/javascript", include_str!("page/forms.js")),
+    ("/grid.js", "text/javascript", include_str!("page/grid.js")),
+    ("/impact.js", "text/javascript", include_str!("page/impact.js")),
+    ("/nodes.js", "text/javascript", include_str!("page/nodes.js")),
+    ("/pager.js", "text/javascript", include_str!("page/pager.js")),
+    ("/store.js", "text/javascript", include_str!("page/store.js")),
+];
+
+const JSON: &str = "application/json";
+
+/// The access policy of one listener.
+#[derive(Clone)]
+pub struct AccessPolicy {
+    /// The documents for anonymous requests; `None` requires sign-in.
+    pub open: Option<DocumentSource>,
+    /// The sessions; `None` on a listener that could be eavesdropped.
+    pub guests: Option<Arc<SessionStore>>,
+    /// Where fully qualified host names are accepted.
+    pub full_names: FqdnPolicy,
+}
+
+/// Where a fully qualified `Host` header is accepted. Otherwise a foreign site could read anonymous documents through
+/// DNS rebinding.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum FqdnPolicy {
+    /// Nowhere: local clients use the address.
+    Nowhere,
+    /// Only for metrics, since Prometheus addresses targets by name.
+    Metrics,
+    /// Everywhere, since reading requires sign-in.
+    Everywhere,
+}
+
+const METRICS: &str = "/metrics";
+
+#[derive(Clone)]
+struct RouterState {
+    policy: AccessPolicy,
+    /// Commands that may run at once.
+    command_permits: Arc<Semaphore>,
+}
+
+/// The router of a listener.
+pub fn routes(policy: AccessPolicy) -> Router {
+    let state = RouterState { policy, command_permits: Arc::new(Semaphore::new(COMMANDS_MAX)) };
+    let mut pages = Router::new();
+    for &(path, content_type, text) in FILES {
+        let content_type = HeaderValue::from_str(&format!("{content_type}; charset=utf-8"));
+        let content_type = content_type.unwrap_or(HeaderValue::from_static("text/plain"));
+        pages = pages.route(path, get(async move || ([(CONTENT_TYPE, content_type)], text)));
+    }
+    pages
+        .route("/status.json", get(get_status))
+        .route("/events.json", get(get_events))
+        .route("/session", post(sign_in).delete(sign_out))
+        .route("/options.json", get(async || ([(CONTENT_TYPE, JSON)], options::options_json())))
+        .route("/command", post(post_command))
+        .route("/edit", post(post_edit))
+        .route(METRICS, get(get_metrics))
+        .layer(middleware::from_fn_with_state(state.clone(), check_host_header))
+        .fallback(async || {
+            (
+                StatusCode::NOT_FOUND,
+                "not found: the web UI is at /, and Prometheus metrics are at /metrics\n",
+            )
+        })
+        .layer(middleware::map_response(add_security_headers))
+        .layer(middleware::from_fn(buffer_request))
+        .with_state(state)
+}
+
+/// Buffers a request with a timeout, so that a stalled client cannot hold a connection slot.
+async fn buffer_request(request: Request, next: Next) -> Response {
+    let (head, body) = request.into_parts();
+    match tokio::time::timeout(REQUEST_TIMEOUT, to_bytes(body, REQUEST_BYTES_MAX)).await {
+        Ok(Ok(body)) => next.run(Request::from_parts(head, Body::from(body))).await,
+        Ok(Err(_)) => StatusCode::PAYLOAD_TOO_LARGE.into_response(),
+        Err(_) => StatusCode::REQUEST_TIMEOUT.into_response(),
+    }
+}
+
+async fn get_status(state: State<RouterState>, headers: HeaderMap) -> Response {
+    state.serve_document(&headers, Document::Status, JSON).await
+}
+
+async fn get_events(state: State<RouterState>, headers: HeaderMap) -> Response {
+    state.serve_document(&headers, Document::Events, JSON).await
+}
+
+async fn get_metrics(state: State<RouterState>, headers: HeaderMap) -> Response {
+    let content_type = "application/openmetrics-text; version=1.0.0; charset=utf-8";
+    state.serve_document(&headers, Document::Metrics, content_type).await
+}
+
+/// Exchanges a ticket for a session key.
+async fn sign_in(State(state): State<RouterState>, ticket: String) -> Response {
+    let Some(sessions) = &state.policy.guests else {
+        let reason = "signing in is disabled on this unencrypted address; use the address of 'web' in rotad.toml\n";
+        return (StatusCode::FORBIDDEN, reason).into_response();
+    };
+    match sessions.sign_in(ticket.trim(), Instant::now()) {
+        Some((key, user)) => {
+            tracing::info!(user = user.name, "signed in to the web UI");
+            let content_type = [(CONTENT_TYPE, HeaderValue::from_static(JSON))];
+            (content_type, json!({ "key": key, "name": user.name }).to_string()).into_response()
+        }
+        None => {
+            let reason = "this link has expired or was already used: 'rota web' on that host prints a new one\n";
+            (StatusCode::FORBIDDEN, reason).into_response()
+        }
+    }
+}
+
+async fn sign_out(State(state): State<RouterState>, headers: HeaderMap) -> StatusCode {
+    if let (Some(sessions), Some(key)) = (&state.policy.guests, bearer_token(&headers)) {
+        sessions.sign_out(key, Instant::now());
+    }
+    StatusCode::NO_CONTENT
+}
+
+async fn post_command(
+    State(state): State<RouterState>,
+    headers: HeaderMap,
+    body: String,
+) -> Response {
+    let Some(user) = state.session_user(&headers) else { return unauthorized() };
+    let request: CommandRequest = match serde_json::from_str(&body) {
+        Ok(request) => request,
+        Err(error) => return bad_request(&error),
+    };
+    let arguments = match request.to_args() {
+        Ok(args) => args.into_iter().map(str::to_owned).collect(),
+        Err(reason) => return bad_request(&reason),
+    };
+    state.run_command(user, Invocation { arguments, input: String::new() }, false).await
+}
+
+async fn post_edit(State(state): State<RouterState>, headers: HeaderMap, form: String) -> Response {
+    let Some(user) = state.session_user(&headers) else { return unauthorized() };
+    match serde_json::from_str::<EditForm>(&form).map(|edit| edit.invocation()) {
+        Ok(Ok(invocation)) => state.run_command(user, invocation, true).await,
+        Ok(Err(reason)) => bad_request(&reason),
+        Err(error) => bad_request(&error),
+    }
+}
+
+fn bad_request(reason: &impl ToString) -> Response {
+    (StatusCode::BAD_REQUEST, reason.to_string()).into_response()
+}
+
+impl RouterState {
+    /// Runs `rota` as the guest. With `echo`, the reply includes the arguments.
+    async fn run_command(
+        &self,
+        user: Arc<SessionUser>,
+        invocation: Invocation,
+        echo: bool,
+    ) -> Response {
+        let Ok(permit) = Arc::clone(&self.command_permits).try_acquire_owned() else {
+            let reason = "too many commands from the web UI are running; try again\n";
+            return (StatusCode::SERVICE_UNAVAILABLE, reason).into_response();
+        };
+        // Closing the browser in the middle of a restart must not end it there: the service would stay off.
+        let run = tokio::spawn(async move {
+            let _permit = permit;
+            let Invocation { arguments, input } = invocation;
+            let mut answer = json!(user.rota.run_with_input(&arguments, &input).await);
+            if echo {
+                answer["arguments"] = json!(arguments);
+            }
+            answer.to_string()
+        });
+        match run.await {
+            Ok(answer) => ([(CONTENT_TYPE, JSON)], answer).into_response(),
+            Err(error) => (StatusCode::INTERNAL_SERVER_ERROR, error.to_string()).into_response(),
+        }
+    }
+
+    fn session_user(&self, headers: &HeaderMap) -> Option<Arc<SessionUser>> {
+        self.policy.guests.as_ref()?.find(bearer_token(headers)?, Instant::now())
+    }
+
+    async fn serve_document(
+        &self,
+        headers: &HeaderMap,
+        document: Document,
+        content_type: &'static str,
+    ) -> Response {
+        let user = self.session_user(headers);
+        // Report an expired key even where anonymous access is allowed.
+        let anonymous = self.policy.open.as_ref().filter(|_| bearer_token(headers).is_none());
+        let Some(source) = user.as_ref().map(|user| &user.documents).or(anonymous) else {
+            return unauthorized();
+        };
+        match source(document).await {
+            Ok(text) => {
+                ([(CONTENT_TYPE, HeaderValue::from_static(content_type))], text).into_response()
+            }
+            Err(reason) => {
+                let code = match reason {
+                    DocumentError::Ending => StatusCode::SERVICE_UNAVAILABLE,
+                    DocumentError::Forbidden(_) => StatusCode::FORBIDDEN,
+                    DocumentError::Stranger(_) => StatusCode::UNAUTHORIZED,
+                };
+                (code, format!("{reason}\n")).into_response()
+            }
+        }
+    }
+}
+
+fn unauthorized() -> Response {
+    (StatusCode::UNAUTHORIZED, "sign in first: 'rota web' on that host prints a link\n")
+        .into_response()
+}
+
+/// A request's session key. It is not a cookie, so other sites cannot use it.
+fn bearer_token(headers: &HeaderMap) -> Option<&str> {
+    headers.get(AUTHORIZATION)?.to_str().ok()?.strip_prefix("Bearer ")
+}
+
+async fn check_host_header(
+    State(state): State<RouterState>,
+    request: Request,
+    next: Next,
+) -> Response {
+    let allows_fqdn = match state.policy.full_names {
+        FqdnPolicy::Nowhere => false,
+        FqdnPolicy::Metrics => request.uri().path() == METRICS,
+        FqdnPolicy::Everywhere => true,
+    };
+    if allows_fqdn || is_ip_or_short_host(request.headers()) {
+        return next.run(request).await;
+    }
+    let reason = "unknown host name: use this host's address (other names are refused to prevent DNS rebinding)\n";
+    (StatusCode::MISDIRECTED_REQUEST, reason).into_response()
+}
+
+/// Whether the `Host` header is absent, an IP address, or a name without a dot.
+fn is_ip_or_short_host(headers: &HeaderMap) -> bool {
+    let Some(host) = headers.get(HOST).and_then(|host| host.to_str().ok()) else { return true };
+    let name = host.rsplit_once(':').map_or(host, |(name, port)| {
+        if port.bytes().all(|byte| byte.is_ascii_digit()) { name } else { host }
+    });
+    let name = name.trim_start_matches('[').trim_end_matches(']');
+    name.parse::<IpAddr>().is_ok() || !name.contains('.')
+}
+
+/// Adds security headers: same-origin content only, and no caching.
+async fn add_security_headers(mut response: Response) -> Response {
+    let policy = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; \
+                  img-src data:; frame-ancestors 'none'; base-uri 'none'; form-action 'none'";
+    for (name, value) in [
+        (CACHE_CONTROL, "no-store"),
+        (X_CONTENT_TYPE_OPTIONS, "nosniff"),
+        (REFERRER_POLICY, "no-referrer"),
+        (CONTENT_SECURITY_POLICY, policy),
+    ] {
+        response.headers_mut().insert(name, HeaderValue::from_static(value));
+    }
+    response
+}

@@ -1,0 +1,84 @@
+//! Connections, bounded in number and time, in the clear or over TLS.
+
+use std::io;
+use std::sync::Arc;
+
+use axum::Router;
+use hyper::server::conn::http1;
+use hyper_util::rt::{TokioIo, TokioTimer};
+use hyper_util::service::TowerToHyperService;
+use rustls::ServerConfig;
+use rustls::pki_types::pem::PemObject;
+use rustls::pki_types::{CertificateDer, PrivateKeyDer};
+use tokio::io::{AsyncRead, AsyncWrite};
+use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::Semaphore;
+use tokio_rustls::TlsAcceptor;
+
+use super::routes::{AccessPolicy, routes};
+use crate::limits::{CONNECTION_LIFETIME, CONNECTIONS_MAX, REQUEST_TIMEOUT};
+
+/// Builds a TLS acceptor from a PEM certificate and key. Also returns the leaf certificate in DER.
+///
+/// # Errors
+/// When the PEM is invalid or the key does not match.
+pub fn tls_acceptor(certificate: &str, key: &str) -> io::Result<(TlsAcceptor, Vec<u8>)> {
+    let chain = CertificateDer::pem_slice_iter(certificate.as_bytes());
+    let chain = chain.collect::<Result<Vec<_>, _>>().map_err(io::Error::other)?;
+    let leaf_der = chain.first().map(|first| first.to_vec()).unwrap_or_default();
+    let key = PrivateKeyDer::from_pem_slice(key.as_bytes()).map_err(io::Error::other)?;
+    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let config = ServerConfig::builder_with_provider(provider)
+        .with_safe_default_protocol_versions()
+        .map_err(io::Error::other)?
+        .with_no_client_auth()
+        .with_single_cert(chain, key)
+        .map_err(io::Error::other)?;
+    Ok((TlsAcceptor::from(Arc::new(config)), leaf_der))
+}
+
+/// Serves connections forever, over TLS if `tls` is given.
+pub async fn serve(listener: TcpListener, tls: Option<TlsAcceptor>, policy: AccessPolicy) {
+    let permits = Arc::new(Semaphore::new(CONNECTIONS_MAX));
+    let routes = routes(policy);
+    loop {
+        // The semaphore is never closed. Excess connections wait in the listen backlog.
+        let permit = Arc::clone(&permits).acquire_owned().await;
+        match listener.accept().await {
+            Ok((stream, _)) => {
+                let (routes, tls) = (routes.clone(), tls.clone());
+                tokio::spawn(async move {
+                    // Errors of a single connection are ignored.
+                    let _ = tokio::time::timeout(
+                        CONNECTION_LIFETIME,
+                        handle_connection(stream, tls, routes),
+                    )
+                    .await;
+                    drop(permit);
+                });
+            }
+            Err(error) => {
+                tracing::warn!(%error, "could not accept connections for the metrics and the web UI");
+                tokio::time::sleep(REQUEST_TIMEOUT).await;
+            }
+        }
+    }
+}
+
+async fn handle_connection(
+    stream: TcpStream,
+    tls: Option<TlsAcceptor>,
+    routes: Router,
+) -> io::Result<()> {
+    let Some(tls) = tls else { return serve_http(stream, routes).await };
+    let handshake = tokio::time::timeout(REQUEST_TIMEOUT, tls.accept(stream)).await;
+    serve_http(handshake??, routes).await
+}
+
+async fn serve_http(stream: impl AsyncRead + AsyncWrite + Unpin, routes: Router) -> io::Result<()> {
+    let mut server = http1::Builder::new();
+    // This timeout also closes idle connections.
+    server.timer(TokioTimer::new()).header_read_timeout(REQUEST_TIMEOUT);
+    let served = server.serve_connection(TokioIo::new(stream), TowerToHyperService::new(routes));
+    served.await.map_err(io::Error::other)
+}

@@ -1,0 +1,74 @@
+//! Display names of actions and action requests.
+
+use rota_executor::action_request::{ActionRequest, RequestedAction};
+use rota_ids::{OpKind, Text};
+use rota_transition::{Action, ResourceOp, Task};
+
+/// The display name of an action request: `vip_start_0`.
+pub fn request_key(request: &ActionRequest) -> Text {
+    match &request.task {
+        RequestedAction::Run(op) => op.key.to_string().into(),
+        RequestedAction::Cancel { resource, operation, interval } => {
+            format!("cancel {resource}_{operation}_{interval}").into()
+        }
+        RequestedAction::Leave => "leave".into(),
+    }
+}
+
+/// The display name of an action; none for pseudo-actions.
+pub fn action_key(action: &Action) -> Option<Text> {
+    let node = action.node.as_ref().map(|name| format!(" on {name}")).unwrap_or_default();
+    let key = match &action.task {
+        Task::Pseudo { .. } => return None,
+        Task::Resource(op) => format!("{}{node}", op.key),
+        Task::Cancel { resource, operation, interval } => {
+            format!("cancel {resource}_{operation}_{interval}{node}")
+        }
+        Task::Fence { target, action, .. } => format!("fence {target} ({})", action.as_str()),
+        Task::ClearFailures { resource, .. } => format!("clear failures of {resource}{node}"),
+        Task::Shutdown => {
+            format!("shut down {}", action.node.as_ref().map_or("", |it| it.as_str()))
+        }
+        Task::DeleteHistory { resource, .. } => format!("delete the history of {resource}{node}"),
+        Task::Maintenance { on } => format!("maintenance {on}{node}"),
+        Task::LiftShutdownLock { resource } => format!("unlock {resource}{node}"),
+    };
+    Some(key.into())
+}
+
+/// Whether an operation is a stop or a demotion.
+pub fn is_stop_or_demote(op: &ResourceOp) -> bool {
+    matches!(op.kind(), OpKind::Stop | OpKind::Demote)
+}
+
+/// Whether an action is the same probe as the one in flight. Only probes can be shared, because they change nothing.
+pub fn is_same_probe(task: &Task, in_flight: &ResourceOp) -> bool {
+    let Task::Resource(op) = task else { return false };
+    op.is_monitor()
+        && op.interval == 0
+        && op.resource == in_flight.resource
+        && op.operation == in_flight.operation
+        && op.interval == in_flight.interval
+        && op.params == in_flight.params
+        // The log records only whether the result was the one that its own request expected.
+        && op.expected_rc == in_flight.expected_rc
+        && (&op.class, &op.provider, &op.agent)
+            == (&in_flight.class, &in_flight.provider, &in_flight.agent)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_probe_is_shared_only_if_the_expected_result_is_the_same() {
+        let probe = |expected_rc| ResourceOp {
+            operation: "monitor".into(),
+            expected_rc,
+            ..ResourceOp::default()
+        };
+        let wanted = Task::Resource(Box::new(probe(7)));
+        assert!(is_same_probe(&wanted, &probe(7)));
+        assert!(!is_same_probe(&wanted, &probe(0)));
+    }
+}

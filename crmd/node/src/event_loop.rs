@@ -1,0 +1,73 @@
+//! The event loop. The daemon and the simulator run the same loop with different [`Environment`].
+
+use rota_protocol::refusal::Refusal;
+use rota_replica::LogStore;
+
+use crate::event::{ClientReply, Effect, Event, Now, RequestId};
+use crate::node::{Error, Node};
+
+pub use crate::compat::event_loop_aliases::*;
+
+/// The maximum number of events in one round.
+pub const BATCH_MAX: usize = 256;
+
+/// A node's environment: sockets, processes and a clock, real or simulated.
+pub trait Environment {
+    /// The store of the Raft log.
+    type Store: LogStore;
+
+    /// The node; none once its daemon has exited, which any effect may cause.
+    fn node(&mut self) -> Option<&mut Node<Self::Store>>;
+
+    /// The time.
+    fn now(&self) -> Now;
+
+    /// The next event, without blocking.
+    fn next_event(&mut self) -> Option<Event>;
+
+    /// Executes an effect.
+    fn carry_out(&mut self, effect: Effect);
+
+    /// Refuses a client's request. The default delivers the message without its kind.
+    fn refuse(&mut self, request: RequestId, refusal: Refusal) {
+        self.carry_out(Effect::Tell { request, told: ClientReply::Refused(refusal.message) });
+    }
+}
+
+/// Runs one round: takes the pending events, sends the leader's new entries, then flushes the node and executes its
+/// effects until none are left.
+///
+/// # Errors
+/// Every error is fatal for the node.
+pub fn run_round(environment: &mut impl Environment) -> Result<(), Error> {
+    for _ in 0..BATCH_MAX {
+        let (Some(event), now, Some(node)) =
+            (environment.next_event(), environment.now(), environment.node())
+        else {
+            break;
+        };
+        node.step(now, event)?;
+    }
+    let now = environment.now();
+    let early = environment.node().map(|node| node.take_early_messages(now));
+    execute_effects(environment, early.unwrap_or_default());
+    while let Some(node) = environment.node() {
+        let (effects, has_more) = (node.flush_effects(now)?, node.has_more_effects());
+        for (request, refusal) in node.take_refusals() {
+            environment.refuse(request, refusal);
+        }
+        execute_effects(environment, effects);
+        if !has_more {
+            break;
+        }
+    }
+    Ok(())
+}
+
+fn execute_effects(environment: &mut impl Environment, effects: Vec<Effect>) {
+    for effect in effects {
+        if environment.node().is_some() {
+            environment.carry_out(effect);
+        }
+    }
+}

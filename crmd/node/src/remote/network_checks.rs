@@ -1,0 +1,115 @@
+//! This member's network checks of all remote nodes.
+
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+use std::sync::Arc;
+
+use rota_cib::remote::MANAGEMENT_NETWORK;
+use rota_ids::{NodeId, Text};
+
+use super::settings::RemoteSettings;
+use crate::protocol::remote::UnansweredChecks;
+use crate::protocol::stream::CheckTarget;
+use crate::state::ClusterState;
+
+#[derive(Default)]
+pub struct NetworkChecks {
+    targets: Arc<Vec<CheckTarget>>,
+    results: Vec<UnansweredChecks>,
+    /// A round has begun, and has no result yet.
+    is_running: bool,
+    /// The targets have to be listed again.
+    is_outdated: bool,
+    /// The configuration of the round that is running, and of the latest results.
+    config_versions: [Option<(u64, u64)>; 2],
+}
+
+impl NetworkChecks {
+    /// The nodes, their addresses or the configuration have changed.
+    pub const fn mark_outdated(&mut self) {
+        self.is_outdated = true;
+    }
+
+    /// The targets of the next round, unless one is still running.
+    pub fn begin_round(
+        &mut self,
+        state: &ClusterState,
+        configured: &RemoteSettings,
+    ) -> Option<Arc<Vec<CheckTarget>>> {
+        if std::mem::replace(&mut self.is_running, true) {
+            return None;
+        }
+        if std::mem::take(&mut self.is_outdated) {
+            let key = |it: &CheckTarget| (it.node, it.address);
+            let before: BTreeMap<_, _> = self.targets.iter().map(key).zip(&self.results).collect();
+            let targets = targets(state, configured);
+            let result =
+                |it| before.get(&key(it)).map_or_else(UnansweredChecks::default, |it| **it);
+            self.results = targets.iter().map(result).collect();
+            self.targets = Arc::new(targets);
+        }
+        self.config_versions[0] = configured.version;
+        Some(Arc::clone(&self.targets))
+    }
+
+    /// Takes the result of a round: whether each target has answered.
+    pub fn record_results(&mut self, answered: &[bool]) {
+        (self.is_running, self.config_versions[1]) = (false, self.config_versions[0]);
+        for (result, &is_answered) in self.results.iter_mut().zip(answered) {
+            result.rounds = if is_answered { 0 } else { result.rounds.saturating_add(1) };
+            result.was_answered |= is_answered;
+        }
+    }
+
+    /// The configuration that the latest results follow.
+    pub fn version(&self) -> (u64, u64) {
+        self.config_versions[1].unwrap_or_default()
+    }
+
+    /// The failing checks of the nodes that may run resources.
+    pub fn unanswered(
+        &self,
+        state: &ClusterState,
+    ) -> BTreeMap<NodeId, BTreeMap<Text, UnansweredChecks>> {
+        let mut failing: BTreeMap<NodeId, BTreeMap<Text, UnansweredChecks>> = BTreeMap::new();
+        for (target, result) in self.targets.iter().zip(&self.results) {
+            if result.rounds > 0 && state.node_state(target.node).live().is_some() {
+                failing.entry(target.node).or_default().insert(target.network.clone(), *result);
+            }
+        }
+        failing
+    }
+
+    /// Whether this member's latest check of a network had no answer.
+    pub fn is_failing(&self, node: NodeId, network: &str) -> bool {
+        let first = self.targets.partition_point(|target| target.node < node);
+        let own = self.targets[first..].iter().take_while(|target| target.node == node);
+        own.zip(&self.results[first..])
+            .any(|(target, result)| target.network == network && result.rounds > 0)
+    }
+
+    /// A node has a new session, so checks that failed before say nothing about it.
+    pub fn reset_failures(&mut self, node: NodeId) {
+        let first = self.targets.partition_point(|target| target.node < node);
+        let own = self.targets[first..].iter().take_while(|target| target.node == node);
+        own.zip(&mut self.results[first..]).for_each(|(_, it)| it.rounds = it.rounds.min(1));
+    }
+}
+
+/// In the order of the node ids. A node is checked from its first session on.
+fn targets(state: &ClusterState, configured: &RemoteSettings) -> Vec<CheckTarget> {
+    let mut targets = Vec::new();
+    for remote in state.remotes().filter(|remote| remote.epoch > 0) {
+        let definition = configured.definition_of(remote);
+        let port = definition.map_or(rota_cib::remote::DEFAULT_PORT, |it| it.port);
+        let management = definition.and_then(|it| it.address).or(remote.address);
+        let further = definition.into_iter().flat_map(|it| it.networks.iter().cloned());
+        let networks = management.map(|address| (MANAGEMENT_NETWORK.into(), address)).into_iter();
+        targets.extend(networks.chain(further).map(|(network, address)| CheckTarget {
+            node: remote.node.id,
+            network,
+            address: SocketAddr::new(address, port),
+        }));
+    }
+    targets
+}

@@ -1,0 +1,68 @@
+//! What the configuration says about remote nodes, read once per edit.
+
+use std::collections::BTreeMap;
+
+use rota_cib::Cib;
+use rota_cib::options::{self, CLUSTER};
+use rota_cib::remote::{self, Definition};
+use rota_cib::value::{lenient_integer, parse_duration};
+use rota_cib::zone::Zone;
+use rota_ids::{NodeName, Text, WallTime};
+
+use crate::cib;
+use crate::protocol::level::REMOTES;
+use crate::state::{ClusterState, RemoteNode};
+
+#[derive(Default)]
+pub struct RemoteSettings {
+    /// Administrative epoch and last edit.
+    pub version: Option<(u64, u64)>,
+    pub definitions: BTreeMap<NodeName, Definition>,
+    /// `remote-timeout`, in rounds of one second.
+    pub timeout: u32,
+    /// `remote-max-lost`.
+    pub max_lost_percent: usize,
+    /// `remote-fencing-rate`.
+    pub fencings_per_minute: usize,
+}
+
+impl RemoteSettings {
+    /// Reads the configuration if it was edited. Returns whether it was.
+    pub fn refresh(&mut self, state: &ClusterState, now: WallTime, zone: &Zone) -> bool {
+        let header = &state.cib.header;
+        let version = (header.version.admin_epoch, header.edited.unwrap_or(header.version.epoch));
+        if state.reached < REMOTES || self.version.replace(version) == Some(version) {
+            return false;
+        }
+        let definitions = remote::definitions(&state.cib.config, now, zone);
+        self.definitions = definitions.into_iter().map(|it| (it.name.clone(), it)).collect();
+        let property = |name| Property { cib: &state.cib, name, now, zone };
+        let number = |value: &str| usize::try_from(lenient_integer(value)?).ok();
+        let timeout = property("remote-timeout").parse(parse_duration).as_secs();
+        self.timeout = u32::try_from(timeout.max(remote::TIMEOUT_MIN_S)).unwrap_or(u32::MAX);
+        self.max_lost_percent = property("remote-max-lost").parse(number);
+        self.fencings_per_minute = property("remote-fencing-rate").parse(number);
+        true
+    }
+
+    pub fn definition_of(&self, remote: &RemoteNode) -> Option<&Definition> {
+        self.definitions.get(&remote.node.name).filter(|it| it.kind == remote.kind)
+    }
+}
+
+struct Property<'a> {
+    cib: &'a Cib,
+    name: &'static str,
+    now: WallTime,
+    zone: &'a Zone,
+}
+
+impl Property<'_> {
+    /// The configured value, or the default if that is missing or invalid.
+    fn parse<T: Default>(&self, parse: impl Fn(&str) -> Option<T>) -> T {
+        let value: Option<Text> =
+            cib::property_by_aliases(self.cib, &[self.name], self.now, self.zone);
+        let default = || parse(options::find(CLUSTER, self.name)?.default);
+        value.and_then(|value| parse(&value)).or_else(default).unwrap_or_default()
+    }
+}

@@ -1,0 +1,370 @@
+//! Builds the status report.
+
+use std::collections::BTreeSet;
+
+use rota_cib::Cib;
+use rota_cib::constraint::Role;
+use rota_fencing::{DeviceProof, FenceGoal, Outcome, Proof};
+use rota_ids::{Incarnation, NodeId, NodeName, Text, WallTime};
+use rota_status::{Conditions, split_remedy};
+
+use super::warning::Warning;
+use super::{
+    DatagramReport, FailureReport, FencingReport, NodeCondition, NodeReport, ResourceReport,
+    SchedulerContext, StatusReport, degraded, disks, fencing_warnings, keys, masakari, quorum,
+    remotes, replicas, watchdogs,
+};
+use crate::cib;
+use crate::state::ClusterState;
+use crate::status_snapshot::StatusSnapshot;
+
+/// Builds the status report from a node's view.
+pub fn status(snapshot: &StatusSnapshot, local_node: &NodeName, now: WallTime) -> StatusReport {
+    StatusDraft::new(snapshot, local_node, now).render().0
+}
+
+/// A status report whose warnings are not rendered yet.
+pub struct StatusDraft {
+    /// The report, without warnings and troubles.
+    pub report: StatusReport,
+    conditions: Conditions,
+    warnings: Vec<Warning>,
+}
+
+impl StatusDraft {
+    /// Collects the status from a node's view.
+    pub fn new(snapshot: &StatusSnapshot, local_node: &NodeName, now: WallTime) -> Self {
+        let state = &snapshot.state;
+        let cib = &*snapshot.cib();
+        let context = SchedulerContext::from_snapshot(snapshot);
+        let running = rota_policy::instance_statuses_with(
+            cib,
+            now,
+            &context.clone().into_options(snapshot.zone.clone()),
+        );
+        let failed = rota_policy::in_standby_by_failure(cib, now, &snapshot.zone);
+        let fencing = rota_policy::is_fencing_enabled(cib, now, &snapshot.zone);
+        let report = StatusReport {
+            cluster: state.name.clone(),
+            via: local_node.clone(),
+            dc: snapshot.leader.and_then(|id| state.name_of(id)).cloned(),
+            quorum: snapshot.quorum,
+            fencing,
+            term: snapshot.term.0,
+            view: state.view.id.0,
+            nodes: node_reports(snapshot, &failed),
+            remotes: remotes::remote_reports(state, fencing, &failed),
+            resources: running
+                .into_iter()
+                .map(|instance| resource_report(snapshot, &context, instance))
+                .collect(),
+            failures: failure_reports(cib),
+            fencing_history: fencing_history(state),
+            fencing_now: snapshot.doings.fencing.clone(),
+            pending: snapshot.doings.descriptions(),
+            warnings: Vec::new(),
+            troubles: Vec::new(),
+            links: Vec::new(),
+            datagrams: DatagramReport::default(),
+            keys: keys::keys_report(state),
+            restraint: context,
+        };
+        let mut conditions = Conditions::default();
+        conditions.failed_fencing_indices = state
+            .fencing
+            .iter()
+            .enumerate()
+            .filter(|(_, recorded)| matches!(recorded.entry.outcome, Outcome::Exhausted { .. }))
+            .map(|(index, _)| index)
+            .collect();
+        Self {
+            warnings: collect_warnings(snapshot, cib, &report, &failed, now),
+            report,
+            conditions,
+        }
+    }
+
+    /// Removes the advice to run `rota cluster recover`, which causes a split brain if the other nodes are running.
+    pub fn withdraw_recovery_advice(&mut self) {
+        self.warnings.retain(|warning| !matches!(warning, Warning::LostWithoutQuorum { .. }));
+    }
+
+    /// The report with its warnings as text, and the conditions that they describe.
+    pub fn render(self) -> (StatusReport, Conditions) {
+        let Self { mut report, mut conditions, warnings } = self;
+        for warning in warnings {
+            warning.record_in(&mut conditions);
+            report.warnings.push(warning.to_string().into());
+        }
+        (report, conditions)
+    }
+}
+
+fn collect_warnings(
+    snapshot: &StatusSnapshot,
+    cib: &Cib,
+    report: &StatusReport,
+    standby_after_failure: &BTreeSet<NodeName>,
+    now: WallTime,
+) -> Vec<Warning> {
+    let state = &snapshot.state;
+    let is_maintenance_mode = cib::is_maintenance_mode(&state.cib, now, &snapshot.zone);
+    // Without a log this host knows nothing about the cluster.
+    let mut warnings = if report.nodes.is_empty() {
+        vec![disks::all_logs_lost_warning(snapshot).unwrap_or(Warning::NoRaftLog)]
+    } else {
+        quorum::warnings(snapshot, report, is_maintenance_mode)
+    };
+    // Unsupported settings stay in the configuration and are ignored.
+    let ignored = rota_cib::validate::unsupported::unsupported_features(&state.cib.config);
+    warnings.extend(ignored.into_iter().map(|finding| Warning::IgnoredSetting { finding }));
+    warnings.extend(remotes::warnings(state, &report.remotes));
+    warnings.extend(masakari::unreported_hosts_warning(state, &report.remotes));
+    warnings.extend(remotes::unfinalized_upgrade_warning(state));
+    let spoiling = rota_cib::validate::duplicate_findings(&state.cib.config);
+    warnings.extend(spoiling.into_iter().map(|finding| Warning::ConfigurationError { finding }));
+    warnings.extend(snapshot.doings.refused.clone().map(Warning::TransitionRejected));
+    warnings.extend(is_maintenance_mode.then_some(Warning::MaintenanceMode));
+    warnings.extend(shutdown_warnings(snapshot));
+    warnings.extend(hidden_standby_warnings(state, &report.nodes));
+    warnings.extend(
+        standby_after_failure
+            .iter()
+            .map(|node| Warning::StandbyAfterFailure { node: node.clone() }),
+    );
+    warnings.extend(fencing_warnings::fenced_but_alive_warnings(snapshot));
+    warnings.extend(fencing_warnings::cloned_host_warnings(snapshot));
+    warnings.extend(fencing_warnings::failing_request_warnings(state));
+    warnings.extend(keys::stalled_rotation_warning(snapshot));
+    warnings.extend(keys::missing_rotation_warning(state, now));
+    warnings.extend(disks::warnings(snapshot));
+    warnings.extend(replicas::warnings(snapshot));
+    warnings.extend(fencing_warnings::missing_device_warning(snapshot, report.fencing, now));
+    warnings.extend(watchdogs::warnings(snapshot, now));
+    warnings.extend(fencing_warnings::misconfiguration_warnings(snapshot, now));
+    warnings.extend(degraded::degraded_warnings(cib, &report.resources));
+    warnings.extend(degraded::disabled_monitors_warning(cib, &report.resources));
+    warnings.extend(degraded::alert_warnings(state));
+    warnings.extend(left_running_warnings(state));
+    warnings
+}
+
+fn left_running_warnings(state: &ClusterState) -> impl Iterator<Item = Warning> {
+    state.resources_left_running().into_iter().map(|(node, left)| {
+        let resources = left.iter().map(|one| one.id.clone()).collect();
+        Warning::LeftRunning { node, resources }
+    })
+}
+
+fn resource_report(
+    snapshot: &StatusSnapshot,
+    context: &SchedulerContext,
+    instance: rota_policy::InstanceStatus,
+) -> ResourceReport {
+    let spared = super::scheduler_context::fencing_skipped_reason(context, &instance);
+    let is_spared = spared.is_some();
+    let left = context.left_running_reason(&instance.id).filter(|_| instance.nodes.is_empty());
+    let reason = spared.or(left).or_else(|| snapshot.stuck.get(&instance.id).cloned());
+    ResourceReport {
+        blocked: instance.blocked || is_spared,
+        why: if instance.role_is_open { Some(append_promotion_caveat(reason)) } else { reason },
+        doing: instance.doing,
+        id: instance.id,
+        agent: instance.agent,
+        parents: instance.parents,
+        role: role_name(instance.role).into(),
+        nodes: instance.nodes,
+        failed: instance.failed,
+        managed: instance.managed,
+        disabled: instance.disabled,
+    }
+}
+
+/// Adds to a reason, before its command, that the instance may be promoted.
+fn append_promotion_caveat(reason: Option<Text>) -> Text {
+    const DOUBT: &str =
+        "this instance may be promoted, which blocks the promotion of another instance";
+    let Some(reason) = reason else { return DOUBT.into() };
+    let (reason, command) = split_remedy(&reason);
+    let command = command.map(|command| format!(" -> {command}")).unwrap_or_default();
+    format!("{}; {DOUBT}{command}", reason.trim_end()).into()
+}
+
+const fn role_name(role: Role) -> &'static str {
+    match role {
+        Role::Stopped => "Stopped",
+        Role::Started => "Started",
+        Role::Unpromoted => "Unpromoted",
+        Role::Promoted => "Promoted",
+    }
+}
+
+fn node_reports(
+    snapshot: &StatusSnapshot,
+    standby_after_failure: &BTreeSet<NodeName>,
+) -> Vec<NodeReport> {
+    let state = &snapshot.state;
+    state
+        .roster
+        .values()
+        .map(|member| NodeReport {
+            id: member.id.0,
+            name: member.name.clone(),
+            state: node_condition(snapshot, member.id, &member.name, standby_after_failure),
+            votes: snapshot.voters.contains(&member.id),
+            life: state
+                .view
+                .members
+                .get(&member.id)
+                .map(|incarnation| incarnation.to_string().into()),
+            witness: state.is_witness(member.id),
+            watchdog_s: state.watchdog_of(&member.name).map(|armed| armed.timeout_s),
+        })
+        .collect()
+}
+
+fn node_condition(
+    snapshot: &StatusSnapshot,
+    id: NodeId,
+    name: &NodeName,
+    standby_after_failure: &BTreeSet<NodeName>,
+) -> NodeCondition {
+    let state = &snapshot.state;
+    // A lost witness needs no fencing.
+    let is_harmless = state.is_idle_witness(id);
+    let lost = if is_harmless { NodeCondition::Offline } else { NodeCondition::Unclean };
+    if state.is_lost(id) && !is_harmless {
+        return lost;
+    }
+    let reachable = snapshot.hearing.rows.get(&id).map(|row| row.incarnation);
+    match (state.view.members.get(&id), reachable) {
+        (None, None) => return NodeCondition::Offline,
+        (None, Some(_)) => return NodeCondition::Pending,
+        // This incarnation has not joined yet. That includes the local node just after boot, whatever its old log says.
+        (Some(member), Some(now)) if *member != now => return NodeCondition::Pending,
+        (Some(_), None) if snapshot.departed.contains(&id) => return NodeCondition::Offline,
+        // An unreachable node is shown as lost, even if no quorum has recorded that.
+        (Some(_), None) => return lost,
+        (Some(_), Some(_)) => {}
+    }
+    if is_attribute_true(state, name, "maintenance") {
+        NodeCondition::Maintenance
+    } else if is_attribute_true(state, name, "standby") || standby_after_failure.contains(name) {
+        NodeCondition::Standby
+    } else {
+        NodeCondition::Online
+    }
+}
+
+fn is_attribute_true(state: &ClusterState, node: &NodeName, attribute: &str) -> bool {
+    cib::node_attribute(&state.cib, node, attribute)
+        .is_some_and(|value| rota_cib::value::parse_bool(&value) == Some(true))
+}
+
+/// Warnings for a standby that maintenance hides: ending the maintenance would move all resources away.
+fn hidden_standby_warnings(state: &ClusterState, nodes: &[NodeReport]) -> Vec<Warning> {
+    let hides = |node: &&NodeReport| {
+        node.state == NodeCondition::Maintenance
+            && !node.witness
+            && is_attribute_true(state, &node.name, "standby")
+    };
+    let warning =
+        |NodeReport { name, .. }: &NodeReport| Warning::StandbyInMaintenance { node: name.clone() };
+    nodes.iter().filter(hides).map(warning).collect()
+}
+
+/// Warnings for nodes with a pending shutdown, which leave as soon as nothing blocks them.
+fn shutdown_warnings(snapshot: &StatusSnapshot) -> impl Iterator<Item = Warning> {
+    let state = &snapshot.state;
+    // The request does not apply to a later incarnation.
+    let is_current = |(id, incarnation): &(&NodeId, &Incarnation)| {
+        snapshot.hearing.rows.get(id).is_none_or(|row| row.incarnation == **incarnation)
+    };
+    let shutting_down = state.view.members.iter().filter(is_current).map(|(id, _)| id);
+    let shutting_down = shutting_down.filter(|id| {
+        cib::has_shutdown_request(&state.cib, **id) && !snapshot.departed.contains(id)
+    });
+    shutting_down
+        .filter_map(|id| state.name_of(*id))
+        .map(|name| Warning::ShuttingDown { node: name.clone() })
+}
+
+fn failure_reports(cib: &Cib) -> Vec<FailureReport> {
+    let mut failures = Vec::new();
+    for state in &cib.status.nodes {
+        for history in &state.history {
+            // The failure slot may hold a result that is no failure, such as a probe that found the resource running.
+            let failed = history.operations.iter().filter(|op| {
+                op.id.ends_with("_last_failure_0")
+                    && op.has_failed()
+                    && !op.is_agent_not_installed()
+            });
+            for op in failed {
+                failures.push(FailureReport {
+                    resource: history.id.clone(),
+                    key: op.key.clone().unwrap_or_default(),
+                    node: state.uname.as_str().into(),
+                    rc: op.rc,
+                    reason: op.exit_reason.clone().unwrap_or_default(),
+                    at: WallTime(op.last_rc_change.unwrap_or_default()),
+                });
+            }
+        }
+    }
+    failures
+}
+
+fn fencing_history(state: &ClusterState) -> Vec<FencingReport> {
+    state
+        .fencing
+        .iter()
+        .map(|recorded| {
+            let outcome: Text = match &recorded.entry.outcome {
+                Outcome::Proven(proof) => {
+                    format!("fenced: {}", state.describe_fencing_proof(proof)).into()
+                }
+                Outcome::TurnedOn => "powered on again".into(),
+                Outcome::OnFailed { why } => format!("power-on failed: {why}").into(),
+                // The `crm_mon` of release f44fe766 matches this prefix.
+                Outcome::Exhausted { why } => format!("all fence devices failed: {why}").into(),
+                Outcome::Withdrawn => "cancelled".into(),
+            };
+            FencingReport {
+                target: recorded.entry.target.clone(),
+                action: match recorded.entry.wish {
+                    FenceGoal::Off => "off",
+                    FenceGoal::Reboot => "reboot",
+                    FenceGoal::On => "on",
+                }
+                .into(),
+                at: recorded.at,
+                outcome,
+                proven: matches!(recorded.entry.outcome, Outcome::Proven(_)),
+            }
+        })
+        .collect()
+}
+
+impl ClusterState {
+    /// The reason shown for a scheduled fencing.
+    pub(crate) fn fencing_reason(&self, target: &NodeName) -> &'static str {
+        match self.node_named(target).map(|member| member.id) {
+            Some(id) if self.is_lost(id) => "it was lost unexpectedly",
+            Some(id) if self.incarnation_of(id).is_some() => {
+                "a resource has failed there, and may still be running"
+            }
+            Some(_) | None => "the state of its resources is unknown",
+        }
+    }
+
+    /// Describes a fencing confirmation, with node names instead of IDs.
+    pub fn describe_fencing_proof(&self, proof: &Proof) -> String {
+        let Proof::PoweredOff { devices } = proof else { return proof.to_string() };
+        let descriptions = devices.iter().map(|DeviceProof { device, agent, executor, how }| {
+            let by = self.name_of(*executor);
+            let by = by.map_or_else(|| format!("node {executor}"), ToString::to_string);
+            format!("{device} ({agent}) by {by}: {how}")
+        });
+        descriptions.collect::<Vec<_>>().join("; ")
+    }
+}

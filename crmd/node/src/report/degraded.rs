@@ -1,0 +1,96 @@
+//! Warnings about problems that are not resource failures, and so appear nowhere else.
+
+use rota_cib::Cib;
+use rota_cib::options::ENABLED;
+use rota_cib::resource::Primitive;
+use rota_cib::status::{OperationRecord, ResourceHistory, normalize_degraded_rc};
+use rota_ids::{Text, strip_instance_suffix};
+
+use super::ResourceReport;
+use super::warning::Warning;
+use crate::state::ClusterState;
+
+/// The private attribute in which a node reports a failed alert agent. Its value is the agent's path, a colon, and the
+/// outcome.
+pub fn alert_attribute(alert: &str) -> Text {
+    format!("#rota-alert-{alert}").into()
+}
+
+/// Warnings for alerts whose last call failed.
+pub(super) fn alert_warnings(state: &ClusterState) -> Vec<Warning> {
+    let mut warnings = Vec::new();
+    for alert in &state.cib.config.alerts {
+        let (name, agent) = (alert_attribute(&alert.id), format!("{}:", alert.path));
+        // Ignore failures of a previously configured agent.
+        let failed = state.private.iter().filter_map(|(node, attributes)| {
+            Some((
+                node.clone(),
+                attributes.get(&name).filter(|outcome| outcome.starts_with(&agent))?,
+            ))
+        });
+        let (nodes, outcomes): (Vec<_>, Vec<&Text>) = failed.unzip();
+        warnings.extend(outcomes.first().map(|outcome| Warning::AlertFailed {
+            alert: alert.id.clone(),
+            nodes,
+            outcome: (*outcome).clone(),
+        }));
+    }
+    warnings
+}
+
+/// A warning for managed resources whose monitors are all disabled.
+pub(super) fn disabled_monitors_warning(
+    cib: &Cib,
+    resources: &[ResourceReport],
+) -> Option<Warning> {
+    let is_unmonitored = |resource: &&Primitive| {
+        let mut monitors =
+            resource.operations.ops.iter().filter(|op| op.name == "monitor").peekable();
+        let runs = |it: &ResourceReport| {
+            strip_instance_suffix(&it.id) == resource.id && it.managed && !it.nodes.is_empty()
+        };
+        monitors.peek().is_some()
+            && monitors.all(|op| !ENABLED.get_or_default(&op.attributes))
+            && resources.iter().any(runs)
+    };
+    let ids: Vec<_> = cib
+        .config
+        .all_primitives()
+        .filter(is_unmonitored)
+        .map(|resource| resource.id.clone())
+        .collect();
+    (!ids.is_empty()).then_some(Warning::MonitorsDisabled { resources: ids })
+}
+
+/// Warnings for degraded resources (OCF 1.1, exit codes 190 and 191).
+pub(super) fn degraded_warnings(cib: &Cib, resources: &[ResourceReport]) -> Vec<Warning> {
+    let mut warnings = Vec::new();
+    for state in &cib.status.nodes {
+        for history in &state.history {
+            let Some(record) =
+                latest_operation(history).filter(|op| normalize_degraded_rc(op.rc) != op.rc)
+            else {
+                continue;
+            };
+            let id = strip_instance_suffix(&history.id);
+            let runs = |resource: &ResourceReport| {
+                strip_instance_suffix(&resource.id) == id
+                    && resource.nodes.contains(&state.uname.as_str().into())
+            };
+            if resources.iter().any(runs) {
+                let reason = record.exit_reason.as_deref().filter(|reason| !reason.is_empty());
+                let (node, reason) = (&state.uname, reason.unwrap_or("no reason given"));
+                warnings.push(Warning::Degraded {
+                    resource: id.into(),
+                    node: node.clone(),
+                    reason: reason.into(),
+                });
+            }
+        }
+    }
+    warnings
+}
+
+fn latest_operation(history: &ResourceHistory) -> Option<&OperationRecord> {
+    history.operations.iter().filter(|op| op.operation != "notify").max_by_key(|op| op.call_id)
+}

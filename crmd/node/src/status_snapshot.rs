@@ -1,0 +1,133 @@
+//! A snapshot of a node's view. It is cheap to take on the event loop; reports are built from it elsewhere.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use rota_cib::Cib;
+use rota_cib::zone::Zone;
+use rota_ids::{NodeId, Term, Text, WallTime};
+use rota_membership::Reachability;
+use rota_replica::LogStore;
+
+use crate::cib;
+use crate::consensus::consistency::ReplicaStatus;
+use crate::consensus::stall::CommitStall;
+use crate::log_event::LogEvent;
+use crate::node::Node;
+use crate::protocol::entry::OperationResult;
+use crate::protocol::pending_actions::PendingActions;
+use crate::state::ClusterState;
+
+pub use crate::compat::status_snapshot_aliases::*;
+
+/// A snapshot of a node's view.
+#[derive(Clone, Debug)]
+pub struct StatusSnapshot {
+    /// The replicated state. Its CIB is shared, not copied.
+    pub state: ClusterState,
+    /// The leader, if known.
+    pub leader: Option<NodeId>,
+    /// Whether this node has quorum.
+    pub quorum: bool,
+    /// The Raft term.
+    pub term: Term,
+    /// The Raft voters.
+    pub voters: BTreeSet<NodeId>,
+    /// The reachability matrix.
+    pub hearing: Reachability,
+    /// Members that have announced their shutdown, which no membership records without quorum.
+    pub departed: BTreeSet<NodeId>,
+    /// The cluster's current activity.
+    pub doings: PendingActions,
+    /// Why resources are stopped or blocked; known only to the DC.
+    pub stuck: BTreeMap<Text, Text>,
+    /// The time zone for rules.
+    pub zone: Zone,
+    /// The release and replica health of each reachable node that reports them.
+    pub replicas: BTreeMap<NodeId, ReplicaStatus>,
+    /// This node's uncommitted results, while it cannot commit.
+    uncommitted_results: Vec<OperationResult>,
+    /// Whether a two-node fence race is undecided.
+    pub(crate) is_in_fence_race: bool,
+    /// Why this node, the only voter, does not elect itself.
+    pub(crate) awaited_peer: Option<LogEvent>,
+    /// Why nothing can be committed, if disks are the cause.
+    pub(crate) commit_stall: Option<CommitStall>,
+}
+
+impl StatusSnapshot {
+    /// Takes the snapshot.
+    pub fn capture<S: LogStore>(node: &Node<S>) -> Self {
+        let quorum = node.is_quorate();
+        let can_commit = quorum && node.commit_stall().is_none();
+        let uncommitted_results =
+            if can_commit { Vec::new() } else { node.execution().uncommitted_results() };
+        let members = &node.state().view.members;
+        let departed = node
+            .departed_peers()
+            .filter(|(peer, incarnation)| members.get(peer) == Some(incarnation));
+        let replicas = node.replica_statuses();
+        let is_consistent = |id: &NodeId| replicas.get(id).is_none_or(|status| !status.diverged);
+        Self {
+            departed: departed.map(|(peer, _)| peer).collect(),
+            state: node.state().clone(),
+            leader: node.leader().filter(is_consistent),
+            quorum,
+            term: node.replica().term(),
+            voters: node.members().voters,
+            hearing: node.reachability().clone(),
+            doings: node.pending_actions(),
+            stuck: node.blocked_reasons(),
+            zone: node.zone().clone(),
+            replicas,
+            uncommitted_results,
+            is_in_fence_race: node.is_in_fence_race(),
+            awaited_peer: node.awaited_peer(),
+            commit_stall: node.commit_stall().cloned(),
+        }
+    }
+
+    /// The highest feature level that a member supports; none if it has not reported one.
+    pub fn supported_level(&self, node: NodeId) -> Option<u32> {
+        self.state.view.members.get(&node)?;
+        let announced = self.state.announced_level(self.state.name_of(node)?);
+        let is_current = announced > 0 && self.state.reached <= announced;
+        self.replicas.get(&node).map(|status| status.level).or(is_current.then_some(announced))
+    }
+
+    /// The committed CIB with pending operations and the results that this node cannot commit.
+    pub fn cib(&self) -> Arc<Cib> {
+        let mut cib = Arc::clone(&self.state.cib);
+        for result in &self.uncommitted_results {
+            let Some(member) = self.state.node_named(&result.node) else { continue };
+            for change in cib::changes_for_result(&cib, member.id, result) {
+                // A change that fails must not hide the rest of the status.
+                let _ =
+                    rota_cib::change::apply(Arc::make_mut(&mut cib), &change, WallTime::default());
+            }
+        }
+        for change in self.uncommitted_losses() {
+            let _ = rota_cib::change::apply(Arc::make_mut(&mut cib), &change, WallTime::default());
+        }
+        if self.doings.orders.iter().any(|request| request.begun.is_some()) {
+            self.doings.add_pending_records(Arc::make_mut(&mut cib));
+        }
+        cib
+    }
+
+    /// Without quorum no membership records a loss, and clients would see an unclean node as online.
+    fn uncommitted_losses(&self) -> impl Iterator<Item = rota_cib::change::Change> {
+        let is_lost = |node: &&NodeId| {
+            !self.quorum && !self.hearing.rows.contains_key(node) && !self.departed.contains(node)
+        };
+        let lost = self.state.view.members.keys().filter(is_lost);
+        lost.filter_map(|node| {
+            Some(cib::mark_node_lost(
+                *node,
+                self.state.name_of(*node)?,
+                self.state.is_idle_witness(*node),
+            ))
+        })
+        .flatten()
+    }
+}

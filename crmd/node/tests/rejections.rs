@@ -1,0 +1,324 @@
+//! Rejected results, unanswered requests, outdated transitions and client limits.
+
+use rota_cib::change::{Change, Configure, Edit, InsertPosition, Item};
+use rota_cib::status::OperationRecord;
+use rota_fencing::{AttemptId, FenceGoal, Reply};
+use rota_ids::{BootId, Incarnation, MachineDigest, Moment, NodeId, StartId, ViewId};
+use rota_membership::{JoinKind, Report, View};
+use rota_node::action_request::{ActionRequest, ActionRequestId, FencingToken, RequestedAction};
+use rota_node::entry::{Entry, OperationResult, Proposal, ProposalId};
+use rota_node::limits::CLIENTS_MAX;
+use rota_node::links::LinkChangeRequest;
+use rota_node::message::Message;
+use rota_node::planner::SchedulerRunId;
+use rota_node::{
+    ClientReply, ClientRequest, Effect, Event, LogEvent, Now, RequestId, SchedulerJob,
+    SchedulerResult,
+};
+use rota_transition::{OpKey, ResourceOp};
+
+use crate::single_node::{NOW, SingleNodeCluster, incarnation};
+
+impl SingleNodeCluster {
+    fn propose(&mut self, number: u64, entry: Entry) {
+        let id = ProposalId { node: NodeId(2), life: incarnation(2), number };
+        let proposal = Proposal { id, settled_below: number, at: NOW, entry };
+        let (bytes, before) = (proposal.encode().expect("it has bytes"), self.last_log_index());
+        self.step(Event::Peer { from: NodeId(2), message: Message::Propose(bytes) });
+        self.step(Event::Tick);
+        assert!(self.last_log_index() > before, "it comes into the log, whatever that makes of it");
+    }
+
+    fn has_pending_operation(&self, operation: &str) -> bool {
+        self.node.pending_action_lines().iter().any(|what| what.contains(operation))
+    }
+
+    /// A node reports this request as in flight.
+    fn report_in_flight(&mut self, from: NodeId, id: ActionRequestId, task: RequestedAction) {
+        let in_flight =
+            vec![ActionRequest { id, token: FencingToken::default(), task, afterwards: None }];
+        let message = Message::Synced { term: self.node.replica().term(), in_flight };
+        self.step(Event::Peer { from, message });
+    }
+
+    /// Sets a cluster property. Returns the scheduler job that follows, if any.
+    fn set_property(&mut self, name: &str, value: &str) -> Option<SchedulerJob> {
+        let values = vec![(name.into(), value.into())];
+        let edits = vec![Edit::SetProperties { set: "p".into(), values }];
+        let change = Change::Configure(Configure { edits, ..Configure::default() });
+        let request = RequestId(self.now_ms);
+        let mut effects = self.step(Event::Asked { request, ask: ClientRequest::Change(change) });
+        effects.extend(self.step(Event::Tick));
+        find_scheduler_job(effects)
+    }
+
+    /// Delivers a scheduler result. Returns whether it is executed, and the next job.
+    fn deliver_scheduler_result(
+        &mut self,
+        scheduler_result: SchedulerResult,
+    ) -> (bool, Option<SchedulerJob>) {
+        let mut effects = self.step(Event::Planned(Box::new(scheduler_result)));
+        effects.extend(self.step(Event::Tick));
+        let begins = |effect: &Effect| matches!(effect, Effect::Tale(LogEvent::Planned { .. }));
+        (effects.iter().any(begins), find_scheduler_job(effects))
+    }
+
+    /// Installs a membership that node 2 belongs to, or has left cleanly.
+    fn install_membership(&mut self, number: u64, includes_second_node: bool) {
+        let members = [(NodeId(1), incarnation(1)), (NodeId(2), incarnation(2))];
+        let (members, left) =
+            members.into_iter().partition(|(n, _)| includes_second_node || n.0 == 1);
+        let id = ViewId(self.node.state().view.id.0 + 1);
+        self.propose(number, Entry::View(View { id, members, left }));
+        let is_member = self.node.state().view.members.contains_key(&NodeId(2));
+        assert_eq!(is_member, includes_second_node, "the view is installed");
+    }
+}
+
+fn find_scheduler_job(effects: Vec<Effect>) -> Option<SchedulerJob> {
+    effects.into_iter().find_map(|effect| match effect {
+        Effect::Plan(job) => Some(*job),
+        _ => None,
+    })
+}
+
+/// It could never reconnect if the addresses changed on all its links.
+#[test]
+fn link_addresses_cannot_change_while_a_node_is_offline() {
+    let mut cluster = SingleNodeCluster::new();
+    cluster.add_second_node();
+    let mut refused = || {
+        let addresses = [("n1".into(), ([10, 9, 0, 1], 7610).into())].into();
+        let client_request = ClientRequest::Links(LinkChangeRequest::Update(0, addresses));
+        let mut effects = cluster.step(Event::Asked { request: RequestId(9), ask: client_request });
+        effects.extend(cluster.step(Event::Tick));
+        effects.into_iter().find_map(|effect| match effect {
+            Effect::Tell { told: ClientReply::Refused(reason), .. } => Some(reason),
+            _ => None,
+        })
+    };
+    let reason = refused().expect("it is refused");
+    assert!(reason.contains("n2 is offline, and would use the old address of n1"), "{reason}");
+}
+
+/// A host leaves with a hung agent and returns in the same boot. The result arrives before the host is a member again,
+/// and is rejected.
+#[test]
+fn a_request_whose_result_is_rejected_is_no_longer_awaited() {
+    let mut cluster = SingleNodeCluster::new();
+    cluster.add_second_node();
+    cluster.install_membership(1, true);
+    cluster.install_membership(2, false);
+
+    let term = cluster.node.replica().term();
+    let id = ActionRequestId { term, number: 7 };
+    let key = OpKey { resource: "vip".into(), operation: "monitor".into(), interval: 0 };
+    let op = ResourceOp { resource: "vip".into(), key, is_probe: true, ..ResourceOp::default() };
+    let task = RequestedAction::Run(Box::new(op));
+    cluster.report_in_flight(NodeId(2), id, task);
+    assert!(cluster.has_pending_operation("vip_monitor_0"));
+
+    let result = OperationResult {
+        node: "n2".into(),
+        life: Incarnation { start: StartId(2), ..incarnation(2) },
+        order: Some(id),
+        resource: "vip".into(),
+        class: "ocf".into(),
+        provider: None,
+        agent: "Dummy".into(),
+        expected_rc: 7,
+        is_probe: true,
+        recorded: true,
+        record: OperationRecord::default(),
+        listed: None,
+        afterwards: None,
+    };
+    cluster.propose(3, Entry::Result(Box::new(result)));
+    assert!(
+        !cluster.has_pending_operation("vip_monitor_0"),
+        "{:?}",
+        cluster.node.pending_action_lines()
+    );
+}
+
+/// The resource would otherwise be blocked until the next DC.
+#[test]
+fn an_unanswered_request_is_abandoned() {
+    let mut cluster = SingleNodeCluster::new();
+    let id = ActionRequestId { term: cluster.node.replica().term(), number: 7 };
+    let key = OpKey { resource: "vip".into(), operation: "start".into(), interval: 0 };
+    let operation = "start".into();
+    let op = ResourceOp {
+        resource: "vip".into(),
+        operation,
+        key,
+        timeout_ms: 20_000,
+        ..Default::default()
+    };
+    cluster.report_in_flight(NodeId(1), id, RequestedAction::Run(Box::new(op)));
+    cluster.step(Event::Tick);
+    cluster.now_ms += 75_000;
+    cluster.step(Event::Tick);
+    assert!(cluster.has_pending_operation("vip_start_0"), "it may hang as long as that");
+    let before = cluster.last_log_index();
+    cluster.now_ms += 10_000;
+    cluster.step(Event::Tick);
+    cluster.step(Event::Tick);
+    assert!(
+        !cluster.has_pending_operation("vip_start_0"),
+        "{:?}",
+        cluster.node.pending_action_lines()
+    );
+    assert!(
+        cluster.last_log_index() > before,
+        "the log forgets what it knew of it, so that it is looked for"
+    );
+}
+
+/// Whether the second outdated transition in a row is executed after this change.
+fn executes_outdated_transition_after(name: &str, value: &str) -> bool {
+    let mut cluster = SingleNodeCluster::new();
+    let run_id = SchedulerRunId { term: cluster.node.replica().term(), number: 1 };
+    cluster.deliver_scheduler_result(SchedulerJob::failed_result(run_id, "the first one".into()));
+    let first = cluster.set_property("batch-limit", "5").expect("a plan for the change");
+    assert!(cluster.set_property("batch-limit", "6").is_none(), "one after the other");
+    let (begins, second) = cluster.deliver_scheduler_result(first.run());
+    assert!(!begins, "it was overtaken");
+    let second = second.expect("a plan for both changes");
+    assert!(cluster.set_property(name, value).is_none());
+    let (begins, third) = cluster.deliver_scheduler_result(second.run());
+    assert!(third.is_some(), "there is another one in any case");
+    begins
+}
+
+#[test]
+fn an_outdated_transition_is_discarded_when_maintenance_begins() {
+    assert!(
+        executes_outdated_transition_after("batch-limit", "7"),
+        "who keeps changing his mind stops nobody"
+    );
+    assert!(!executes_outdated_transition_after("maintenance-mode", "true"));
+}
+
+impl SingleNodeCluster {
+    /// A fence device for node 2.
+    fn add_fence_device(&mut self) {
+        let device = "<cib><configuration><resources><primitive id='bmc' class='stonith' type='fence_test'>\
+             <instance_attributes id='i'><nvpair id='h' name='pcmk_host_list' value='n2'/>\
+             </instance_attributes></primitive></resources></configuration><status/></cib>";
+        let cib = rota_cib::xml::read(device.as_bytes()).expect("a good document");
+        let put =
+            |one| Edit::Put { item: Box::new(Item::Resource(one)), place: InsertPosition::Same };
+        let edits = cib.config.resources.iter().cloned().map(put).collect();
+        let change = Change::Configure(Configure { edits, ..Configure::default() });
+        let request = RequestId(self.now_ms);
+        self.step(Event::Asked { request, ask: ClientRequest::Change(change) });
+        self.step(Event::Tick);
+    }
+
+    /// Requests the power-off of node 2. Returns the device attempt, if any.
+    fn request_fencing(&mut self) -> Option<AttemptId> {
+        let request = RequestId(self.now_ms);
+        let client_request =
+            ClientRequest::Fence { target: "n2".into(), wish: FenceGoal::Off, by: "root".into() };
+        self.fence_attempt_after(Event::Asked { request, ask: client_request })
+    }
+
+    /// The device attempt that follows this event, if any.
+    fn fence_attempt_after(&mut self, event: Event) -> Option<AttemptId> {
+        let mut effects = self.step(event);
+        effects.extend(self.step(Event::Tick));
+        effects.into_iter().find_map(|effect| match effect {
+            Effect::RunDevice(order) => Some(order.attempt),
+            _ => None,
+        })
+    }
+}
+
+/// The disk was moved to another machine, and the device now points at that machine's BMC. Its power-off proves nothing
+/// about the old machine.
+#[test]
+fn a_copy_on_another_machine_is_not_fenced_in_place_of_the_lost_host() {
+    let on = |machine, boot| {
+        let boot = BootId::new(MachineDigest(machine), boot);
+        (NodeId(2), Incarnation { boot, start: StartId(1) })
+    };
+    let mut cluster = SingleNodeCluster::new();
+    cluster.add_second_node();
+    for (number, second) in [(1, Some(on(7, 2))), (2, None)] {
+        let members = [(NodeId(1), incarnation(1))].into_iter().chain(second).collect();
+        let id = ViewId(cluster.node.state().view.id.0 + 1);
+        cluster.propose(number, Entry::View(View { id, members, left: Default::default() }));
+    }
+    assert!(cluster.node.state().unclean.contains_key(&NodeId(2)), "it is lost");
+    let (peer, incarnation) = on(8, 3);
+    let birth = JoinKind::HostRestarted;
+    cluster.step(Event::Membership(Report::PeerHeard { peer, incarnation, birth }));
+    cluster.add_fence_device();
+    assert_eq!(cluster.request_fencing(), None);
+    let gone = Event::Membership(Report::PeerAbsent { peer });
+    assert!(
+        cluster.fence_attempt_after(gone).is_some(),
+        "whoever is switched off now is the old one"
+    );
+}
+
+/// The earlier fencing may have hit the wrong plug.
+#[test]
+fn a_manual_request_runs_the_device_again_despite_an_earlier_confirmation() {
+    let mut cluster = SingleNodeCluster::new();
+    cluster.add_second_node();
+    cluster.install_membership(1, true);
+    cluster.add_fence_device();
+
+    let attempt = cluster.request_fencing().expect("the device is asked");
+    let reply = Reply::ProvenOff { how: "off twice".into() };
+    cluster.step(Event::DeviceEnded { attempt, reply });
+    cluster.step(Event::Tick);
+    let again = cluster.request_fencing();
+    assert!(again.is_some_and(|next| next != attempt), "answered with the old proof");
+}
+
+fn refused_requests(effects: Vec<Effect>) -> Vec<RequestId> {
+    let of = |effect| match effect {
+        Effect::Tell { request, told: ClientReply::Refused(_) } => Some(request),
+        _ => None,
+    };
+    effects.into_iter().filter_map(of).collect()
+}
+
+/// Disconnected clients go unnoticed.
+#[test]
+fn the_oldest_idle_query_is_refused_when_too_many_wait() {
+    let mut cluster = SingleNodeCluster::new();
+    let id = ActionRequestId { term: cluster.node.replica().term(), number: 7 };
+    let key = OpKey { resource: "vip".into(), operation: "start".into(), interval: 0 };
+    let (operation, resource) = ("start".into(), "vip".into());
+    let op = ResourceOp { resource, operation, key, timeout_ms: 20_000, ..Default::default() };
+    // Keeps the cluster from being idle.
+    cluster.report_in_flight(NodeId(1), id, RequestedAction::Run(Box::new(op)));
+    let last = u64::try_from(CLIENTS_MAX).expect("a small number");
+    let mut rejected = Vec::new();
+    for number in 0..=last {
+        let event = Event::Asked { request: RequestId(number), ask: ClientRequest::WaitIdle };
+        rejected.extend(refused_requests(cluster.step(event)));
+    }
+    assert_eq!(rejected, [RequestId(0)]);
+}
+
+/// Without quorum, every change stays pending.
+#[test]
+fn the_number_of_pending_changes_is_limited() {
+    let mut cluster = SingleNodeCluster::new();
+    let now = Now { moment: Moment::from_millis(cluster.now_ms), wall: NOW };
+    let last = u64::try_from(CLIENTS_MAX).expect("a small number");
+    for number in 0..=last {
+        let values = vec![("batch-limit".into(), number.to_string().into())];
+        let edits = vec![Edit::SetProperties { set: "p".into(), values }];
+        let change = Change::Configure(Configure { edits, ..Configure::default() });
+        let event = Event::Asked { request: RequestId(number), ask: ClientRequest::Change(change) };
+        // None is sent before the next flush.
+        cluster.node.step(now, event).expect("it goes on");
+    }
+    assert_eq!(refused_requests(cluster.step(Event::Tick)), [RequestId(last)]);
+}

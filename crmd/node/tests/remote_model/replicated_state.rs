@@ -1,0 +1,170 @@
+//! The replicated state of one member, a remote host and a guest, and the entries that change it.
+
+use rota_cib::remote::Kind;
+use rota_executor::remote::Hello;
+use rota_executor::{Instance, OperationResult, Report, record};
+use rota_fencing::{Proof, Verdict};
+use rota_ids::{BootId, Incarnation, NodeId, NodeName, StartId, Term, WallTime};
+use rota_instance::{ActiveLimit, Key, Limits, OcfCode, ProbeCause};
+use rota_node::action_request::{ActionRequest, ActionRequestId, FencingToken, RequestedAction};
+use rota_node::entry::{DispatchRequest, Entry, Member, Proposal, ProposalId};
+use rota_node::level::LATEST;
+use rota_node::remotes::{LossResponse, RemoteEvent};
+use rota_node::state::{ClusterState, FIRST_REMOTE_ID, ProposalOutcome};
+use rota_transition::{OpKey, ResourceOp};
+
+pub const HOST: usize = 0;
+pub const GUEST: usize = 1;
+
+const NODE_NAMES: [&str; 2] = ["r1", "g1"];
+/// The one resource of each node. The guest runs in the host's.
+const RESOURCES: [&str; 2] = ["vm", "db"];
+const MEMBER: NodeId = NodeId(1);
+const DAEMON: Incarnation = Incarnation { boot: BootId(1), start: StartId(1) };
+const NOW: WallTime = WallTime(1_000_000);
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum Operation {
+    Probe,
+    Start,
+    Stop,
+}
+
+/// An intent: its number and its operation.
+pub type NumberedOperation = (u64, Operation);
+
+#[derive(Clone, Debug, PartialEq)]
+pub struct ReplicatedState {
+    pub state: ClusterState,
+    last_number: u64,
+}
+
+pub fn node_id(node: usize) -> NodeId {
+    NodeId(FIRST_REMOTE_ID.0 + node as u32)
+}
+
+fn action_request(node: usize, (number, operation): NumberedOperation) -> ActionRequest {
+    let (resource, name) = (RESOURCES[node], ["monitor", "start", "stop"][operation as usize]);
+    let op = ResourceOp {
+        key: OpKey { resource: resource.into(), operation: name.into(), interval: 0 },
+        resource: resource.into(),
+        class: "lsb".into(),
+        agent: resource.into(),
+        operation: name.into(),
+        is_probe: operation == Operation::Probe,
+        ..ResourceOp::default()
+    };
+    let id = ActionRequestId { term: Term(1), number };
+    ActionRequest {
+        id,
+        token: FencingToken::default(),
+        task: RequestedAction::Run(Box::new(op)),
+        afterwards: None,
+    }
+}
+
+impl ReplicatedState {
+    pub fn new() -> Self {
+        let links = vec![([10, 0, 0, 1], 7610).into()];
+        let member = Member { id: MEMBER, name: "n1".into(), links };
+        let first_entry = Entry::Found { cluster: "model".into(), member, life: DAEMON };
+        let mut log = Self {
+            state: ClusterState::bootstrap_at_level(&first_entry, NOW, LATEST),
+            last_number: 1,
+        };
+        let kinds = [Kind::Host, Kind::Guest(RESOURCES[HOST].into())];
+        let nodes = NODE_NAMES.into_iter().map(NodeName::from).zip(kinds).collect();
+        assert!(log.commit(Entry::Remote(vec![RemoteEvent::Added(nodes)])));
+        log
+    }
+
+    /// A number that was never used.
+    pub fn next_number(&mut self) -> u64 {
+        self.last_number += 1;
+        self.last_number
+    }
+
+    pub fn instance(&self, node: usize) -> Option<&Instance> {
+        self.state.instance_table()?.get(&Key { node: node_id(node), name: RESOURCES[node].into() })
+    }
+
+    pub fn pending_operation(&self, node: usize) -> Option<NumberedOperation> {
+        let intent = self.instance(node)?.next_intent()?;
+        let operation = match intent.op {
+            rota_instance::Op::Start => Operation::Start,
+            rota_instance::Op::Stop => Operation::Stop,
+            _ => Operation::Probe,
+        };
+        Some((intent.id.1, operation))
+    }
+
+    pub fn epoch(&self, node: usize) -> u64 {
+        self.state.remote(node_id(node)).expect("it was added").epoch
+    }
+
+    /// Requests an operation of a node's resource. Returns whether it was admitted.
+    pub fn dispatch(&mut self, node: usize, operation: Operation) -> bool {
+        self.dispatch_on(node_id(node), node, operation)
+    }
+
+    /// Whether the member could start a node's resource now.
+    pub fn admits_recovery(&self, node: usize) -> bool {
+        self.clone().dispatch_on(MEMBER, node, Operation::Start)
+    }
+
+    /// No probe is required, as with `resource-discovery=never`: the table alone has to be safe.
+    fn dispatch_on(&mut self, target: NodeId, node: usize, operation: Operation) -> bool {
+        let order = action_request(node, (self.next_number(), operation));
+        let request = DispatchRequest::parse(target, order, |_| None).expect("a known operation");
+        let limits = Limits { active: ActiveLimit::Total(1), ..Limits::default() };
+        self.commit(Entry::Dispatch(Box::new(DispatchRequest { limits, ..request })))
+    }
+
+    /// Every restarted daemon has lost its runtime directory, and asks for probes.
+    pub fn connect(&mut self, node: usize, incarnation: Incarnation, epoch: u64) -> bool {
+        let reprobe = (incarnation.start.0 > 1).then_some(ProbeCause::Unknown);
+        let (running, version) = Default::default();
+        let hello = Box::new(Hello { incarnation, epoch, reprobe, running, version });
+        let event =
+            RemoteEvent::Connected { node: node_id(node), gateway: MEMBER, address: None, hello };
+        self.commit(Entry::Remote(vec![event]))
+    }
+
+    pub fn mark_lost(&mut self, node: usize) -> bool {
+        let (epoch, response) = (self.epoch(node), LossResponse::Recover);
+        self.commit(Entry::Remote(vec![RemoteEvent::Lost { node: node_id(node), epoch, response }]))
+    }
+
+    pub fn confirm_fencing(&mut self, node: usize, daemon: Incarnation) -> bool {
+        let proof = Proof::PoweredOff { devices: Vec::new() };
+        self.commit(Entry::Verdict(Verdict::new(NODE_NAMES[node].into(), Some(daemon), proof)))
+    }
+
+    pub fn report_result(
+        &mut self,
+        node: usize,
+        daemon: Incarnation,
+        call: NumberedOperation,
+        code: OcfCode,
+    ) -> bool {
+        let (order, name) = (action_request(node, call), NodeName::from(NODE_NAMES[node]));
+        let op = order.operation().expect("it calls an agent");
+        let mut record = record::blank_record(&name, op, record::transition_key(op, Some(&order)));
+        (record.rc, record.call_id) = (code.number(), call.0 as i64);
+        self.commit(Entry::Report(Box::new(Report {
+            incarnation: daemon,
+            instance: op.resource.clone(),
+            order: order.id,
+            sequence: record.call_id,
+            result: Some(OperationResult::new(&name, daemon, op, Some(&order), record)),
+            definitions: Vec::new(),
+            node: name,
+        })))
+    }
+
+    fn commit(&mut self, entry: Entry) -> bool {
+        let id = ProposalId { node: MEMBER, life: DAEMON, number: self.next_number() };
+        let proposal = Proposal { id, settled_below: id.number, at: NOW, entry };
+        matches!(self.state.apply(&proposal).answer, Some(ProposalOutcome::Done(_)))
+    }
+}

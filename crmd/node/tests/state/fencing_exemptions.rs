@@ -1,0 +1,242 @@
+//! Which nodes are fenced for a failed stop, and which are spared.
+
+use std::time::Duration;
+
+use rota_cib::change::{
+    AttributeChange, AttributeKind, Change, Lifetime, NewValue, OperationFilter, ReplaceConfig,
+};
+use rota_ids::WallTime;
+use rota_node::entry::Entry;
+use rota_node::state::ClusterState;
+
+use super::fixture::{TestCluster, new_incarnation};
+use super::power_state::stop_result;
+
+const HOUR: Duration = Duration::from_secs(3600);
+
+/// The nodes that are spared despite a failed stop.
+fn exempt_nodes(log: &TestCluster) -> Vec<String> {
+    log.state
+        .fencing_exemptions()
+        .iter()
+        .map(|(resource, node)| format!("{resource} on {node}"))
+        .collect()
+}
+
+/// Records a result from the node's current incarnation.
+fn record_result(log: &mut TestCluster, node: &str, operation: &str, rc: i32, call_id: i64) {
+    let Entry::Result(mut result) = stop_result(node, rc, call_id) else { panic!("a result") };
+    let id = log.state.node_named(&node.into()).expect("a node").id;
+    result.life = log.state.view.members[&id];
+    result.record.operation = operation.into();
+    log.propose(Entry::Result(result));
+}
+
+/// The stop fails on this node.
+fn fail_stop(log: &mut TestCluster, node: &str) {
+    record_result(log, node, "stop", 1, 5);
+}
+
+/// The stop fails, and the node is fenced and returns.
+fn fail_stop_and_fence(log: &mut TestCluster, node: &str) {
+    fail_stop(log, node);
+    fence_and_rejoin(log, node);
+}
+
+/// The node is fenced and returns.
+fn fence_and_rejoin(log: &mut TestCluster, node: &str) {
+    let id = u32::from(node.as_bytes()[1] - b'0');
+    let all = log.state.view.members.clone();
+    let here = |node: &u32| all[&rota_ids::NodeId(*node)];
+    let others: Vec<_> =
+        (1..=3).filter(|other| *other != id).map(|other| (other, here(&other))).collect();
+    log.install_membership(&others, &[]);
+    log.confirm_fencing(node, here(&id));
+    let next = new_incarnation(here(&id).boot.0 + 10, 1);
+    log.install_membership(&[others, vec![(id, next)]].concat(), &[]);
+}
+
+fn advance_time(log: &mut TestCluster, time: Duration) {
+    log.now = WallTime(log.now.0 + time.as_secs().cast_signed());
+}
+
+#[test]
+fn nodes_are_spared_until_a_manual_cleanup() {
+    let mut log = TestCluster::new();
+    fail_stop_and_fence(&mut log, "n2");
+    fail_stop(&mut log, "n3");
+    assert_eq!(exempt_nodes(&log), ["web on n3"]);
+    let forget = |filter| {
+        Entry::Change(Change::ForgetOperations { resource: "web".into(), node: None, filter })
+    };
+    // As the scheduler does after `failure-timeout`.
+    log.propose(forget(OperationFilter::Failures));
+    assert_eq!(exempt_nodes(&log), ["web on n3"], "nobody has looked into it");
+    // As 'rota resource cleanup' does.
+    log.propose(forget(OperationFilter::Failed));
+    fail_stop(&mut log, "n1");
+    assert_eq!(exempt_nodes(&log), [""; 0]);
+}
+
+#[test]
+fn a_cleanup_on_one_node_causes_no_fencing_of_another() {
+    let mut log = TestCluster::new();
+    fail_stop_and_fence(&mut log, "n2");
+    fail_stop(&mut log, "n2");
+    fail_stop(&mut log, "n3");
+    let (node, filter) = (Some("2".into()), OperationFilter::Failed);
+    log.propose(Entry::Change(Change::ForgetOperations { resource: "web".into(), node, filter }));
+    assert_eq!(exempt_nodes(&log), ["web on n3"]);
+}
+
+#[test]
+fn a_successful_stop_ends_the_sparing() {
+    let mut log = TestCluster::new();
+    fail_stop_and_fence(&mut log, "n2");
+    record_result(&mut log, "n3", "stop", 0, 1);
+    fail_stop(&mut log, "n3");
+    assert_eq!(exempt_nodes(&log), [""; 0]);
+}
+
+#[test]
+fn fencing_without_a_failed_stop_spares_no_node() {
+    let mut log = TestCluster::new();
+    log.record_stopped_probe("n2", "web");
+    fence_and_rejoin(&mut log, "n2");
+    fail_stop(&mut log, "n3");
+    assert_eq!(exempt_nodes(&log), [""; 0]);
+}
+
+#[test]
+fn a_stop_that_fails_on_several_nodes_fences_only_one() {
+    let mut log = TestCluster::new();
+    fail_stop(&mut log, "n3");
+    fail_stop_and_fence(&mut log, "n2");
+    assert_eq!(exempt_nodes(&log), ["web on n3"]);
+}
+
+#[test]
+fn a_much_later_failed_stop_fences_again_but_not_the_same_node() {
+    let mut log = TestCluster::new();
+    fail_stop_and_fence(&mut log, "n2");
+    advance_time(&mut log, HOUR);
+    fail_stop(&mut log, "n2");
+    assert_eq!(
+        exempt_nodes(&log),
+        ["web on n2"],
+        "that would have no end where a host boots slowly"
+    );
+    fail_stop(&mut log, "n3");
+    assert_eq!(exempt_nodes(&log), ["web on n2"]);
+}
+
+/// Three instances of `web`, of which that on n1 is promoted.
+fn promotable_cluster() -> TestCluster {
+    let mut log = TestCluster::new();
+    log.announce_level(rota_node::level::LATEST);
+    let document = "<cib><configuration><crm_config/><nodes/><resources><clone id='web-clone'>\
+        <meta_attributes id='m'><nvpair id='p' name='promotable' value='true'/></meta_attributes>\
+        <primitive id='web' class='ocf' provider='t' type='Web'/></clone></resources><constraints/>\
+        </configuration><status/></cib>";
+    let config = Box::new(rota_cib::xml::read(document.as_bytes()).expect("a document").config);
+    let change = ReplaceConfig { config, ..ReplaceConfig::default() };
+    log.propose(Entry::Change(Change::ReplaceConfig(change)));
+    for node in ["n1", "n2", "n3"] {
+        start_replica(&mut log, node);
+    }
+    record_result(&mut log, "n1", "promote", 0, 2);
+    log
+}
+
+/// A former primary could otherwise return with the best score and outdated data.
+#[test]
+fn a_promotion_deletes_the_permanent_scores_of_offline_nodes() {
+    let mut log = promotable_cluster();
+    for node in ["1", "2"] {
+        let score = AttributeChange {
+            node: node.into(),
+            name: "master-web".into(),
+            value: NewValue::Set("1001".into()),
+            lifetime: Lifetime::Forever,
+            kind: AttributeKind::Plain,
+            set: None,
+        };
+        log.propose(Entry::Change(Change::SetAttribute(score)));
+    }
+    let members = [(2, new_incarnation(2, 1)), (3, new_incarnation(3, 1))];
+    log.install_membership(&members, &[(1, new_incarnation(1, 1))]);
+    record_result(&mut log, "n2", "promote", 0, 2);
+    let nodes = log.state.cib.config.nodes.iter();
+    let scored =
+        nodes.filter(|node| node.attributes.iter().any(|set| set.get("master-web").is_some()));
+    assert_eq!(scored.map(|node| node.uname.as_str()).collect::<Vec<_>>(), ["n2"]);
+}
+
+/// Starts a replica with a positive promotion score.
+fn start_replica(log: &mut TestCluster, node: &str) {
+    record_result(log, node, "start", 0, 1);
+    let id = log.state.node_named(&node.into()).expect("a node").id;
+    log.propose(Entry::Change(Change::SetAttribute(AttributeChange {
+        node: id.to_string().into(),
+        name: "master-web".into(),
+        value: NewValue::Set("100".into()),
+        lifetime: Lifetime::UntilReboot,
+        kind: AttributeKind::Plain,
+        set: None,
+    })));
+}
+
+/// Two primaries hang in quick succession.
+#[test]
+fn a_second_node_is_fenced_if_a_replica_can_take_over() {
+    let mut log = promotable_cluster();
+    fail_stop_and_fence(&mut log, "n1");
+    start_replica(&mut log, "n1");
+    record_result(&mut log, "n2", "promote", 0, 2);
+    fail_stop(&mut log, "n2");
+    assert_eq!(exempt_nodes(&log), [""; 0], "n3 could take over");
+    fence_and_rejoin(&mut log, "n2");
+    start_replica(&mut log, "n2");
+    record_result(&mut log, "n3", "promote", 0, 2);
+    fail_stop(&mut log, "n3");
+    assert_eq!(exempt_nodes(&log), ["web on n3"], "that has no end");
+}
+
+/// The replica is still booting when the primary hangs.
+#[test]
+fn a_replica_that_comes_later_takes_over_as_well() {
+    let mut log = promotable_cluster();
+    fail_stop_and_fence(&mut log, "n1");
+    record_result(&mut log, "n2", "promote", 0, 2);
+    record_result(&mut log, "n3", "stop", 0, 4);
+    fail_stop_and_fence(&mut log, "n3");
+    fail_stop(&mut log, "n2");
+    assert_eq!(exempt_nodes(&log), ["web on n2"], "nobody else has it");
+    start_replica(&mut log, "n1");
+    assert_eq!(exempt_nodes(&log), [""; 0]);
+}
+
+#[test]
+fn a_failed_stop_fences_no_second_node_while_a_primary_is_running() {
+    let mut log = promotable_cluster();
+    fail_stop_and_fence(&mut log, "n1");
+    record_result(&mut log, "n2", "promote", 0, 2);
+    fail_stop(&mut log, "n3");
+    assert_eq!(exempt_nodes(&log), ["web on n3"]);
+}
+
+#[test]
+fn the_spared_resources_of_older_releases_are_converted() {
+    #[derive(serde::Serialize)]
+    struct OldSnapshot<'a> {
+        #[serde(flatten)]
+        state: &'a ClusterState,
+        costly: [&'a str; 1],
+    }
+    let mut log = TestCluster::new();
+    fail_stop(&mut log, "n3");
+    let older = OldSnapshot { state: &log.state, costly: ["web"] };
+    let bytes = rmp_serde::to_vec_named(&older).expect("it can be written");
+    log.state = ClusterState::decode(&bytes).expect("it can be read");
+    assert_eq!(exempt_nodes(&log), ["web on n3"]);
+}

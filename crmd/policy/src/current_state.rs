@@ -1,0 +1,165 @@
+//! The current state of resources for status displays, without running placement.
+
+use std::collections::BTreeSet;
+
+use rota_cib::constraint::Role;
+use rota_cib::zone::Zone;
+use rota_cib::{Cib, Text};
+use rota_ids::{NodeName, WallTime};
+
+use crate::input::unpack_state;
+use crate::model::{NativeRemoteConnection, ResourceIdx, WorkingSet};
+use crate::options::Options;
+use crate::status_tree::text::pending_label;
+
+/// One primitive or instance as the history has it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct InstanceStatus {
+    /// Its id, with the number of an instance.
+    pub id: Text,
+    /// `ocf:heartbeat:IPaddr2`.
+    pub agent: Text,
+    /// Groups, clones and bundles around it, outermost first.
+    pub parents: Vec<Text>,
+    /// The role that it is in.
+    pub role: Role,
+    /// Where it is active.
+    pub nodes: Vec<NodeName>,
+    /// The pending state, such as "Starting" or "Stopping".
+    pub doing: Option<Text>,
+    /// Whether it failed.
+    pub failed: bool,
+    /// Whether it may be promoted, whatever its role says.
+    pub role_is_open: bool,
+    /// Whether the cluster manages it.
+    pub managed: bool,
+    /// Whether it is blocked.
+    pub blocked: bool,
+    /// Whether it has `target-role=Stopped`.
+    pub disabled: bool,
+    /// Whether it is no longer configured.
+    pub orphan: bool,
+    /// Whether it stands for a clone none of whose instances runs.
+    pub spare: bool,
+}
+
+/// The nodes that must be fenced because of their state or a failure. A failed stop that only blocks its resource does
+/// not count.
+pub fn unclean_nodes(cib: &Cib, now: WallTime, zone: &Zone) -> BTreeSet<NodeName> {
+    let options = Options { zone: zone.clone(), ..Options::default() };
+    let world = unpack_state(cib, now, &options);
+    world
+        .nodes
+        .iter()
+        .filter(|node| node.status.unclean)
+        .map(|node| NodeName(node.name.clone()))
+        .collect()
+}
+
+/// The nodes that are in standby because something failed there (`on-fail=standby`); by name.
+pub fn in_standby_by_failure(cib: &Cib, now: WallTime, zone: &Zone) -> BTreeSet<NodeName> {
+    let options = Options { zone: zone.clone(), ..Options::default() };
+    let world = unpack_state(cib, now, &options);
+    let failed = world.nodes.iter().filter(|node| node.standby_by_failure);
+    failed.map(|node| NodeName(node.name.clone())).collect()
+}
+
+/// Every primitive and instance, in configured order. `zone` applies to dates in rules.
+pub fn instance_statuses(cib: &Cib, now: WallTime, zone: &Zone) -> Vec<InstanceStatus> {
+    instance_statuses_with(cib, now, &Options { zone: zone.clone(), ..Options::default() })
+}
+
+/// Like [`instance_statuses`], under the given options. If they spare a node from fencing, the failures on it are reported.
+pub fn instance_statuses_with(cib: &Cib, now: WallTime, options: &Options) -> Vec<InstanceStatus> {
+    let world = unpack_state(cib, now, options);
+    let mut found = Vec::new();
+    for &top in &world.top_level {
+        collect_statuses(&world, top, InactiveInstances::Omit, &mut Vec::new(), &mut found);
+    }
+    found.extend(world.connections.iter().map(|connection| InstanceStatus {
+        id: world.nodes[connection.node].name.clone(),
+        agent: NativeRemoteConnection::AGENT.into(),
+        parents: Vec::new(),
+        role: connection.role(),
+        nodes: connection.gateway.iter().cloned().map(NodeName).collect(),
+        doing: None,
+        failed: false,
+        role_is_open: false,
+        managed: connection.is_managed && !world.props.maintenance,
+        blocked: false,
+        disabled: connection.is_disabled,
+        orphan: false,
+        spare: false,
+    }));
+    found
+}
+
+/// Whether to list inactive anonymous instances. They are omitted if another instance runs.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum InactiveInstances {
+    Omit,
+    Include,
+}
+
+fn collect_statuses(
+    world: &WorkingSet<'_>,
+    rid: ResourceIdx,
+    inactive: InactiveInstances,
+    parents: &mut Vec<Text>,
+    found: &mut Vec<InstanceStatus>,
+) {
+    let rsc = &world.rscs[rid];
+    if !rsc.is_primitive() {
+        parents.push(rsc.id.clone());
+        let before = found.len();
+        for &child in &rsc.children {
+            collect_statuses(world, child, inactive, parents, found);
+        }
+        // Represent a fully stopped clone by its first instance.
+        if found.len() == before
+            && (rsc.parent.is_none() || rsc.is_clone())
+            && let Some(&first) = rsc.children.first()
+        {
+            collect_statuses(world, first, InactiveInstances::Include, parents, found);
+        }
+        parents.pop();
+        return;
+    }
+    if inactive == InactiveInstances::Omit
+        && rsc.running_on.is_empty()
+        && rsc.parent.is_some()
+        && rsc.anonymous
+    {
+        return;
+    }
+    let agent = rsc.primitive_index.map(|prim| {
+        let conf = &world.primitives[prim];
+        let provider = conf.provider.as_ref().map(|p| format!("{p}:")).unwrap_or_default();
+        format!("{}:{provider}{}", conf.class, conf.agent)
+    });
+    found.push(InstanceStatus {
+        id: rsc.id.clone(),
+        agent: agent.unwrap_or_default().into(),
+        parents: parents.clone(),
+        role: if rsc.running_on.is_empty() { Role::Stopped } else { rsc.role },
+        nodes: rsc
+            .running_on
+            .iter()
+            .map(|&node| NodeName(world.nodes[node].name.clone()))
+            .collect(),
+        doing: rsc.pending_task.as_ref().and_then(|(task, _)| pending_label(task)).map(Text::from),
+        failed: rsc.has_failed(),
+        role_is_open: rsc.role_is_unknown && rsc.role == Role::Unpromoted,
+        managed: rsc.is_managed(),
+        blocked: rsc.is_blocked(),
+        disabled: rsc.meta.target_role == Some(Role::Stopped),
+        orphan: rsc.orphan,
+        spare: inactive == InactiveInstances::Include,
+    });
+}
+
+/// Whether fencing is enabled without a device or watchdog. Resources start, but recovery from a lost node needs manual
+/// confirmation.
+pub fn lacks_fencer(cib: &Cib, now: WallTime, zone: &Zone) -> bool {
+    crate::unpack::build_working_set(cib, now.0, zone).lacks_fencer()
+}

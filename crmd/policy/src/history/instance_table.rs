@@ -1,0 +1,140 @@
+//! Reads an instance from the instance table. The table says what the state is; this decides what its
+//! failures call for.
+
+use rota_cib::constraint::Role;
+use rota_cib::status::{OperationRecord, normalize_degraded_rc, operation_key};
+use rota_ids::{NodeName, OpKind, Text};
+
+use super::failure::failure_expired;
+use super::on_fail::{escalate_on_fail, on_fail, restrict_after_failure};
+use super::record::{ban_for_error, clear_on_fail, interpret_exit_code};
+use super::summary::{HistorySummary, OnFail, active_role, status, target_rc};
+use crate::model::{ResourceHealth, WorkingSet};
+use crate::observed::{ObservedInstance, ObservedRole, ProbeNeed, UnfinishedWork};
+
+/// Fills in `summary`; `ops` are in call order. Returns whether the state is known without a probe.
+pub(super) fn unpack_instance(
+    world: &mut WorkingSet<'_>,
+    summary: &mut HistorySummary,
+    (name, observed): (&Text, &ObservedInstance),
+    ops: &[&OperationRecord],
+) -> bool {
+    let (rid, nid) = (summary.rid, summary.nid);
+    if world.is_assumed_down(nid) {
+        return false;
+    }
+    summary.role = match observed.role {
+        ObservedRole::Stopped => Role::Stopped,
+        ObservedRole::Started | ObservedRole::Uncertain => active_role(world, rid),
+        ObservedRole::Promoted => Role::Promoted,
+    };
+    summary.role_is_unknown = observed.role == ObservedRole::Uncertain;
+    let mut needs_probe = observed.probe == ProbeNeed::Now;
+    for op in ops {
+        let (rc, is_unresolved) =
+            (normalize_degraded_rc(op.rc), observed.open_failures.contains(&op.call_id));
+        let result = match op.op_status {
+            status::DONE | status::ERROR | status::NOT_SUPPORTED => {
+                interpret_exit_code(world, rid, op, rc, target_rc(op)).0
+            }
+            other => other,
+        };
+        if failure_expired(world, nid, rid, op, result, rc) {
+            needs_probe |=
+                (is_unresolved || op.is_probe()) && observed.probe == ProbeNeed::IfFailureExpires;
+            if is_unresolved && op.interval_ms > 0 {
+                world.expired_monitors.insert((
+                    rid,
+                    nid,
+                    operation_key(name, &op.operation, op.interval_ms),
+                ));
+            }
+        } else if result != status::DONE {
+            handle_failure(world, summary, op, result, is_unresolved);
+        } else if is_unresolved && rc == 7 {
+            // An administrator has stopped an unmanaged resource.
+            summary.role = Role::Stopped;
+        }
+    }
+    // The history of a stopped orphan is deleted instead.
+    let rsc = &world.rscs[rid];
+    needs_probe &= !(rsc.orphan && rsc.parent.is_none() && observed.role == ObservedRole::Stopped);
+    if needs_probe && world.nodes[nid].status.online {
+        if observed.role != ObservedRole::Stopped {
+            world.options.doubted.insert((name.clone(), NodeName(world.nodes[nid].name.clone())));
+        }
+        // The probe expects nothing there, and aborts the transition otherwise. An instance of a
+        // formerly unique clone is probed under its old name only while it counts as active.
+        if !(world.rscs[rid].anonymous && name.contains(':')) {
+            summary.role = Role::Stopped;
+        }
+        return false;
+    }
+    if !needs_probe && !world.rscs[rid].known_on.contains(&nid) {
+        world.rscs[rid].known_on.push(nid);
+    }
+    resume_unfinished(world, summary, observed.unfinished.as_ref());
+    true
+}
+
+fn handle_failure(
+    world: &mut WorkingSet<'_>,
+    summary: &mut HistorySummary,
+    op: &OperationRecord,
+    result: i32,
+    is_unresolved: bool,
+) {
+    let (rid, nid) = (summary.rid, summary.nid);
+    // A missing agent cannot be ignored, and a failed probe leaves no state to continue with.
+    // The table adopts the parameters of a failed reload only if that operation is configured.
+    let is_default =
+        op.kind() == OpKind::ReloadAgent && world.op_conf(rid, &op.operation, 0).is_none();
+    let may_ignore = op.op_status != status::NOT_INSTALLED && !op.is_probe() && !is_default;
+    if may_ignore && on_fail(world, nid, rid, op) == OnFail::Ignore {
+        world.rscs[rid].failure_ignored = true;
+        return;
+    }
+    let before = (summary.on_fail, summary.max_role_after_failure);
+    let severity = escalate_on_fail(world, op, summary);
+    summary.on_fail = summary.on_fail.max(if may_ignore { severity } else { OnFail::Recover });
+    ban_for_error(world, summary, result);
+    if !is_unresolved {
+        clear_on_fail(world, rid, summary);
+        if summary.on_fail < before.0 {
+            (summary.on_fail, summary.max_role_after_failure) = before;
+        }
+        return;
+    }
+    restrict_after_failure(world, op, summary);
+    if op.kind() == OpKind::Demote && summary.role == Role::Promoted {
+        // Demoting it again would fail again, so it is stopped, if anything can be done at all.
+        summary.demotion_failed = true;
+        if severity == OnFail::Block {
+            summary.max_role_after_failure = Some(Role::Stopped);
+        } else if world.rscs[rid].is_managed() && !world.nodes[nid].maintenance {
+            summary.role = Role::Unpromoted;
+        }
+    }
+}
+
+fn resume_unfinished(
+    world: &mut WorkingSet<'_>,
+    summary: &mut HistorySummary,
+    unfinished: Option<&UnfinishedWork>,
+) {
+    let (rid, nid) = (summary.rid, summary.nid);
+    match unfinished {
+        None => {}
+        Some(UnfinishedWork::SourceCleanup) => {
+            summary.role = Role::Stopped;
+            world.rscs[rid].dangling_migrations.push(nid);
+        }
+        Some(UnfinishedWork::MigrationTo(target)) => {
+            world.rscs[rid].migration_source = Some(nid);
+            world.rscs[rid].migration_target = world.node_by_name.get(target).copied();
+        }
+        Some(UnfinishedWork::Restart) => {
+            world.rscs[rid].condition.escalate(ResourceHealth::FailedMustStop)
+        }
+    }
+}

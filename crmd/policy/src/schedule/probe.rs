@@ -1,0 +1,258 @@
+//! Creates probes for resources whose state on a node is unknown.
+
+use rota_cib::constraint::Role;
+use rota_ids::OpKind;
+use rustc_hash::FxHashMap;
+
+use crate::assign::Assignment;
+use crate::model::{Discovery, NodeIdx, NodeType, ResourceIdx, ResourceKind};
+use crate::options::Semantics;
+use crate::schedule::actions::{ActionDetails, ActionKind, Actions, edge, new_action};
+use crate::schedule::anonymous_instances::instances_by_node;
+
+/// Makes the probes, node by node.
+pub(crate) fn create(world: &Assignment<'_>, acts: &mut Actions) {
+    if !world.props.startup_probes {
+        return;
+    }
+    let instances = instances_by_node(world);
+    acts.acts.reserve(estimate_probe_count(world));
+    // Each of thousands of remote nodes may have a fence device, and only members probe those.
+    let is_device = |rid: ResourceIdx| world.is_fence_device(rid) && !world.rscs[rid].orphan;
+    let services: Vec<ResourceIdx> =
+        world.assign_order.iter().copied().filter(|&rid| !is_device(rid)).collect();
+    for nid in world.nodes.ids() {
+        let node = &world.nodes[nid];
+        if !world.presence[nid].online
+            || is_guest_in_transition(world, nid)
+            || world.presence[nid].unclean
+            || node.kind == NodeType::Ping
+        {
+            continue;
+        }
+        if !node.discovery_enabled {
+            continue;
+        }
+        for &rid in if node.is_remote() { &services } else { &world.assign_order } {
+            probe_resource(world, acts, rid, nid, &instances);
+        }
+    }
+}
+
+/// A new resource may be an orphan under another name. Probed before the orphan's stop, it would
+/// count as running afterwards. An orphan of unknown state is probed first, to see if it needs a stop.
+pub(crate) fn order_after_orphans(world: &Assignment<'_>, acts: &mut Actions) {
+    if world.options.semantics != Semantics::Live {
+        return;
+    }
+    let agent = |rid| world.conf(rid).map(|conf| &conf.agent);
+    let is_deleted =
+        |rid: &ResourceIdx| world.rscs[*rid].orphan && world.rscs[*rid].parent.is_none();
+    for orphan in world.rscs.ids().filter(is_deleted) {
+        let is_similar =
+            |rid: &ResourceIdx| !world.rscs[*rid].orphan && agent(*rid) == agent(orphan);
+        for first in
+            [ActionKind::Monitor, ActionKind::Stop].map(|verb| acts.find_all(orphan, verb)).concat()
+        {
+            for rid in world.rscs.ids().filter(is_similar) {
+                if let Some(probe) = acts.find(rid, ActionKind::Monitor, acts.acts[first].node) {
+                    acts.order(first, probe, edge::ORDER);
+                }
+            }
+        }
+    }
+}
+
+/// Limit on the capacity reserved for probes. The estimate can be too high, since a stopped resource may need no probe.
+const PROBE_ESTIMATE_MAX: usize = 1 << 16;
+
+/// Estimates the number of probes. They are nearly all actions at cluster start, so reserving space avoids repeated
+/// reallocation.
+fn estimate_probe_count(world: &Assignment<'_>) -> usize {
+    let online = world.presence.iter().filter(|presence| presence.online).count();
+    let unknown = world.rscs.iter().filter(|rsc| rsc.is_primitive() && rsc.running_on.is_empty());
+    let all = online * unknown.filter(|rsc| !rsc.anonymous).count();
+    all.min(PROBE_ESTIMATE_MAX)
+}
+
+/// Whether a guest's container starts, stops or moves, in which case the guest is not probed.
+fn is_guest_in_transition(world: &Assignment<'_>, nid: NodeIdx) -> bool {
+    let node = &world.nodes[nid];
+    let (NodeType::Guest, Some(container)) = (node.kind, node.container) else { return false };
+    let rsc = &world.rscs[container];
+    world.placement[container].next_role == Some(Role::Stopped)
+        || world.placement[container].assigned != rsc.running_on.first().copied()
+}
+
+fn probe_resource(
+    world: &Assignment<'_>,
+    acts: &mut Actions,
+    rid: ResourceIdx,
+    nid: NodeIdx,
+    instances: &FxHashMap<(ResourceIdx, NodeIdx), ResourceIdx>,
+) {
+    let rsc = &world.rscs[rid];
+    match &rsc.kind {
+        ResourceKind::Primitive => probe_primitive(world, acts, rid, nid),
+        ResourceKind::Group { .. } => {
+            for &child in &rsc.children {
+                probe_resource(world, acts, child, nid, instances);
+            }
+        }
+        ResourceKind::Clone(conf) => {
+            if world.placement[rid].exclusive_discover
+                && world.placement[rid].scores[nid].discovery != Discovery::Exclusive
+                && world.options.doubted.is_empty()
+            {
+                return;
+            }
+            if conf.unique {
+                for &child in &rsc.children {
+                    probe_resource(world, acts, child, nid, instances);
+                }
+                return;
+            }
+            let child = instances.get(&(rid, nid)).or_else(|| rsc.children.first());
+            if let Some(&child) = child {
+                probe_resource(world, acts, child, nid, instances);
+            }
+        }
+        ResourceKind::Bundle(conf) => {
+            for replica in &conf.replicas {
+                if let Some(child) = replica.child
+                    && replica.node == Some(nid)
+                {
+                    probe_primitive(world, acts, child, nid);
+                }
+                // Containers are not nested; a virtual machine may have some.
+                if world.nodes[nid].kind == NodeType::Guest && world.is_replica_node(nid) {
+                    continue;
+                }
+                if let Some(ip) = replica.ip {
+                    probe_primitive(world, acts, ip, nid);
+                }
+                probe_primitive(world, acts, replica.container, nid);
+                if let Some(remote) = replica.remote {
+                    probe_primitive(world, acts, remote, nid);
+                }
+            }
+        }
+    }
+}
+
+fn is_state_known(world: &Assignment<'_>, rid: ResourceIdx, nid: NodeIdx) -> bool {
+    let rsc = &world.rscs[rid];
+    if rsc.known_on.contains(&nid) {
+        return true;
+    }
+    if rsc.anonymous
+        && let Some(owner) = world.instance_owner(rid)
+    {
+        return world
+            .clone_probed_nodes
+            .get(&(owner, rsc.conf_id.clone()))
+            .is_some_and(|list| list.contains(&nid));
+    }
+    false
+}
+
+fn probe_primitive(world: &Assignment<'_>, acts: &mut Actions, rid: ResourceIdx, nid: NodeIdx) {
+    let rsc = &world.rscs[rid];
+    if !needs_probe(world, rid, nid) {
+        return;
+    }
+    let node = &world.nodes[nid];
+    let mut act = new_action(Some(rid), ActionKind::Monitor, Some(nid));
+    act.name = OpKind::Monitor.into();
+    act.optional = false;
+    act.priority = world.placement[rid].priority;
+    act.runnable = !node.pending;
+    let is_active = rsc.running_on.contains(&nid);
+    act.details = Some(Box::new(ActionDetails {
+        expected_rc: match (is_active, rsc.role) {
+            (false, _) => 7,
+            (true, Role::Promoted) => 8,
+            (true, _) => 0,
+        },
+        is_probe: true,
+        ..ActionDetails::default()
+    }));
+    let aid = acts.add(act);
+    acts.by_node.entry(nid).or_default().push(aid);
+}
+
+/// Whether a primitive needs a probe on a node.
+pub(crate) fn needs_probe(world: &Assignment<'_>, rid: ResourceIdx, nid: NodeIdx) -> bool {
+    let rsc = &world.rscs[rid];
+    if is_state_known(world, rid, nid) {
+        return false;
+    }
+    // A monitor of the stopped role runs on every node, and follows a probe.
+    let mut ops =
+        rsc.primitive_index.into_iter().flat_map(|prim| world.primitives[prim].ops.iter());
+    let is_exempt = world.nodes[nid].is_witness && !ops.any(|op| op.role == Some(Role::Stopped));
+    if rsc.orphan || is_exempt {
+        return may_be_active(world, rid, nid);
+    }
+    // Do not probe the connection of an inactive, unassigned replica.
+    if let Some(container) =
+        rsc.container.filter(|_| rsc.remote_node.is_some() && world.in_bundle(rid))
+        && world.rscs[container].running_on.is_empty()
+        && world.placement[container].assigned.is_none()
+    {
+        return false;
+    }
+    let node = &world.nodes[nid];
+    // An active resource need not wait for a probe on a node that is still joining.
+    if node.pending && (!rsc.running_on.is_empty() || world.instance_owner(rid).is_some()) {
+        return false;
+    }
+    if node.is_remote() {
+        // Guests and containers run on remote nodes, too, but not within one another.
+        let hosts_guest = rsc.contained.iter().any(|&f| world.rscs[f].remote_node.is_some());
+        let nests = hosts_guest && node.kind == NodeType::Guest;
+        let special = world.is_fence_device(rid) || rsc.remote_node.is_some() || nests;
+        if special {
+            return false;
+        }
+    }
+    let cand = world.placement[rid].scores[nid];
+    let exclusive = has_exclusive_discovery(world, rid);
+    if cand.discovery == Discovery::Never || (exclusive && cand.discovery != Discovery::Exclusive) {
+        return may_be_active(world, rid, nid);
+    }
+    // A resource with a `container` is active exactly where its container is.
+    if rsc.container.is_some() && rsc.remote_node.is_none() && !world.in_bundle(rid) {
+        return false;
+    }
+    // A bundled resource is probed only inside its container.
+    if let Some(container) = rsc.container
+        && rsc.parent.is_some()
+        && world.in_bundle(rid)
+        && node.container != Some(container)
+        && rsc.remote_node.is_none()
+    {
+        return false;
+    }
+    !(node.container == Some(rid) && rsc.contained.is_empty())
+}
+
+/// Whether the instance may be active on the node. If so, it is probed even where probes are disabled.
+pub(super) fn may_be_active(world: &Assignment<'_>, rid: ResourceIdx, nid: NodeIdx) -> bool {
+    let node = rota_ids::NodeName(world.nodes[nid].name.clone());
+    world.options.doubted.contains(&(world.rscs[rid].history_id.clone(), node))
+}
+
+/// Whether `resource-discovery=exclusive` applies. A bundle's setting covers its containers, but not their IP addresses
+/// and connections.
+fn has_exclusive_discovery(world: &Assignment<'_>, mut rid: ResourceIdx) -> bool {
+    loop {
+        if world.placement[rid].exclusive_discover {
+            return true;
+        }
+        match world.rscs[rid].parent {
+            Some(parent) if !world.rscs[parent].is_bundle() => rid = parent,
+            Some(_) | None => return false,
+        }
+    }
+}

@@ -1,0 +1,12 @@
+//! Configured resources become [`Rsc`]s; templates, defaults and parents filled in.
+
+mod builder;
+mod clones;
+mod definition;
+mod meta;
+mod table;
+
+pub(crate) use self::builder::{InheritedAttributes, ResourceBuilder};
+pub(crate) use self::clones::INSTANCES_MAX;
+pub(crate) use self::meta::{parse_discovery, parse_meta};
+pub(crate) use self::table::{CloneFlags, NewResource, add_resource, mark_orphan};

@@ -1,0 +1,131 @@
+//! Resources as rows of the table.
+
+use std::sync::Arc;
+
+use rota_cib::Text;
+use rota_cib::constraint::Role;
+use smol_str::format_smolstr;
+
+use crate::model::{
+    ManagementState, MetaAttributes, Node, NodeScore, NodeType, ResourceHealth, ResourceIdx,
+    ResourceKind, Rsc, Scores, WorkingSet,
+};
+
+/// Marks a resource and its descendants as orphans. `stop-orphan-resources=false` spares deleted resources, but not
+/// instances beyond `clone-max`, or that limit would have no effect.
+pub(crate) fn mark_orphan(world: &mut WorkingSet<'_>, rid: ResourceIdx) {
+    world.rscs[rid].orphan = true;
+    if !world.props.stop_orphans && world.rscs[rid].parent.is_none() {
+        world.rscs[rid].management.unmanage();
+    }
+    for child in world.rscs[rid].children.clone() {
+        mark_orphan(world, child);
+    }
+}
+
+/// A resource to add to the table.
+pub(crate) struct NewResource<'t> {
+    /// Its configured name.
+    pub id: &'t Text,
+    /// The resource type.
+    pub kind: ResourceKind,
+    /// Its definition in `WorkingSet::primitives`, if it is a primitive.
+    pub primitive_index: Option<usize>,
+    /// The parent resource.
+    pub parent: Option<ResourceIdx>,
+    /// Its meta attributes.
+    pub meta: Arc<MetaAttributes>,
+}
+
+/// Adds a resource to the tables.
+pub(crate) fn add_resource(
+    world: &mut WorkingSet<'_>,
+    new: NewResource<'_>,
+    instance: CloneFlags,
+) -> ResourceIdx {
+    let NewResource { id, kind, primitive_index, parent, meta } = new;
+    let rid = world.rscs.next_id();
+    let name = match instance.instance_number {
+        Some(n) => format_smolstr!("{id}:{n}"),
+        None => id.clone(),
+    };
+    let anonymous = instance.instance_number.is_some() && !instance.unique;
+    let maintenance = world.props.maintenance
+        || meta.maintenance
+        || parent.is_some_and(|p| world.rscs[p].maintenance);
+    let candidates = initial_scores(world);
+    world.rscs.push(Rsc {
+        id: name.clone(),
+        conf_id: id.clone(),
+        history_id: if anonymous { id.clone() } else { name.clone() },
+        kind,
+        parent,
+        children: Vec::new(),
+        primitive_index,
+        management: if meta.managed && !maintenance {
+            ManagementState::Managed
+        } else {
+            ManagementState::Unmanaged
+        },
+        maintenance,
+        anonymous,
+        unique: instance.unique,
+        notify: instance.notify,
+        promotable: instance.promotable,
+        orphan: false,
+        condition: ResourceHealth::Healthy,
+        failure_ignored: false,
+        probe_error: None,
+        start_pending: false,
+        must_stop_on: Vec::new(),
+        role_implied_by_start: false,
+        role: Role::Stopped,
+        role_limit: None,
+        running_on: Vec::new(),
+        unmanaged_on: Vec::new(),
+        promotion_failed: false,
+        role_is_unknown: false,
+        known_on: Vec::new(),
+        history_indices: Vec::new(),
+        dangling_migrations: Vec::new(),
+        migration_source: None,
+        migration_target: None,
+        pending_task: None,
+        lock_node: None,
+        candidates,
+        reconnect_interval_s: 0,
+        failures_never_expire: false,
+        fail_counts: Vec::new(),
+        container: None,
+        contained: Vec::new(),
+        remote_node: None,
+        meta,
+    });
+    world.rsc_by_id.insert(name, rid);
+    rid
+}
+
+/// Nodes are added while resources are read, so the shared table may have to be extended.
+fn initial_scores(world: &mut WorkingSet<'_>) -> Scores {
+    if world.initial_scores.ids().next_back() != world.nodes.ids().next_back() {
+        let is_open = |node: &Node| world.props.symmetric && node.kind != NodeType::Ping;
+        world.initial_scores = world
+            .nodes
+            .map(|n| if is_open(n) { NodeScore::NEUTRAL } else { NodeScore::NOT_CANDIDATE })
+            .into();
+    }
+    world.initial_scores.clone()
+}
+
+/// The clone-related properties of a new resource.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct CloneFlags {
+    /// The instance number; `None` outside a clone.
+    pub instance_number: Option<usize>,
+    /// Whether the clone is globally unique.
+    pub unique: bool,
+    /// Whether clone notifications are enabled.
+    pub notify: bool,
+    /// Whether it can be promoted.
+    pub promotable: bool,
+}

@@ -1,0 +1,177 @@
+//! Lets one of two voters continue when the other is certainly down or has lost its log.
+//!
+//! With two voters, every committed entry is on both disks, so the survivor has it. With three, the others may have
+//! committed entries without it, so none of this applies.
+
+use prost::Message as _;
+use raft::GetEntriesContext;
+use rota_ids::NodeId;
+
+use super::Replica;
+use crate::record::{
+    ChangeContext, ChangeSingle, ChangeType, ConfChange, Entry, EntryType, MemberRecord, Message,
+    MessageType,
+};
+use crate::{ConfChangeError, LogStore, Role, StoreId, limits, raft_types as types, validate};
+
+impl<S: LogStore> Replica<S> {
+    /// Makes this replica the sole voter, because its only peer has returned with this empty store and needs a leader
+    /// to catch up from. Returns whether it did.
+    ///
+    /// # Errors
+    /// [`ConfChangeError::StaleStore`] when the peer is known to have had a store with this ID or a higher one.
+    pub fn remove_wiped_peer(
+        &mut self,
+        peer: NodeId,
+        store: StoreId,
+    ) -> Result<bool, ConfChangeError> {
+        let id = u64::from(peer.0);
+        if !self.is_only_other_voter(id) {
+            return Ok(false);
+        }
+        let is_new = self.current_config().store_id(id).is_some_and(|known| store > known)
+            && self.peer_store_ids.get(&id).is_none_or(|seen| store >= *seen);
+        if !is_new {
+            return Err(ConfChangeError::StaleStore);
+        }
+        // Its progress was that of the lost store.
+        Ok(self.force_exclude_voter(ChangeType::Remove, id))
+    }
+
+    /// Makes this replica the sole voter until its only peer has caught up. Returns whether it did.
+    ///
+    /// Both voters must never do this to each other. The caller needs confirmation that the peer is down, and must have
+    /// been in contact with it since its own boot: otherwise the peer may already have done the same.
+    pub fn become_sole_voter(&mut self, peer: NodeId) -> bool {
+        let id = u64::from(peer.0);
+        self.is_only_other_voter(id) && self.force_exclude_voter(ChangeType::AddLearner, id)
+    }
+
+    /// Whether Raft messages from this peer have arrived recently. After repeated losses they arrive before its
+    /// heartbeats count again.
+    #[must_use]
+    pub fn has_recent_contact(&self, peer: NodeId) -> bool {
+        let since = self.last_contact_tick.get(&u64::from(peer.0)).map(|tick| self.ticks - tick);
+        since.is_some_and(|since| since <= limits::RECENT_CONTACT_TICKS)
+    }
+
+    /// Whether [`Self::become_sole_voter`] would do it.
+    #[must_use]
+    pub fn may_become_sole_voter(&self, peer: NodeId) -> bool {
+        self.is_only_other_voter(u64::from(peer.0))
+    }
+
+    fn is_only_other_voter(&self, peer: u64) -> bool {
+        let conf = &self.current_config().conf;
+        conf.voters.len() == 2
+            && conf.voters.contains(&self.me)
+            && conf.voters.contains(&peer)
+            && conf.voters_outgoing.is_empty()
+            && self.pending_ready.is_none()
+            && self.is_voter_set_certain()
+    }
+
+    fn force_exclude_voter(&mut self, change_type: ChangeType, node: u64) -> bool {
+        if !self.truncate_voter_additions(node) {
+            return false;
+        }
+        // It regains its vote only on request, not because it was caught up earlier.
+        let known = self.current_config().records.get(&node).copied();
+        let members =
+            known.map(|known| MemberRecord { votes: false, ..known }).into_iter().collect();
+        let context = ChangeContext { people: members };
+        let changes = vec![ChangeSingle { change_type: change_type.into(), node }];
+        let change =
+            ConfChange { changes, context: context.encode_to_vec(), ..ConfChange::default() };
+        // Apply it directly, because an entry could not be committed.
+        let Ok(conf) = self.raw_node.apply_conf_change(&types::change_to_raft(&change)) else {
+            return false;
+        };
+        self.unlogged_change = Some(change);
+        let mut membership = self.current_config().clone();
+        membership.conf = types::conf_from_raft(&conf);
+        membership.apply_context(&context);
+        self.set_config(self.applied_index, membership);
+        true
+    }
+
+    /// Logs the removal before any other decision of the sole voter, so that a replay arrives at the same voters.
+    pub(super) fn log_forced_exclusion(&mut self) {
+        let Some(change) = self.unlogged_change.take() else { return };
+        if self.raw_node.propose_conf_change(Vec::new(), types::change_to_raft(&change)).is_err() {
+            self.unlogged_change = Some(change);
+        }
+    }
+
+    /// Whether the log has no unapplied, possibly committed change that would have let other nodes vote.
+    fn is_voter_set_certain(&self) -> bool {
+        // An entry that the leader has not committed is not committed anywhere.
+        let is_leader = self.role() == Role::Leader;
+        let is_harmless = |(index, single): &(u64, ChangeSingle)| {
+            is_leader && *index > self.raw_node.raft.raft_log.committed
+                || single.node != self.me && !adds_voter(single)
+        };
+        self.unapplied_conf_changes().is_some_and(|changes| changes.iter().all(is_harmless))
+    }
+
+    /// Truncates the log before an uncommitted entry that adds a third voter, and returns whether that succeeded. A
+    /// sole voter would commit it, and the third node could then form a majority with the excluded one.
+    ///
+    /// Only entries of a later term replace others (Raft §5.3), so this injects an empty entry of the next term. That
+    /// term has no leader, because none can be elected without this replica's vote.
+    fn truncate_voter_additions(&mut self, peer: u64) -> bool {
+        let changes = self.unapplied_conf_changes().unwrap_or_default();
+        let Some(&(index, _)) = changes.iter().find(|(_, single)| adds_voter(single)) else {
+            return true;
+        };
+        let Ok(log_term) = self.raw_node.raft.raft_log.term(index - 1) else { return false };
+        let term = self.raw_node.raft.term + 1;
+        let append = Message {
+            msg_type: MessageType::Append.into(),
+            from: peer,
+            to: self.me,
+            term,
+            index: index - 1,
+            log_term,
+            entries: vec![Entry { index, term, ..Entry::default() }],
+            ..Message::default()
+        };
+        let is_accepted =
+            types::message_to_raft(append).is_some_and(|single| self.raw_node.step(single).is_ok());
+        self.raw_node.raft.become_follower(term, raft::INVALID_ID);
+        is_accepted
+    }
+
+    /// Whether to count a vote from `peer`. If an unapplied change reduces three voters to two, it may be committed
+    /// and one of the two may have continued alone, so the departing voter makes no majority.
+    pub(super) fn should_count_vote(&self, peer: u64) -> bool {
+        let conf = &self.current_config().conf;
+        let leaves = |(_, single): &(u64, ChangeSingle)| {
+            [self.me, peer].contains(&single.node) && !adds_voter(single)
+        };
+        conf.voters.len() != 3
+            || self.unapplied_conf_changes().is_some_and(|changes| !changes.iter().any(leaves))
+    }
+
+    /// The unapplied configuration changes and their indexes; none if they cannot be read.
+    fn unapplied_conf_changes(&self) -> Option<Vec<(u64, ChangeSingle)>> {
+        let log = &self.raw_node.raft.raft_log;
+        let (next, end) = (self.applied_index + 1, log.last_index() + 1);
+        if next >= end {
+            return Some(Vec::new());
+        }
+        let entries = log.slice(next, end, None, GetEntriesContext::empty(false)).ok()?;
+        let mut changes = Vec::new();
+        for entry in entries.into_iter().map(types::entry_from_raft) {
+            if entry.entry_type == i32::from(EntryType::ConfChangeV2) {
+                let (change, _) = validate::decode_conf_change(&entry.data).ok()?;
+                changes.extend(change.changes.into_iter().map(|single| (entry.index, single)));
+            }
+        }
+        Some(changes)
+    }
+}
+
+fn adds_voter(change: &ChangeSingle) -> bool {
+    change.change_type == i32::from(ChangeType::AddVoter)
+}

@@ -1,0 +1,45 @@
+//! The host's time zone, from `TZ` or `/etc/localtime`.
+
+use jiff::Timestamp;
+use jiff::tz::TimeZone;
+use rota_cib::zone::Zone;
+
+/// Daylight saving transitions are computed up to the year 2100, beyond the horizon of date rules.
+const HORIZON_S: i64 = 4_102_444_800;
+
+/// The system time zone, or UTC if it cannot be determined. The daemon reads it once at startup.
+pub fn system_zone() -> Zone {
+    TimeZone::try_system().map(|zone| offset_table(&zone)).unwrap_or_default()
+}
+
+/// Offsets since 1970.
+fn offset_table(zone: &TimeZone) -> Zone {
+    let changes = zone
+        .following(Timestamp::UNIX_EPOCH)
+        .map(|change| (change.timestamp().as_second(), change.offset().seconds()))
+        .take_while(|(at, _)| *at < HORIZON_S);
+    Zone::new(zone.to_offset(Timestamp::UNIX_EPOCH).seconds(), changes.collect())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_zone_without_summer_time_has_one_offset() {
+        let tokyo = TimeZone::posix("JST-9").unwrap();
+        assert_eq!(offset_table(&tokyo), Zone::fixed(9 * 3600));
+    }
+
+    #[test]
+    fn a_zone_with_summer_time_is_a_table() {
+        let berlin = TimeZone::posix("CET-1CEST,M3.5.0,M10.5.0/3").unwrap();
+        let zone = offset_table(&berlin);
+        // 2026-03-29 and 2026-10-25, 01:00 UTC.
+        assert_eq!(zone.next_change(1_767_225_600), Some(1_774_746_000));
+        assert_eq!(zone.offset_at(1_774_745_999), 3600);
+        assert_eq!(zone.offset_at(1_774_746_000), 7200);
+        assert_eq!(zone.next_change(1_774_746_000), Some(1_792_890_000));
+        assert_eq!(zone.offset_at(1_792_890_000), 3600);
+    }
+}

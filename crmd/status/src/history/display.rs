@@ -1,0 +1,237 @@
+//! Formats history records as text.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use rota_cib::change::{ConfigSection, Edit, Item};
+use rota_cib::nvset::NvSet;
+use rota_cib::secret::{REDACTED, contains_secret};
+use rota_ids::Text;
+
+use rota_protocol::cluster_settings::ClusterSetting;
+
+use super::record::{ConfigChange, HistoryEvent, NodeChange};
+
+impl fmt::Display for HistoryEvent {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Configured(change) => write!(f, "{change}"),
+            Self::Operation { operation, .. } => f.write_str(&operation.describe()),
+            Self::Planned { plan, why, actions, .. } => {
+                write!(f, "transition {plan}, because {why}: ")?;
+                let keys: Vec<&str> = actions.iter().map(|(key, _)| key.as_str()).collect();
+                write_truncated_list(f, &keys)
+            }
+            Self::Node { node, how: change } => {
+                let change = match change {
+                    NodeChange::Came => "joined the cluster",
+                    NodeChange::Restarted => "restarted rotad",
+                    NodeChange::Left => "left",
+                    NodeChange::Lost => "was lost",
+                    NodeChange::Unheard => "is unreachable, and there is no quorum",
+                    NodeChange::Heard => "is reachable again",
+                };
+                write!(f, "{node} {change}")
+            }
+            Self::Fencing { target, action, why, outcome, took_ms, .. } => {
+                let seconds = *took_ms as f64 / 1e3;
+                write!(
+                    f,
+                    "fencing of {target} ({action}), because {why}: {outcome} ({seconds:.1} s)"
+                )
+            }
+            Self::Timing { lost_after_ms: Some(ms) } => {
+                write!(f, "timing: failure detection time set to {ms} ms")
+            }
+            Self::Timing { lost_after_ms: None } => {
+                write!(f, "timing: failure detection time reset to each host's setting")
+            }
+            Self::Agreed { common: ClusterSetting::Name(name) } => {
+                write!(f, "cluster renamed to {name}")
+            }
+            Self::Agreed { common: ClusterSetting::LinkPriority { link, priority } } => {
+                write!(f, "link {link} has priority {priority}")
+            }
+            Self::Agreed { common: ClusterSetting::LinkMode(mode) } => {
+                write!(f, "link_mode is {}", mode.name())
+            }
+            Self::Altered { words: descriptions } => f.write_str(descriptions),
+            Self::FenceAsked { target, by } => write!(f, "{by} requested fencing of {target}"),
+            Self::Attribute { node, name, value: Some(value) } => {
+                write!(f, "attribute {name} of {node} is {value}")
+            }
+            Self::Attribute { node, name, value: None } => {
+                write!(f, "attribute {name} of {node} deleted")
+            }
+            Self::Service { resource, up: true, why, .. } => {
+                write!(f, "{resource} is available ({why})")
+            }
+            Self::Service { resource, still: true, why, .. } => {
+                write!(f, "{resource} is unavailable ({why})")
+            }
+            Self::Service { resource, up: false, why, .. } => {
+                write!(f, "{resource} became unavailable ({why})")
+            }
+        }
+    }
+}
+
+impl fmt::Display for ConfigChange {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.several {
+            f.write_str("several changes while this node was offline: ")?;
+        }
+        let descriptions: Vec<String> =
+            self.edits.iter().map(|edit| describe_edit(edit, &self.back)).collect();
+        let descriptions: Vec<&str> = descriptions.iter().map(String::as_str).collect();
+        if descriptions.is_empty() {
+            f.write_str("only the version changed")
+        } else {
+            write_truncated_list(f, &descriptions)
+        }
+    }
+}
+
+fn write_truncated_list(f: &mut fmt::Formatter<'_>, items: &[&str]) -> fmt::Result {
+    const SHOWN: usize = 6;
+    f.write_str(&items[..items.len().min(SHOWN)].join(", "))?;
+    match items.len().saturating_sub(SHOWN) {
+        0 => Ok(()),
+        more => write!(f, " and {more} more"),
+    }
+}
+
+/// Describes one edit. `inverse_edits` supplies the previous values.
+fn describe_edit(edit: &Edit, inverse_edits: &[Edit]) -> String {
+    match edit {
+        Edit::Put { item, .. } => {
+            let (list, id) = item.key();
+            let old = inverse_edits.iter().find_map(|edit| match edit {
+                Edit::Put { item: old, .. } if old.key() == (list, id.clone()) => Some(&**old),
+                _ => None,
+            });
+            match (&**item, old) {
+                (Item::Properties(new), Some(Item::Properties(old))) => {
+                    describe_property_changes(old, new)
+                }
+                (Item::Properties(new), None) => describe_property_changes(&NvSet::default(), new),
+                (new, Some(old)) => match describe_value_changes(old, new) {
+                    set if set.is_empty() => {
+                        format!("{} {} changed", section_label(list), display_name(new, &id))
+                    }
+                    set => format!("{}: {}", display_name(new, &id), set.join(", ")),
+                },
+                (new, None) => format!("{} {} added", section_label(list), display_name(new, &id)),
+            }
+        }
+        Edit::Remove { list, id } => format!("{} {id} removed", section_label(*list)),
+        Edit::SetProperties { values, .. } => {
+            let values = values.iter().map(|(name, value)| format!("{name}={value}"));
+            values.collect::<Vec<_>>().join(" ")
+        }
+        Edit::ReplaceAll(_) => "the whole configuration was replaced".to_owned(),
+    }
+}
+
+/// An item's display name: a node's name, or otherwise the id.
+fn display_name<'a>(item: &'a Item, id: &'a Text) -> &'a Text {
+    if let Item::Node(node) = item { &node.uname } else { id }
+}
+
+/// Values that were set or unset on a node or a resource.
+fn describe_value_changes(old: &Item, new: &Item) -> Vec<String> {
+    let (before, after) = (collect_values(old), collect_values(new));
+    let removed = before.keys().filter(|key| !after.contains_key(key));
+    let removed = removed.map(|(prefix, name)| format!("{prefix}{name} unset"));
+    let set = after.iter().filter(|(key, value)| before.get(key) != Some(value));
+    let set = set.map(|((prefix, name), value)| match contains_secret(name, value) {
+        true => format!("{prefix}{name}={REDACTED}"),
+        false => format!("{prefix}{name}={value}"),
+    });
+    let mut items: Vec<String> = set.chain(removed).collect();
+    if !items.is_empty() && without_values(old) != without_values(new) {
+        items.push("and more".to_owned());
+    }
+    items
+}
+
+fn without_values(item: &Item) -> Item {
+    let mut item = item.clone();
+    match &mut item {
+        Item::Node(node) => {
+            node.attributes.clear();
+            node.utilization.clear();
+        }
+        Item::Resource(resource) => {
+            resource.meta_mut().clear();
+            for primitive in resource.primitives_mut() {
+                primitive.parameters.clear();
+                primitive.meta.clear();
+                primitive.utilization.clear();
+            }
+        }
+        _ => {}
+    }
+    item
+}
+
+/// All values of an item, keyed by member prefix and name.
+fn collect_values(item: &Item) -> BTreeMap<(String, Text), Text> {
+    let mut items = BTreeMap::new();
+    let mut take = |prefix: &str, sets: &[NvSet]| {
+        for pair in sets.iter().flat_map(|set| &set.pairs) {
+            let (Some(name), Some(value)) = (&pair.name, &pair.value) else { continue };
+            items.insert((prefix.to_owned(), name.clone()), value.clone());
+        }
+    };
+    match item {
+        Item::Node(node) => {
+            take("", &node.attributes);
+            take("", &node.utilization);
+        }
+        Item::Resource(resource) => {
+            take("", resource.meta());
+            for primitive in resource.primitives() {
+                let prefix = if primitive.id == *resource.id() {
+                    String::new()
+                } else {
+                    format!("{} ", primitive.id)
+                };
+                take(&prefix, &primitive.parameters);
+                take(&prefix, &primitive.meta);
+                take(&prefix, &primitive.utilization);
+            }
+        }
+        _ => {}
+    }
+    items
+}
+
+/// How a set of properties differs.
+fn describe_property_changes(old: &NvSet, new: &NvSet) -> String {
+    let names = |set: &NvSet| -> Vec<Text> {
+        set.pairs.iter().filter_map(|pair| pair.name.clone()).collect()
+    };
+    let removed = names(old).into_iter().filter(|name| new.get(name).is_none());
+    let removed: Vec<String> = removed.map(|name| format!("{name} unset")).collect();
+    let set = names(new).into_iter().filter(|name| new.get(name) != old.get(name));
+    let set = set.map(|name| format!("{name}={}", new.get(&name).cloned().unwrap_or_default()));
+    set.chain(removed).collect::<Vec<_>>().join(", ")
+}
+
+fn section_label(list: ConfigSection) -> &'static str {
+    match list {
+        ConfigSection::Properties => "properties",
+        ConfigSection::ResourceDefaults => "resource defaults",
+        ConfigSection::OperationDefaults => "operation defaults",
+        ConfigSection::Nodes => "node",
+        ConfigSection::Resources => "resource",
+        ConfigSection::Templates => "template",
+        ConfigSection::Constraints => "constraint",
+        ConfigSection::Levels => "fencing level",
+        ConfigSection::Tags => "tag",
+        ConfigSection::AclRoles => "role",
+        ConfigSection::AclSubjects => "user or group",
+        ConfigSection::Alerts => "alert",
+    }
+}

@@ -1,0 +1,164 @@
+//! The list of problems, worst first, each with the command that fixes it.
+
+use rota_cib::zone::Zone;
+use rota_ids::Text;
+use serde::{Deserialize, Serialize};
+
+pub use crate::compat::problems_aliases::*;
+pub use crate::compat::troubles as of;
+use crate::{
+    Conditions, FailureReport, NodeCondition, ResourceReport, SchedulerContext, StatusReport,
+    split_remedy,
+};
+
+/// Something that needs attention.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct StatusProblem {
+    /// The description.
+    pub what: Text,
+    /// The command that fixes it, if known.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub command: Option<Text>,
+}
+
+impl StatusProblem {
+    fn new(description: impl Into<Text>) -> Self {
+        Self { what: description.into(), command: None }
+    }
+
+    fn with_remedy(self, command: impl Into<Text>) -> Self {
+        Self { command: Some(command.into()), ..self }
+    }
+}
+
+/// All problems, with times in this zone.
+pub fn list_problems(
+    report: &StatusReport,
+    conditions: &Conditions,
+    zone: &Zone,
+) -> Vec<StatusProblem> {
+    let mut problems: Vec<StatusProblem> =
+        report.warnings.iter().map(|warning| StatusProblem::new(warning.as_str())).collect();
+    problems.extend(lost_node_problems(report, conditions));
+    for resource in report.resources.iter().filter(|item| needs_attention(item)) {
+        let problem = resource_problem(resource, &report.restraint);
+        // Instances of a clone have the same reasons.
+        if !problems.contains(&problem) {
+            problems.push(problem);
+        }
+    }
+    problems.extend(report.failures.iter().map(|item| failure_problem(item, zone)));
+    problems
+}
+
+fn lost_node_problems(
+    report: &StatusReport,
+    conditions: &Conditions,
+) -> impl Iterator<Item = StatusProblem> {
+    let lost = report.nodes.iter().filter(move |node| {
+        node.state == NodeCondition::Unclean && !conditions.warned_nodes.contains(&node.name)
+    });
+    lost.map(|node| {
+        let name = &node.name;
+        let fencing = report.fencing_now.iter().find(|now| now.target == *name);
+        let phase = fencing.map(|now| format!(" ({})", now.phase)).unwrap_or_default();
+        let lost = StatusProblem::new(format!(
+            "{name} is lost: its resources are not recovered until it is fenced{phase}"
+        ));
+        match fencing {
+            Some(now) if !now.stuck => lost,
+            _ => lost.with_remedy(format!(
+                "rota stonith confirm {name}   (after verifying that it is off)"
+            )),
+        }
+    })
+}
+
+/// Whether the resource is disabled.
+pub fn is_disabled(resource: &ResourceReport) -> bool {
+    resource.disabled
+}
+
+/// Whether it needs attention regardless of its nodes, whose problems are listed separately. To display a
+/// resource, use [`ResourceReport::health`].
+pub fn needs_attention(resource: &ResourceReport) -> bool {
+    resource.health(&[]).needs_attention()
+}
+
+fn resource_problem(resource: &ResourceReport, context: &SchedulerContext) -> StatusProblem {
+    let id = resource.id.split(':').next().unwrap_or_default();
+    let state = match (resource.blocked, resource.failed) {
+        (true, _) => "is blocked",
+        (false, true) => "has failed",
+        (false, false) => "is not running",
+    };
+    let nodes: Vec<&str> = resource.nodes.iter().map(|node| node.as_str()).collect();
+    let on = if nodes.is_empty() { String::new() } else { format!(" on {}", nodes.join(", ")) };
+    let is_spared = resource.failed && context.spared_node(&resource.id, &resource.nodes).is_some();
+    // Being disabled does not explain why it has not stopped.
+    let reason =
+        resource.why.as_deref().filter(|_| !is_disabled(resource) || is_spared).unwrap_or_default();
+    let (reason, command) = split_remedy(reason);
+    let reason = if reason.is_empty() { String::new() } else { format!(": {reason}") };
+    StatusProblem {
+        what: format!("{id} {state}{on}{reason}").into(),
+        command: command.map(Text::from),
+    }
+}
+
+fn failure_problem(failure: &FailureReport, zone: &Zone) -> StatusProblem {
+    let at = rota_cib::date::ctime(zone.to_local(failure.at.0)).unwrap_or_default();
+    let reason = if failure.reason.is_empty() { "no reason given" } else { &failure.reason };
+    StatusProblem::new(format!(
+        "{} on {} failed, {at}: exit code {}, {reason}",
+        failure.key, failure.node, failure.rc
+    ))
+    .with_remedy(format!(
+        "rota resource cleanup {}",
+        failure.resource.split(':').next().unwrap_or_default()
+    ))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{StatusProblem, is_disabled, needs_attention, resource_problem};
+    use crate::{ResourceReport, SchedulerContext};
+
+    fn web_resource(nodes: &[&str], reason: &str) -> ResourceReport {
+        ResourceReport {
+            id: "web:1".into(),
+            agent: "ocf:heartbeat:Dummy".into(),
+            parents: Vec::new(),
+            role: "Started".into(),
+            nodes: nodes.iter().map(|name| (*name).into()).collect(),
+            doing: None,
+            failed: false,
+            managed: true,
+            blocked: false,
+            disabled: false,
+            why: Some(reason.into()),
+        }
+    }
+
+    #[test]
+    fn a_disabled_resource_is_a_problem_only_if_it_does_not_stop() {
+        let disabled = "it is disabled (target-role=Stopped of web)   -> rota resource enable web";
+        let off =
+            |nodes: &[&str]| ResourceReport { disabled: true, ..web_resource(nodes, disabled) };
+        let stopped = off(&[]);
+        assert!(is_disabled(&stopped) && !needs_attention(&stopped));
+        let stuck = ResourceReport { blocked: true, ..off(&["n1"]) };
+        assert!(needs_attention(&stuck));
+        assert_eq!(
+            resource_problem(&stuck, &SchedulerContext::default()),
+            StatusProblem::new("web is blocked on n1")
+        );
+        let waits = web_resource(&[], "it has failed on n1   -> rota resource cleanup web");
+        assert!(needs_attention(&waits));
+        let expected = StatusProblem::new("web is not running: it has failed on n1");
+        assert_eq!(
+            resource_problem(&waits, &SchedulerContext::default()),
+            expected.with_remedy("rota resource cleanup web")
+        );
+    }
+}

@@ -1,0 +1,92 @@
+//! What the DC's scheduler knows beyond the CIB. Clients need it to explain or predict a transition.
+
+use std::borrow::Cow;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use rota_cib::Cib;
+use rota_cib::status::ResourceHistory;
+use rota_cib::zone::Zone;
+use rota_ids::{NodeName, Text, WallTime, strip_instance_suffix};
+use rota_policy::left_running::protect_left_running;
+use rota_policy::observed::Observations;
+use rota_policy::{Options, Semantics};
+use serde::{Deserialize, Serialize};
+
+/// A node's view of the cluster, from which a [`SchedulerContext`] can be derived.
+pub trait SchedulerContextSource {
+    /// The scheduler input outside the CIB, as this node knows it.
+    fn scheduler_context(&self) -> SchedulerContext;
+}
+
+/// Limits on fencing, and other scheduler input outside the CIB.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct SchedulerContext {
+    /// See [`Options::spared`].
+    pub spared: BTreeSet<(Text, NodeName)>,
+    /// See [`Options::needed`].
+    pub needed: BTreeSet<Text>,
+    /// The unmanaged resources that nodes left running at their shutdown.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub left_behind: BTreeMap<NodeName, Vec<ResourceHistory>>,
+    /// See [`Options::doubted`].
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub doubted: BTreeSet<(Text, NodeName)>,
+    /// See [`Options::observed`]; only in the saved input of a transition.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub observed: Option<Arc<Observations>>,
+}
+
+impl SchedulerContext {
+    /// Derives it from a node's view.
+    pub fn from_snapshot(source: &impl SchedulerContextSource) -> Self {
+        source.scheduler_context()
+    }
+
+    /// The one of `nodes` that is not fenced for this instance, because its failed stop has already caused a fencing.
+    pub fn spared_node(&self, instance: &str, nodes: &[NodeName]) -> Option<&NodeName> {
+        let is_match = |(resource, node): &&(Text, NodeName)| {
+            (resource == instance || resource == strip_instance_suffix(instance))
+                && nodes.contains(node)
+        };
+        self.spared.iter().find(is_match).map(|(_, node)| node)
+    }
+
+    /// The CIB that the DC would schedule from, including the resources left running. Without them, `--dry-run` would
+    /// show a start where the command causes a fencing.
+    pub fn scheduler_input<'c>(&self, cib: &'c Cib, now: WallTime, zone: &Zone) -> Cow<'c, Cib> {
+        let mut cib = Cow::Borrowed(cib);
+        if !self.left_behind.is_empty() {
+            let plan = rota_policy::plan(&cib, now, &self.clone().into_options(zone.clone()));
+            protect_left_running(cib.to_mut(), &self.left_behind, &plan.graph, (now, zone));
+        }
+        cib
+    }
+
+    /// A message if a resource may still run on a node that has left.
+    pub fn left_running_reason(&self, resource: &str) -> Option<Text> {
+        let is_match = |history: &ResourceHistory| {
+            strip_instance_suffix(&history.id) == strip_instance_suffix(resource)
+        };
+        let (node, _) = self.left_behind.iter().find(|(_, left)| left.iter().any(is_match))?;
+        Some(
+            format!("{node} left the cluster without stopping it, so it may still run there")
+                .into(),
+        )
+    }
+
+    /// The DC's scheduler options.
+    pub fn into_options(self, zone: Zone) -> Options {
+        let Self { spared, needed, doubted, observed, .. } = self;
+        Options {
+            explain: true,
+            zone,
+            spared,
+            needed,
+            doubted,
+            observed,
+            semantics: Semantics::Live,
+            ..Options::default()
+        }
+    }
+}

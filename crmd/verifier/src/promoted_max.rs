@@ -1,0 +1,97 @@
+//! Checks that a transition respects `promoted-max`.
+
+use rota_cib::resource::{CloneChild, Resource};
+use rota_cib::status::{NodeState, OperationRecord, normalize_degraded_rc};
+use rota_cib::{Cib, Text};
+use rota_ids::{OpKind, strip_instance_suffix};
+use rota_transition::{FenceAction, Graph, Task};
+
+use super::{Finding, ancestors, is_member_online, probe_expects_stopped};
+
+/// Whether the records of one instance on one node say that it is promoted there.
+fn is_promoted(operations: &[OperationRecord]) -> bool {
+    let ended = operations.iter().filter(|o| o.interval_ms == 0);
+    let last = ended.filter(|o| o.kind() != OpKind::Notify).max_by_key(|o| o.call_id);
+    last.is_some_and(|o| match (o.kind(), normalize_degraded_rc(o.rc), o.op_status) {
+        (OpKind::Promote, 0, 0) | (OpKind::Monitor, 8, 0) => true,
+        // After a failed demote, the instance may still be promoted.
+        (OpKind::Demote, rc, status) => o.has_failed() && (rc, status) != (7, 0),
+        _ => false,
+    })
+}
+
+/// The cloned primitives, each with its `promoted-max`.
+fn promotion_limits(cib: &Cib) -> Vec<(&str, usize)> {
+    let mut all = Vec::new();
+    for resource in &cib.config.resources {
+        let Resource::Clone(clone) = resource else { continue };
+        let limit = |name: &str| {
+            let values = clone.meta.iter().filter_map(|set| set.get(name));
+            values.map(|value| value.trim().parse().unwrap_or(usize::MAX)).max()
+        };
+        let limit = limit("promoted-max").max(limit("master-max")).unwrap_or(1);
+        match &clone.child {
+            CloneChild::Primitive(primitive) => all.push((primitive.id.as_str(), limit)),
+            CloneChild::Group(group) => {
+                all.extend(group.members.iter().map(|primitive| (primitive.id.as_str(), limit)));
+            }
+        }
+    }
+    all
+}
+
+/// Reports promotions that are not ordered after the actions that free a slot for them.
+pub(super) fn check_promotions(
+    cib: &Cib,
+    graph: &Graph,
+    fencing_enabled: bool,
+    findings: &mut Vec<Finding>,
+) {
+    let promotables = promotion_limits(cib);
+    for action in &graph.actions {
+        let (Task::Resource(op), Some(node)) = (&action.task, &action.node) else { continue };
+        let resource = op.primitive_id();
+        let limit = promotables.iter().find(|(id, _)| *id == resource).map(|(_, limit)| *limit);
+        let Some(limit) = limit.filter(|_| op.kind() == OpKind::Promote) else { continue };
+        let before = ancestors(graph, action.id);
+        let is_taken_down = |state: &NodeState| {
+            graph.actions.iter().any(|other| {
+                before[other.id.index()]
+                    && match &other.task {
+                        Task::Resource(down) => {
+                            (matches!(down.kind(), OpKind::Demote | OpKind::Stop)
+                                || probe_expects_stopped(down))
+                                && down.primitive_id() == resource
+                                && other.node.as_ref().is_some_and(|n| n.0 == state.uname)
+                        }
+                        Task::Fence { target, action, .. } => {
+                            *action != FenceAction::On && target.0 == state.uname
+                        }
+                        _ => false,
+                    }
+            })
+        };
+        let stays = |state: &&NodeState| {
+            let histories = state
+                .history
+                .iter()
+                .filter(|history| strip_instance_suffix(&history.id) == resource);
+            let is_online = is_member_online(cib, &state.uname);
+            let has_left = state.expected.as_deref() == Some("down")
+                || is_online.is_none()
+                || (!fencing_enabled && is_online == Some(false));
+            state.uname != node.0
+                && !has_left
+                && histories.into_iter().any(|history| is_promoted(&history.operations))
+                && !is_taken_down(state)
+        };
+        let staying: Vec<&NodeState> = cib.status.nodes.iter().filter(stays).collect();
+        if let Some(state) = staying.first().filter(|_| staying.len() >= limit) {
+            findings.push(Finding::MayBePromoted {
+                action: action.id,
+                resource: Text::from(resource),
+                node: state.uname.clone(),
+            });
+        }
+    }
+}

@@ -1,0 +1,3 @@
+//! The former name of [`rota_verifier`].
+
+pub use rota_verifier::*;

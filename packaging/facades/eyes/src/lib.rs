@@ -1,0 +1,3 @@
+//! The former name of [`rota_events`].
+
+pub use rota_events::*;

@@ -1,0 +1,3 @@
+//! The former name of [`rota_monitoring`].
+
+pub use rota_monitoring::*;

@@ -1,0 +1,3 @@
+//! The former name of [`rota_arp`].
+
+pub use rota_arp::*;

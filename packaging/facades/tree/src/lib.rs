@@ -1,0 +1,3 @@
+//! The former name of [`rota_xml`].
+
+pub use rota_xml::*;

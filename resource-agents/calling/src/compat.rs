@@ -1,3 +1,0 @@
-//! Items that only earlier releases used. New code must not use them.
-
-pub use strsim::levenshtein as distance;

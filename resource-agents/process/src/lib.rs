@@ -1,0 +1,15 @@
+//! Runs resource agents and fence agents.
+//!
+//! [`child`] runs one process in its own group with a deadline. [`metadata`] parses the metadata of both kinds of
+//! agent. `rota-runner` and `rota-fencing-devices` interpret the output and exit codes.
+
+pub mod child;
+mod compat;
+mod kill_guard;
+pub mod limits;
+pub mod metadata;
+mod spawn;
+mod tail_buffer;
+
+pub use crate::compat::root_aliases::*;
+pub use spawn::is_transient;

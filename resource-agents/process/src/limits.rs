@@ -1,0 +1,25 @@
+//! Limits and timeouts.
+
+use std::time::Duration;
+
+pub use crate::compat::limits_aliases::*;
+
+/// How long a process group has between TERM and KILL. Agents that clean up on TERM do so in
+/// milliseconds; each moment more delays the recovery that waits for the timeout.
+pub const TERM_GRACE: Duration = Duration::from_millis(500);
+
+/// How long we wait for a killed agent to be gone. Only a process stuck in the kernel (a dead
+/// disk, a dead NFS server) takes longer; its action has failed all the same.
+pub const KILL_WAIT: Duration = Duration::from_secs(2);
+
+/// The polling interval while waiting for a killed group to exit.
+pub const KILL_POLL: Duration = Duration::from_millis(10);
+
+/// How deep meta-data may nest; the standard needs five levels.
+pub const METADATA_DEPTH: usize = 32;
+
+/// The delay before retrying a spawn that failed for lack of memory, processes or file descriptors.
+pub const SPAWN_RETRY_DELAY: Duration = Duration::from_millis(100);
+
+/// How long after the deadline the guard kills an agent. The caller should act first, so that it can report a timeout.
+pub(crate) const GUARD_GRACE: Duration = Duration::from_millis(250);

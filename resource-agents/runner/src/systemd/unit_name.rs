@@ -1,0 +1,40 @@
+//! Names of units.
+
+/// The unit that a resource means. A plain name means a service.
+pub(super) fn full_unit_name(name: &str) -> String {
+    const KINDS: [&str; 8] =
+        ["service", "socket", "mount", "timer", "path", "target", "slice", "device"];
+    match name.rsplit_once('.') {
+        Some((_, kind)) if KINDS.contains(&kind) => name.to_owned(),
+        _ => format!("{name}.service"),
+    }
+}
+
+/// The error message if `unit` is a template without an instance. A template has no state, so every query would fail.
+pub(super) fn missing_instance_error(unit: &str) -> Option<String> {
+    let (template, _) = unit.rsplit_once('.')?;
+    let template = template.strip_suffix('@')?;
+    Some(format!("{unit} is a template: name an instance of it ({template}@NAME)"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_plain_name_is_a_service() {
+        assert_eq!(full_unit_name("haproxy"), "haproxy.service");
+        assert_eq!(
+            full_unit_name("dbus-org.freedesktop.login1"),
+            "dbus-org.freedesktop.login1.service"
+        );
+        assert_eq!(full_unit_name("var-lib.mount"), "var-lib.mount");
+    }
+
+    #[test]
+    fn template_without_an_instance_is_detected() {
+        let is_template = |name| missing_instance_error(&full_unit_name(name)).is_some();
+        assert!(is_template("db@") && is_template("db@.service") && is_template("db@.socket"));
+        assert!(!is_template("db@main") && !is_template("db") && !is_template("db@a.b"));
+    }
+}

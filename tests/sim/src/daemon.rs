@@ -1,0 +1,518 @@
+//! Executes a node's effects in the simulation, as the daemon does with sockets, processes and files.
+
+use std::collections::BTreeSet;
+
+use rota_ids::{BootId, Incarnation, LinkId, NodeId, StartId};
+use rota_membership::{
+    Effect as MemberEffect, Heartbeat, Input as MemberInput, Membership, Options, PeerLinks,
+    Report, Timing,
+};
+use rota_node::entry::Entry;
+use rota_node::message::Message;
+use rota_node::state::ClusterState;
+use rota_node::{Config, Effect, Event, Node, Now, RunId};
+use rota_replica::limits::TICK_MS;
+use rota_replica::{LogStore, Replica};
+
+use crate::agents::RunState;
+use crate::clock::{self, MS, SECOND, Time};
+use crate::host::Daemon;
+use crate::injected_bugs::InjectedBug;
+use crate::world::{SimEvent, WireMessage, World};
+
+mod agent_runs;
+mod consistency;
+mod fence_devices;
+mod keys;
+pub mod watchdog;
+
+/// As the daemon's: how long a member is waited for after a cold start.
+const COLD_START_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(20);
+
+/// The heartbeat options for this detection time.
+fn heartbeat_options(detection_time: Option<std::time::Duration>) -> Options {
+    let usual = Timing { absent: COLD_START_TIMEOUT, ..Timing::default() };
+    Options::new(usual.with_detection_time(detection_time.unwrap_or(usual.silence)))
+        .unwrap_or_default()
+}
+
+impl World {
+    pub(crate) fn local_now(&self, host_index: usize) -> Now {
+        self.local_time(host_index, 0)
+    }
+
+    /// What the clocks of a host will show after a while.
+    fn local_time(&self, host_index: usize, delay: Time) -> Now {
+        let host = &self.hosts[host_index];
+        let wall = clock::wall_clock(self.wall_time() + delay, host.run.services.wall_is_fast);
+        Now { moment: host.clock.to_local(self.now + delay), wall }
+    }
+
+    pub(crate) fn is_current_daemon(&self, host_index: usize, daemon_serial: u64) -> bool {
+        self.hosts[host_index].daemon.as_ref().is_some_and(|daemon| daemon.serial == daemon_serial)
+    }
+
+    /// Starts the daemon of a host that is on and belongs to the cluster.
+    pub fn start_daemon(&mut self, host_index: usize) {
+        let host = &mut self.hosts[host_index];
+        let Some(boot) = host.boot else { return };
+        if host.daemon.is_some() || !host.disk.provisioned || host.booting {
+            return;
+        }
+        host.run.starts += 1;
+        host.run.services.lacking = self.setup.missing_agents_on(host_index);
+        host.departed = false;
+        let is_emptied = host.run.memory.is_none() && host.run.starts > 1;
+        let incarnation = Incarnation { boot, start: StartId(host.run.starts) };
+        let incarnation = if self.has_bug(InjectedBug::TakesForBoot) && is_emptied {
+            Incarnation { boot: BootId(boot.0 ^ (self.rng.next_u64() >> 16)), ..incarnation }
+        } else {
+            incarnation
+        };
+        let open_delay = self.log_open_delay();
+        let now = self.local_time(host_index, open_delay);
+        let daemon_serial = self.next_serial();
+        match self.open_replica(host_index, incarnation) {
+            Ok(replica) => {
+                let host = &self.hosts[host_index];
+                let config = Config {
+                    me: host.id,
+                    name: host.name.clone(),
+                    life: incarnation,
+                    memory: host.run.memory.clone(),
+                    cluster: "sim".into(),
+                };
+                let daemon = Daemon {
+                    serial: daemon_serial,
+                    life: incarnation,
+                    node: Node::new(config, replica, now),
+                    membership: Membership::new(host.id, incarnation, heartbeat_options(None)),
+                    progress: 0,
+                    member_wake: 0,
+                    node_wake: None,
+                    crash_after: None,
+                    inbox: std::collections::VecDeque::new(),
+                    round_due: false,
+                    links: std::collections::BTreeMap::new(),
+                    checked: 0,
+                };
+                self.log(format!(
+                    "* daemon of {} starts, life {incarnation}",
+                    self.name(host_index)
+                ));
+                self.inherit_pending_power_ons(host_index, daemon_serial);
+                let level = self.hosts[host_index].level;
+                let daemon = self.hosts[host_index].daemon.insert(daemon);
+                daemon.node.set_level(level);
+                self.configure_heartbeats(host_index);
+                self.adopt_runs(host_index, now);
+                self.schedule(0, SimEvent::Tick(host_index, daemon_serial));
+                if open_delay > 0 {
+                    self.hang(host_index, open_delay);
+                }
+            }
+            Err(error) => self.record_violation(format!(
+                "the log of {} does not open: {error}",
+                self.hosts[host_index].name
+            )),
+        }
+    }
+
+    fn open_replica(
+        &mut self,
+        host_index: usize,
+        incarnation: Incarnation,
+    ) -> Result<Replica<crate::disk::SimDisk>, rota_replica::Error> {
+        let mut config = rota_replica::Config::new(self.hosts[host_index].id);
+        if let Some(short) = self.setup.short_logs {
+            (config.compact_entries, config.keep_entries) = short;
+        }
+        let log = self.hosts[host_index].disk.log.clone();
+        log.reopen();
+        if self.has_bug(InjectedBug::ForgetsVote) {
+            log.forget_vote();
+        }
+        let disk = &mut self.hosts[host_index].disk;
+        if host_index != 0 || disk.founded || log.bounds().last != 0 {
+            return Replica::open(config, log);
+        }
+        disk.founded = true;
+        let member = self.member(host_index);
+        let entry = Entry::Found { cluster: "sim".into(), member, life: incarnation };
+        let state = ClusterState::bootstrap_at_level(
+            &entry,
+            clock::wall_clock(self.now, 0),
+            self.lowest_feature_level(),
+        );
+        let bytes = state.encode().unwrap_or_default();
+        Replica::bootstrap(config, log, bytes)
+    }
+
+    /// Delivers the results that an earlier daemon left. Running agents deliver theirs later.
+    fn adopt_runs(&mut self, host_index: usize, now: Now) {
+        let host = &mut self.hosts[host_index];
+        let Some(daemon) = &mut host.daemon else { return };
+        let daemon_serial = daemon.serial;
+        let known: BTreeSet<RunId> = host.run.services.runs.keys().copied().collect();
+        daemon.node.resume(now, &known);
+        let mut finished = Vec::new();
+        for (id, run) in &host.run.services.runs {
+            if let RunState::Ended(outcome) = &run.state {
+                finished.push((*id, outcome.clone()));
+            }
+        }
+        for (run, outcome) in finished {
+            self.schedule(0, SimEvent::AgentSaid(host_index, daemon_serial, run, outcome));
+        }
+    }
+
+    /// Ends the daemon. Its files remain.
+    pub fn terminate_daemon(&mut self, host_index: usize) {
+        self.client.drop_requests_to(host_index);
+        self.close_watchdog(host_index);
+        self.hosts[host_index].daemon = None;
+        self.fail_pending_writes(host_index);
+        self.hosts[host_index].deferred_loop.clear();
+        self.hosts[host_index].hung_until = 0;
+    }
+
+    /// The daemon crashes; its supervisor starts it again after a while. Agents go on, but some
+    /// die with it.
+    pub fn crash(&mut self, host_index: usize, restart_delay: Time) {
+        let Some(boot) = self.hosts[host_index].boot else { return };
+        if self.hosts[host_index].daemon.is_none() {
+            return;
+        }
+        self.log(format!("* daemon of {} dies", self.name(host_index)));
+        self.record_outage(host_index);
+        self.terminate_daemon(host_index);
+        let runs: Vec<RunId> = self.hosts[host_index].run.services.runs.keys().copied().collect();
+        for run in runs {
+            if self.rng.chance(100) {
+                if let Some(lost) = self.hosts[host_index].run.services.runs.get(&run) {
+                    let resource = lost.op.resource.clone();
+                    self.record_failure(host_index, &resource);
+                }
+                let now = self.now;
+                let started = self.hosts[host_index].run.services.kill_run(&mut self.rng, now, run);
+                self.on_agent_started(host_index, started);
+            }
+        }
+        self.schedule(restart_delay, SimEvent::Start(host_index, boot));
+    }
+
+    fn configure_heartbeats(&mut self, host_index: usize) {
+        let me = self.hosts[host_index].id;
+        let links = (0..self.setup.links).filter_map(|link| u8::try_from(link).ok()).map(LinkId);
+        let peers = self.hosts[host_index]
+            .disk
+            .roster
+            .iter()
+            .filter(|member| member.id != me)
+            .map(|member| PeerLinks { peer: member.id, links: links.clone().collect() })
+            .collect();
+        self.step_membership(host_index, MemberInput::Configure(peers));
+    }
+
+    fn step_membership(&mut self, host_index: usize, input: MemberInput) {
+        let moment = self.local_now(host_index).moment;
+        let Some(daemon) = &mut self.hosts[host_index].daemon else { return };
+        let daemon_serial = daemon.serial;
+        let mut todo = Vec::new();
+        daemon.membership.step(moment, input, &mut todo);
+        for effect in todo {
+            match effect {
+                MemberEffect::Send { to, link, heartbeat } => {
+                    self.send_heartbeat(host_index, to, link, heartbeat);
+                }
+                MemberEffect::WakeAt(at) => {
+                    let when = self.hosts[host_index].clock.to_sim_time(at).max(self.now);
+                    let Some(daemon) = &mut self.hosts[host_index].daemon else { return };
+                    daemon.member_wake += 1;
+                    let timer_id = daemon.member_wake;
+                    self.schedule(
+                        when - self.now,
+                        SimEvent::MemberWake(host_index, daemon_serial, timer_id),
+                    );
+                }
+                MemberEffect::Report(report) => {
+                    self.schedule(0, SimEvent::Report(host_index, daemon_serial, Box::new(report)));
+                }
+            }
+        }
+    }
+
+    fn send_heartbeat(&mut self, from: usize, to: NodeId, link: LinkId, heartbeat: Heartbeat) {
+        let Some(to) = self.index_by_id(to) else { return };
+        self.net.sent.datagrams += 1;
+        let Some(travels) = self.net.datagram_delay(&mut self.rng, usize::from(link.0), from, to)
+        else {
+            return;
+        };
+        self.schedule(travels, SimEvent::Heartbeat(to, from, link, Box::new(heartbeat)));
+    }
+
+    pub(crate) fn on_heartbeat(
+        &mut self,
+        to: usize,
+        from: usize,
+        link: LinkId,
+        heartbeat: Heartbeat,
+    ) {
+        if !self.accepts_keys_of(to, from) {
+            return;
+        }
+        self.recheck_isolation(to);
+        let from = self.hosts[from].id;
+        self.step_membership(to, MemberInput::Received { from, link, heartbeat });
+    }
+
+    pub(crate) fn on_heartbeat_timer(
+        &mut self,
+        host_index: usize,
+        daemon_serial: u64,
+        timer_id: u64,
+    ) {
+        let Some(daemon) = &self.hosts[host_index].daemon else { return };
+        if daemon.serial != daemon_serial || daemon.member_wake != timer_id {
+            return;
+        }
+        let progress = daemon.progress;
+        self.step_membership(host_index, MemberInput::Progress(progress));
+        self.step_membership(host_index, MemberInput::Woken);
+    }
+
+    pub(crate) fn on_membership_report(
+        &mut self,
+        host_index: usize,
+        daemon_serial: u64,
+        report: Report,
+    ) {
+        if !self.is_current_daemon(host_index, daemon_serial) {
+            return;
+        }
+        match &report {
+            Report::BestLinkChanged { peer, link: Some(link) } => {
+                if let Some(daemon) = &mut self.hosts[host_index].daemon {
+                    daemon.links.insert(*peer, usize::from(link.0));
+                }
+            }
+            Report::HearingChanged(_) | Report::LinkChanged { .. } | Report::StillTalking(_) => {}
+            Report::BestLinkChanged { .. } => {}
+            other => {
+                let line = format!("{}: {other:?}", self.name(host_index));
+                self.log(line);
+            }
+        }
+        let departed = report == Report::Departed;
+        self.push_event(host_index, Event::Membership(report));
+        if departed && self.is_current_daemon(host_index, daemon_serial) {
+            self.log(format!("* daemon of {} has left", self.name(host_index)));
+            self.terminate_daemon(host_index);
+            self.hosts[host_index].departed = true;
+        }
+    }
+
+    pub(crate) fn on_peer_unreachable(
+        &mut self,
+        host_index: usize,
+        daemon_serial: u64,
+        peer: NodeId,
+    ) {
+        if self.is_current_daemon(host_index, daemon_serial) {
+            self.push_event(host_index, Event::Unreachable(peer));
+        }
+    }
+
+    pub(crate) fn tick(&mut self, host_index: usize, daemon_serial: u64) {
+        if !self.is_current_daemon(host_index, daemon_serial) {
+            return;
+        }
+        self.schedule(TICK_MS * MS, SimEvent::Tick(host_index, daemon_serial));
+        self.push_event(host_index, Event::Tick);
+    }
+
+    pub(crate) fn count_down_to_crash(&mut self, host_index: usize) -> bool {
+        let Some(left) =
+            self.hosts[host_index].daemon.as_mut().and_then(|daemon| daemon.crash_after.as_mut())
+        else {
+            return false;
+        };
+        *left = left.saturating_sub(1);
+        *left == 0
+    }
+
+    /// The disk failed under the node: the host loses its power in the middle of a write.
+    pub(crate) fn on_node_error(&mut self, host_index: usize, error: &rota_node::Error) {
+        let root = format!("{error:?}");
+        if root.contains("simulated crash") {
+            self.power_off(host_index);
+            let downtime = self.rng.between(SECOND, 20 * SECOND);
+            self.schedule(downtime, SimEvent::Undo(crate::chaos::FaultEvent::PowerOn(host_index)));
+        } else {
+            self.record_violation(format!("{} cannot go on: {root}", self.hosts[host_index].name));
+        }
+    }
+
+    pub(crate) fn schedule_node_timer(&mut self, host_index: usize, daemon_serial: u64) {
+        let clock = self.hosts[host_index].clock;
+        let Some(daemon) = &mut self.hosts[host_index].daemon else { return };
+        let Some(wanted) = daemon.node.next_wake() else { return };
+        let when = clock.to_sim_time(wanted).max(self.now + MS);
+        if daemon.node_wake.is_none_or(|known| known > when) {
+            daemon.node_wake = Some(when);
+            self.schedule(when - self.now, SimEvent::NodeWake(host_index, daemon_serial));
+        }
+    }
+
+    pub(crate) fn execute_effect(&mut self, host_index: usize, daemon_serial: u64, effect: Effect) {
+        match effect {
+            Effect::Raft { to, message } => {
+                self.send_message(host_index, to, &WireMessage::Raft(message))
+            }
+            Effect::Peer { to, message } => {
+                if let Ok(bytes) = message.encode() {
+                    self.send_message(host_index, to, &WireMessage::Peer(bytes));
+                }
+            }
+            Effect::RunAgent { run, op } => self.run_agent(host_index, daemon_serial, run, *op),
+            Effect::CancelAgent(run) => self.cancel_agent(host_index, daemon_serial, run),
+            Effect::ForgetRun(run) => {
+                if !self.bug_retains_run(host_index, run) {
+                    self.hosts[host_index].run.services.runs.remove(&run);
+                }
+            }
+            Effect::Remote { stream, message } => self.send_to_remote(stream, message),
+            Effect::CheckNetworks(targets) => {
+                self.check_networks(host_index, daemon_serial, &targets)
+            }
+            Effect::Plan(job) => self.run_scheduler(host_index, daemon_serial, *job),
+            Effect::Digest(job) => self.compute_digest(host_index, daemon_serial, &job),
+            Effect::Diverged(diverged) => self.record_divergence(host_index, diverged),
+            Effect::RunDevice(order) => self.run_fence_device(host_index, daemon_serial, *order),
+            Effect::RollCall { race, rival, .. } => {
+                self.run_arp_check(host_index, daemon_serial, race, rival)
+            }
+            Effect::CancelDevice(attempt) => {
+                self.cancelled_bmc_commands.insert((host_index, attempt), self.now);
+            }
+            Effect::Tell { request, told: reply } => self.on_reply(host_index, request, &reply),
+            Effect::Roster(members) => {
+                if !members.is_empty() {
+                    self.hosts[host_index].disk.roster = members;
+                    self.configure_heartbeats(host_index);
+                }
+            }
+            Effect::Keys(change) => self.apply_key_change(host_index, &change),
+            Effect::TryLinks(trial) => self.try_links(host_index, &trial),
+            // No simulated host is downgraded, and the network faults cover every link mode.
+            Effect::KeepLevel(_) | Effect::Named(_) | Effect::LinkMode(_) => {}
+            Effect::Prefer(priorities) => {
+                self.step_membership(host_index, MemberInput::Prefer(priorities))
+            }
+            Effect::LostAfter(time) => {
+                self.step_membership(host_index, MemberInput::Retime(heartbeat_options(time)))
+            }
+            Effect::Remember(memory) => self.hosts[host_index].run.memory = Some(memory),
+            Effect::FeedWatchdog { timeout_s, until } => {
+                self.feed_watchdog(host_index, daemon_serial, timeout_s, until)
+            }
+            Effect::StopWatchdog => self.hosts[host_index].run.dog = None,
+            Effect::ResetHost => {
+                self.power_off(host_index);
+                self.power_on(host_index, 5 * SECOND);
+            }
+            Effect::Depart => {
+                self.check_clean_shutdown(host_index);
+                self.step_membership(host_index, MemberInput::Leave);
+            }
+            Effect::Die(why) => {
+                self.log(format!("{}: must die: {why}", self.name(host_index)));
+                self.crash(host_index, 500 * MS);
+            }
+            Effect::Log(logged) => self.check_feature_level(host_index, &logged),
+            Effect::Tale(log_event) => {
+                self.observe_event(&log_event);
+                if let Some(reports) = &mut self.reports {
+                    reports.push((host_index, log_event.clone()));
+                }
+                self.log(format!("{}: {log_event}", self.name(host_index)));
+                if let Some(why) = self.checks.refused.take() {
+                    self.record_violation(format!(
+                        "{} refuses its own plan: {why}",
+                        self.name(host_index)
+                    ));
+                }
+            }
+        }
+    }
+
+    fn send_message(&mut self, from: usize, to: NodeId, payload: &WireMessage) {
+        let Some(peer) = self.index_by_id(to) else { return };
+        let Some(daemon) = &self.hosts[from].daemon else { return };
+        let (daemon_serial, link) = (daemon.serial, daemon.links.get(&to).copied().unwrap_or(0));
+        let bytes = match payload {
+            WireMessage::Raft(bytes) | WireMessage::Peer(bytes) => bytes.len(),
+        };
+        self.net.sent.letters += 1;
+        self.net.sent.bytes += bytes;
+        let way = (from, peer);
+        let arrivals = self.net.message_arrivals(&mut self.rng, self.now, link, way, bytes);
+        if arrivals.is_empty() && self.rng.chance(200) {
+            let delay = self.rng.between(MS, 300 * MS);
+            self.schedule(delay, SimEvent::Unreachable(from, daemon_serial, to));
+        }
+        for at in arrivals {
+            let payload = payload.clone();
+            let late = self.hosts[from].letters_late;
+            self.schedule(at - self.now + late, SimEvent::Letter(peer, from, payload));
+        }
+    }
+
+    pub(crate) fn on_message(&mut self, to: usize, from: usize, payload: WireMessage) {
+        if !self.accepts_keys_of(to, from) {
+            return;
+        }
+        self.recheck_isolation(to);
+        let sender = self.hosts[from].id;
+        let Some(daemon) = &self.hosts[to].daemon else {
+            // The connection is refused, which the sender notices if it is still running.
+            if self.hosts[to].boot.is_some()
+                && let Some(daemon_serial) = self.hosts[from].daemon.as_ref().map(|d| d.serial)
+            {
+                let peer = self.hosts[to].id;
+                self.schedule(MS, SimEvent::Unreachable(from, daemon_serial, peer));
+            }
+            return;
+        };
+        match payload {
+            WireMessage::Raft(message) => {
+                self.push_event(to, Event::Raft { from: sender, message })
+            }
+            WireMessage::Peer(bytes) => match Message::decode(&bytes) {
+                Ok(message) if self.loses.is_some_and(|loses| loses(&message)) => {}
+                Ok(Message::StoreIsStale { .. })
+                    if self.bug == Some(InjectedBug::KeepsItsNumber) => {}
+                Ok(mut message) => {
+                    if let Message::Order(order) = &mut message
+                        && self.bug == Some(InjectedBug::ObeysOldOrders)
+                    {
+                        if self.net.dressed.remove(&bytes) {
+                            order.token = order.token.max(daemon.node.newest_token());
+                            order.id.number += 1 << 40;
+                        } else if self.rng.chance(100) {
+                            let late = self.rng.between(5 * SECOND, 60 * SECOND);
+                            self.net.dressed.insert(bytes.clone());
+                            self.schedule(
+                                late,
+                                SimEvent::Letter(to, from, WireMessage::Peer(bytes)),
+                            );
+                        }
+                    }
+                    self.push_event(to, Event::Peer { from: sender, message });
+                }
+                Err(error) => self.record_violation(format!("a message cannot be read: {error}")),
+            },
+        }
+    }
+}

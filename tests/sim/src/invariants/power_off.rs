@@ -1,0 +1,120 @@
+//! Part of *economy*: a host that was powered off on request is not powered on by any node that could know of the
+//! request.
+
+use std::collections::BTreeMap;
+
+use crate::clock::{SECOND, Time};
+use crate::host::Host;
+use crate::world::World;
+
+/// How long the executor of a fence device may take to learn of an acknowledged request.
+const REQUEST_PROPAGATION_TIMEOUT: Time = 2 * SECOND;
+
+/// A period in which a host received no log entries.
+#[derive(Debug)]
+struct OfflinePeriod {
+    /// When its daemon ran last.
+    since: Time,
+    /// When a later one first had a quorum.
+    until: Option<Time>,
+}
+
+/// The hosts that must stay off, and the nodes that cannot know it.
+#[derive(Debug, Default)]
+pub(super) struct PowerOffChecker {
+    /// For each host: the boot whose power-off was requested, and whether the cluster knew that boot.
+    target_boots: BTreeMap<usize, (Option<rota_ids::BootId>, bool)>,
+    /// The hosts with an acknowledged power-off request, and since when.
+    acked_at: BTreeMap<usize, Time>,
+    /// Each host's latest period without the log.
+    offline_periods: BTreeMap<usize, OfflinePeriod>,
+}
+
+impl World {
+    /// A power-off request for this host was acknowledged.
+    pub(crate) fn record_power_off_ack(&mut self, host_index: usize) {
+        // A request applies to the current or last boot, so a newer boot has already satisfied it.
+        let boot = self.hosts[host_index].boot;
+        if self.expect.power_off.target_boots.get(&host_index) == Some(&(boot, true)) {
+            self.expect.power_off.acked_at.insert(host_index, self.now);
+        }
+    }
+
+    /// Records a power-off request.
+    pub(crate) fn record_power_off_request(&mut self, host_index: usize) {
+        self.record_fence_request(host_index);
+        // Until the host joins, the cluster knows only its previous boot.
+        let is_known = self.dc().is_some_and(|(dc, ..)| self.is_online_in_view(dc, host_index));
+        let boot = self.hosts[host_index].boot;
+        self.expect.power_off.target_boots.insert(host_index, (boot, is_known || boot.is_none()));
+    }
+
+    /// A withdrawal ends the guarantee, whichever answer arrives first or is lost.
+    pub(crate) fn record_fence_cancellation(&mut self, host_index: usize) {
+        self.allow_power_on(host_index);
+        self.expect
+            .power_off
+            .target_boots
+            .entry(host_index)
+            .and_modify(|(_, is_promised)| *is_promised = false);
+    }
+
+    /// Ends the guarantee, because the host is on or is meant to be.
+    pub(crate) fn allow_power_on(&mut self, host_index: usize) {
+        self.expect.power_off.acked_at.remove(&host_index);
+    }
+
+    /// Checks a power-on that `executor` requested at `requested_at`.
+    pub(crate) fn check_power_on_allowed(
+        &mut self,
+        executor: usize,
+        target: usize,
+        requested_at: Time,
+    ) {
+        let wanted_off = self.expect.power_off.acked_at.get(&target);
+        // An executor that stalls during a reboot misses the request, and completes the reboot afterwards.
+        let Host { paused_until, hung_until, .. } = self.hosts[executor];
+        let woke = [paused_until, hung_until].into_iter().filter(|at| *at <= requested_at).max();
+        let knows =
+            |at: &Time| requested_at > woke.unwrap_or(0).max(*at) + REQUEST_PROPAGATION_TIMEOUT;
+        // So does one that was down at the time, because the power-on needs no quorum.
+        let has_missed = |at: &Time| {
+            self.expect.power_off.offline_periods.get(&executor).is_some_and(|away| {
+                away.since < at + REQUEST_PROPAGATION_TIMEOUT
+                    && away.until.is_none_or(|until| requested_at < until)
+            })
+        };
+        let is_against_it = wanted_off.is_some_and(|at| knows(at) && !has_missed(at));
+        if is_against_it && self.hosts[target].boot.is_none() {
+            self.record_violation(format!(
+                "n{} is switched on, and somebody wants it off",
+                target + 1
+            ));
+        }
+    }
+
+    /// Whether a power-off was ever requested, whatever the answer. The request may outlive a DC and a boot.
+    pub(super) fn may_stay_off(&self, host_index: usize) -> bool {
+        self.expect.power_off.target_boots.contains_key(&host_index)
+    }
+
+    /// A daemon starts, and the one before ran until `since`.
+    pub(super) fn record_offline_period(&mut self, host_index: usize, since: Time) {
+        let away = &mut self.expect.power_off.offline_periods;
+        if away.get(&host_index).is_none_or(|last| last.until.is_some()) {
+            away.insert(host_index, OfflinePeriod { since, until: None });
+        }
+    }
+
+    pub(super) fn close_offline_periods(&mut self) {
+        for (host_index, away) in &mut self.expect.power_off.offline_periods {
+            if self.hosts[*host_index]
+                .daemon
+                .as_ref()
+                .is_some_and(|daemon| daemon.node.is_quorate())
+            {
+                away.until.get_or_insert(self.now);
+            }
+        }
+    }
+}
