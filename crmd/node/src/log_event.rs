@@ -196,19 +196,16 @@ impl fmt::Display for LogEvent {
             Self::Planned { transition, why, actions } => {
                 write!(f, "transition {transition} because {why}: ")?;
                 if actions.is_empty() {
-                    f.write_str("nothing to do")
-                } else {
-                    write_truncated_list(f, actions)
+                    return f.write_str("nothing to do");
                 }
+                write_truncated_list(f, actions)
             }
-            Self::Finished { transition, complete: true } => {
-                write!(f, "transition {transition} complete")
+            Self::Finished { transition, complete } => {
+                let outcome = if *complete { "complete" } else { "aborted" };
+                write!(f, "transition {transition} {outcome}")
             }
-            Self::Finished { transition, complete: false } => {
-                write!(f, "transition {transition} aborted")
-            }
-            Self::Ordered { node, key, why: Some(reason) } => {
-                write!(f, "requesting {key} on {node}: {reason}")
+            Self::Ordered { node, key, why: Some(why) } => {
+                write!(f, "requesting {key} on {node}: {why}")
             }
             Self::Ordered { node, key, why: None } => write!(f, "requesting {key} on {node}"),
             Self::Ended { node, key, unexpected: false } => write!(f, "{key} on {node}: ok"),

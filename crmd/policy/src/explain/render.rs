@@ -74,9 +74,7 @@ pub(super) fn render_reason(reason: &Reason, score: Option<i32>, ctx: RenderCont
         Reason::GroupMember { group, with, with_node } => {
             format!("group {group}: must be with {with}, which {}", at(with_node))
         }
-        Reason::WantedBy { constraint, by } => {
-            render_dependent_preference(constraint, by, is_negative)
-        }
+        Reason::WantedBy { constraint, by } => render_preference(constraint, by, is_negative),
         Reason::Threshold { count, limit, failure, expires } => {
             render_threshold(*count, *limit, failure.as_ref(), *expires, ctx)
         }
@@ -130,12 +128,10 @@ pub(super) fn render_reason(reason: &Reason, score: Option<i32>, ctx: RenderCont
         Reason::NotRunning => "it is enabled but not running".into(),
         Reason::NotPromoted => "the resource is due to be promoted".into(),
         Reason::Unknown => "it has not been probed there yet".into(),
-        Reason::Definition { resource, changes } if changes.is_empty() => {
-            format!("definition change of {resource}")
-        }
-        Reason::Definition { resource, changes } => {
-            format!("definition change of {resource}: {}", changes.join(", "))
-        }
+        Reason::Definition { resource, changes } => match changes.as_slice() {
+            [] => format!("definition change of {resource}"),
+            _ => format!("definition change of {resource}: {}", changes.join(", ")),
+        },
         Reason::Dangling => "a live migration was interrupted".into(),
         Reason::Recurring { why } => why.to_string(),
         Reason::Fence { node, why } => format!("{node} must be fenced: {why}"),
@@ -370,7 +366,7 @@ fn render_capacity(required: &[Text], total: &[Text]) -> String {
     )
 }
 
-fn render_dependent_preference(constraint: &str, dependent: &str, is_negative: bool) -> String {
+fn render_preference(constraint: &str, dependent: &str, is_negative: bool) -> String {
     let preference = if is_negative { "prefers other nodes" } else { "prefers this node" };
     let (kind, id) = match ColocationSource::decode(constraint) {
         ColocationSource::Group(id) => ("group", id),

@@ -73,7 +73,10 @@ pub fn list_addresses() -> io::Result<Vec<AssignedAddress>> {
         match send_request(query, NLM_F_DUMP) {
             Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
             answers => {
-                return Ok(answers?.into_iter().filter_map(AssignedAddress::from_message).collect());
+                return Ok(answers?
+                    .into_iter()
+                    .filter_map(AssignedAddress::from_message)
+                    .collect());
             }
         }
     }
