@@ -1,4 +1,99 @@
-//! Items that only earlier releases used. New code must not use them.
+//! Released items, which new code must not use, and readers of released text formats.
+
+/// Reads what released programs, released types and the daemon's log file state only as text.
+pub(crate) mod released_text {
+    /// Whether this is the error of an older `rota cluster destroy` on a host without a cluster.
+    pub fn is_already_destroyed(error: &str) -> bool {
+        error.contains("holds no cluster")
+    }
+
+    /// Whether a log message confirms the fencing of a node.
+    pub fn logs_fencing_of(text: &str, node: &str) -> bool {
+        text.starts_with(&format!("{node} is off"))
+    }
+
+    /// Whether a log message is about a single link, action request or monitor.
+    pub fn is_log_detail(text: &str) -> bool {
+        let details = ["link ", " is reachable", "requesting ", "_monitor_", "was not scheduled"];
+        details.iter().any(|part| text.contains(part))
+    }
+
+    /// Whether a line from `rota cluster join`, of any release, is its advice on the number of votes.
+    pub(crate) fn is_vote_hint(line: &str) -> bool {
+        line.contains("--witness")
+    }
+
+    /// Whether the release that printed this help for `rota cluster join` can rejoin under a new name.
+    pub(crate) fn supports_rejoin(help: &str) -> bool {
+        help.contains("--anew")
+    }
+
+    /// Removes `rota: [CODE] ` from another host's error.
+    pub fn strip_error_code(stderr: &str) -> &str {
+        stderr
+            .strip_prefix("rota: [")
+            .and_then(|rest| rest.split_once("] "))
+            .map_or(stderr, |(_, message)| message)
+    }
+
+    /// Whether a line of [`rota_status::StatusReport::pending`] mentions a node or resource.
+    pub fn pending_line_mentions(line: &str, name: &str) -> bool {
+        line.contains(name)
+    }
+
+    /// The resource that a transition summary line, in `crm_simulate`'s columns, restarts or reloads.
+    pub fn restarted_resource(line: &str) -> Option<&str> {
+        let mut columns = line.split_whitespace();
+        columns.next().filter(|verb| matches!(*verb, "Restart" | "Reload")).and(columns.next())
+    }
+}
+
+pub(crate) mod plain_status {
+    use rota_status::problems::StatusProblem;
+    use rota_status::{Conditions, StatusReport};
+
+    use crate::args::CommandArgs;
+    use crate::error::Error;
+    use crate::output::Colour;
+
+    /// The cluster's name, quorum and DC.
+    pub fn headline(report: &StatusReport) -> String {
+        crate::commands::status::render_headline(report, &Conditions::from_text(report))
+    }
+
+    /// The report as text.
+    pub fn text(report: &StatusReport) -> String {
+        crate::commands::status::render_report(report, &Conditions::from_text(report))
+    }
+
+    /// All problems, with times in the local time zone.
+    pub fn troubles(report: &StatusReport) -> Vec<StatusProblem> {
+        crate::commands::status::list_troubles(report, &Conditions::from_text(report))
+    }
+
+    /// The colour of a status line, chosen by its keywords.
+    pub fn colour(line: &str) -> Option<Colour> {
+        let has = |words: &[&str]| words.iter().any(|word| line.contains(word));
+        if line.starts_with("  ! ") || has(&["UNCLEAN", "(FAILED)", "(blocked)", "WITHOUT quorum"])
+        {
+            Some(Colour::Red)
+        } else if line.trim_start().starts_with("-> ") {
+            Some(Colour::Cyan)
+        } else if has(&[" standby", " maintenance", " offline", " Stopped", "(unmanaged)"]) {
+            Some(Colour::Yellow)
+        } else {
+            None
+        }
+    }
+
+    /// What `rota status` prints.
+    ///
+    /// # Errors
+    /// When the daemon cannot answer, or the name is unknown.
+    pub fn page(args: &CommandArgs<'_>) -> Result<String, Error> {
+        Ok(crate::commands::status::render_styled_page(args)?.into_plain())
+    }
+}
 
 pub(crate) mod app_completion_aliases {
     pub use crate::app::completion::complete_if_requested as answer;
@@ -131,6 +226,7 @@ pub(crate) mod commands_stonith_aliases {
 }
 
 pub(crate) mod edit_aliases {
+    pub use crate::edit::disable_fencing_refusal as objection_for_lost_nodes;
     pub use crate::edit::{
         CibCommand as Verb, CibScope as Needs, EditRequest as Request,
         PromotedRoleMove as MovedRole, REDACTED as VEIL, RESTART_BAN_PREFIX as RESTART,

@@ -288,7 +288,7 @@ fn slow_status_reports_that_the_majority_lost_their_raft_logs() {
         hosts.power_cut(host);
     }
     for host in ["n1", "n2"] {
-        std::fs::remove_dir_all(hosts.path(&format!("{host}/state/fixture"))).unwrap();
+        std::fs::remove_dir_all(hosts.path(&format!("{host}/state/log"))).unwrap();
     }
     for host in ["n1", "n2", "n3"] {
         hosts.run_ok_on(host, "cluster start");

@@ -3,7 +3,6 @@
 mod calls;
 mod cib;
 mod cluster_settings;
-pub mod compat;
 mod connect;
 mod disks;
 mod history;

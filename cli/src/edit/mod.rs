@@ -49,7 +49,7 @@ pub use import::adapt_pacemaker_config;
 pub use preview::preview_transition;
 
 pub use crate::compat::edit_aliases::*;
-pub use fencing_guard::disable_fencing_refusal as objection_for_lost_nodes;
+pub use fencing_guard::disable_fencing_refusal;
 pub use full_config::no_fencing_warning;
 pub use promotion_scores::PromotedRoleMove;
 pub use remote_nodes::remote_agent_metadata;

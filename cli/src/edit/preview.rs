@@ -178,11 +178,8 @@ fn render_summary(plan: &Plan, before: &Config, after: &Config) -> String {
     });
     let mut hidden: BTreeSet<&str> = redefined.collect();
     hidden.retain(|id| is_due_to_redaction(id, before, after));
-    // The summary has the columns of Pacemaker's `crm_simulate`.
     let is_hidden = |line: &str| {
-        let mut columns = line.split_whitespace();
-        matches!(columns.next(), Some("Restart" | "Reload"))
-            && columns.next().is_some_and(|id| hidden.contains(id))
+        crate::compat::released_text::restarted_resource(line).is_some_and(|id| hidden.contains(id))
     };
     let lines = plan.summary.iter().filter(|line| !is_hidden(line));
     let lines: String = lines.map(|line| format!("  {line}\n")).collect();

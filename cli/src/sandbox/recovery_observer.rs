@@ -10,7 +10,7 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use super::layout::{Host, Sandbox};
 use super::{service, show};
-use crate::client::compat;
+use crate::compat::released_text;
 use crate::error::Error;
 
 /// The interval between requests to the service.
@@ -117,7 +117,7 @@ impl RecoveryObserver {
                 if let Some(host) = self
                     .sandbox
                     .hosts()
-                    .find(|host| compat::logs_fencing_of(&line.text, &host.name()))
+                    .find(|host| released_text::logs_fencing_of(&line.text, &host.name()))
                 {
                     fenced.insert(host);
                 }
@@ -323,7 +323,7 @@ fn is_relevant_line(origin: &str, text: &str) -> bool {
         "rotad::lifecycle::supervisor",
         "rotad::lifecycle::start",
     ];
-    log_targets.contains(&origin) && !compat::is_log_detail(text)
+    log_targets.contains(&origin) && !released_text::is_log_detail(text)
 }
 
 #[cfg(test)]

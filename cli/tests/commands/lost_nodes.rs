@@ -2,7 +2,7 @@
 
 use rota_cib::change::Change;
 use rota_cib::xml;
-use rota_cli::edit::{CibScope, objection_for_lost_nodes};
+use rota_cli::edit::{CibScope, disable_fencing_refusal};
 use rota_ids::WallTime;
 
 use super::{cib_needs, run};
@@ -56,13 +56,13 @@ fn property_set_reads_the_cib_only_to_disable_fencing() {
 fn pushed_document_cannot_disable_fencing_of_a_lost_node() {
     let lost = cib(LOST_NODE_STATE);
     let mut wanted = cib(LOST_NODE_STATE);
-    assert_eq!(objection_for_lost_nodes(&lost, &wanted.config, WallTime(0)), None);
+    assert_eq!(disable_fencing_refusal(&lost, &wanted.config, WallTime(0)), None);
     let off = r#"<cib><configuration><crm_config><cluster_property_set id="o"><nvpair id="p"
         name="stonith-enabled" value="false"/></cluster_property_set></crm_config></configuration></cib>"#;
     wanted.config.properties = xml::read(off.as_bytes()).expect("a Cib").config.properties;
-    assert!(objection_for_lost_nodes(&lost, &wanted.config, WallTime(0)).is_some());
+    assert!(disable_fencing_refusal(&lost, &wanted.config, WallTime(0)).is_some());
     // Off already: nothing gets worse.
-    assert_eq!(objection_for_lost_nodes(&wanted, &wanted.config, WallTime(0)), None);
+    assert_eq!(disable_fencing_refusal(&wanted, &wanted.config, WallTime(0)), None);
 }
 
 /// Runs `args` after `web` has had the result `op_result` on both nodes. Returns the cleaned nodes and the messages.

@@ -9,7 +9,6 @@ mod resource;
 
 pub use crate::compat::options_aliases::*;
 pub use crate::typed_options::*;
-use crate::value::is_tidy_duration;
 pub use crate::value::{parse_bool, parse_duration, parse_score};
 pub use cluster::CLUSTER;
 pub use fence::FENCE_DEVICE;
@@ -61,7 +60,7 @@ impl OptionType {
             Self::Integer => value.trim().parse::<i64>().is_ok(),
             Self::Score => parse_score(value).is_some(),
             // Some durations use -1 for "automatic" or "never".
-            Self::Duration => is_tidy_duration(value) || value.trim() == "-1",
+            Self::Duration => rota_ids::duration::parses_exactly(value) || value.trim() == "-1",
             Self::Percentage => {
                 value.trim().strip_suffix('%').unwrap_or(value).parse::<f64>().is_ok()
             }

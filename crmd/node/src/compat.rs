@@ -71,16 +71,9 @@ pub fn awaits_powered_peer(report: &rota_status::StatusReport, peer: &rota_ids::
     rota_status::Conditions::from_text(report).powered_peer.as_ref() == Some(peer)
 }
 
-impl crate::log_event::LogEvent {
-    /// The awaited peer, if it has power. The released variant has its reason only as text.
-    pub(crate) fn powered_peer(&self) -> Option<&rota_ids::NodeName> {
-        match self {
-            Self::AwaitsPeer { peer, why } if why == crate::log_event::PEER_POWERED_REASON => {
-                Some(peer)
-            }
-            _ => None,
-        }
-    }
+/// The stored format of an alert's failure is `PATH: MESSAGE`.
+pub(crate) fn is_outcome_of_agent(outcome: &str, agent_path: &str) -> bool {
+    outcome.starts_with(&format!("{agent_path}:"))
 }
 
 pub mod fences {

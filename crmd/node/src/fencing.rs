@@ -31,7 +31,6 @@ use rota_transition::FenceAction;
 use crate::context::Context;
 use crate::controller::Controller;
 use crate::event::ObservedPowerStatus;
-use crate::log_event::LogEvent;
 use crate::protocol::entry::ProposalId;
 use crate::protocol::message::FenceDeviceRequest;
 use crate::remote::Remotes;
@@ -49,6 +48,7 @@ use unfencing::Unfencing;
 pub(crate) use manual::request_entry;
 pub use power_on::SavedPowerOns;
 pub use progress::progress;
+pub(crate) use restart::{AwaitedPeer, WaitReason};
 
 /// An event for [`Fencing::step`].
 pub(crate) enum Input<'a> {
@@ -275,7 +275,7 @@ impl Fencing {
     }
 
     /// Why this node, the only voter, does not elect itself.
-    pub fn awaited_peer(&self, state: &ClusterState) -> Option<LogEvent> {
+    pub fn awaited_peer(&self, state: &ClusterState) -> Option<AwaitedPeer> {
         self.restart.awaited_peer(state)
     }
 

@@ -275,9 +275,6 @@ fn write_sole_voter(f: &mut fmt::Formatter<'_>, absent_peer: &NodeName) -> fmt::
     )
 }
 
-/// The reason in [`LogEvent::AwaitsPeer`] when a fence device reports that the peer has power.
-pub(crate) const PEER_POWERED_REASON: &str = "the peer is powered on, but does not respond";
-
 fn write_awaited_peer(f: &mut fmt::Formatter<'_>, peer: &NodeName, reason: &Text) -> fmt::Result {
     write!(
         f,

@@ -12,7 +12,7 @@ use rota_replica::LogStore;
 use crate::cib;
 use crate::consensus::consistency::ReplicaStatus;
 use crate::consensus::stall::CommitStall;
-use crate::log_event::LogEvent;
+use crate::fencing::AwaitedPeer;
 use crate::node::Node;
 use crate::protocol::entry::OperationResult;
 use crate::protocol::pending_actions::PendingActions;
@@ -50,7 +50,7 @@ pub struct StatusSnapshot {
     /// Whether a two-node fence race is undecided.
     pub(crate) is_in_fence_race: bool,
     /// Why this node, the only voter, does not elect itself.
-    pub(crate) awaited_peer: Option<LogEvent>,
+    pub(crate) awaited_peer: Option<AwaitedPeer>,
     /// Why nothing can be committed, if disks are the cause.
     pub(crate) commit_stall: Option<CommitStall>,
 }

@@ -21,6 +21,7 @@ pub(crate) mod root_aliases {
 }
 
 pub(crate) mod agents_aliases {
+    #[allow(clippy::unsafe_removed_from_name, reason = "unsafe for fencing, not for memory")]
     pub use crate::agents::{
         is_evacuation_agent as buries, is_heuristic as only_permits,
         is_kdump_agent as hears_a_crash, is_unsafe_parameter as is_deceived_by,

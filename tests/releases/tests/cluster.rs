@@ -254,7 +254,7 @@ impl Cluster {
 
     /// The store of a stopped node.
     pub fn store(&self, node: &str) -> Store {
-        let path = self.path(node).join("state/fixture");
+        let path = self.path(node).join("state/log");
         rota_store::open_existing(&path, self.store_key(node).as_ref()).unwrap()
     }
 

@@ -20,6 +20,7 @@ fn dependencies(crate_dir: &str) -> BTreeMap<String, BTreeSet<String>> {
             named.filter(|module| ![place[0], "legacy", "compat", "protocol"].contains(module));
         all.entry(place[0].to_owned()).or_default().extend(others.map(str::to_owned));
     }
+    all.retain(|module, _| module != "compat");
     all
 }
 

@@ -14,7 +14,7 @@ use crate::args::CommandArgs;
 use crate::client::{Client, OpHistory};
 use crate::commands::cib::scope::Scope;
 use crate::document::{limits, schema};
-use crate::edit::{REDACTED, lint, objection_for_lost_nodes};
+use crate::edit::{REDACTED, disable_fencing_refusal, lint};
 use crate::error::Error;
 use crate::host::files::write_private;
 use crate::host::input;
@@ -235,7 +235,7 @@ fn unknown_node_names(wanted: &Config, current: &Config) -> Option<String> {
 /// # Errors
 /// When it does, unless `force` is set.
 pub fn check_fencing_preserved(current: &Cib, wanted: &Config, force: bool) -> Result<(), Error> {
-    match objection_for_lost_nodes(current, wanted, crate::host::clock::now()) {
+    match disable_fencing_refusal(current, wanted, crate::host::clock::now()) {
         Some(reason) if !force => {
             Err(Error::Doubted(format!("{reason}. To do it anyway, use --force")))
         }

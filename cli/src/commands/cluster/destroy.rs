@@ -10,8 +10,8 @@ use rota_settings::{ConfigDir, Settings, supervisor};
 use super::{daemon, orphans, run_dir, ssh, start_stop, state_dir};
 use crate::args::Command;
 use crate::args::CommandArgs;
-use crate::client::compat;
 use crate::client::socket_path;
+use crate::compat::released_text;
 use crate::error::Error;
 use crate::host::config_directory;
 
@@ -116,7 +116,7 @@ pub fn run(args: &CommandArgs<'_>) -> Result<(), Error> {
         let remote_args = ["cluster", "destroy", if is_forced { "--force" } else { "--yes" }];
         let mut answers = ssh::run_on_nodes(&others, &remote_args);
         answers.retain(|answer| {
-            !answer.said.as_ref().is_err_and(|reason| compat::is_already_destroyed(reason))
+            !answer.said.as_ref().is_err_and(|reason| released_text::is_already_destroyed(reason))
         });
         ssh::print_results(&answers, &remote_args)?;
     }

@@ -120,7 +120,7 @@ pub fn rename_node(args: &CommandArgs<'_>) -> Result<(), Error> {
     let join_help = ssh::run_on_host(&host, &["cluster", "join", "--help"], "");
     join_help
         .and_then(|help| {
-            crate::client::compat::supports_rejoin(&help)
+            crate::compat::released_text::supports_rejoin(&help)
                 .then_some(())
                 .ok_or("the node runs an older release of Rota".into())
         })

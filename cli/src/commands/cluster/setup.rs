@@ -273,7 +273,7 @@ fn join_over_ssh(host: &NewNode<'_>, is_witness: bool) -> Result<(), Error> {
         ))
     })?;
     // The hint about votes is printed once, after all hosts have joined.
-    let lines = output.lines().filter(|line| !crate::client::compat::is_vote_hint(line));
+    let lines = output.lines().filter(|line| !crate::compat::released_text::is_vote_hint(line));
     lines.for_each(|line| out!("{}: {line}", host.name));
     Ok(())
 }

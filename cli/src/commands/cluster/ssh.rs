@@ -151,8 +151,9 @@ fn run_ssh(
     }
     // Strip the remote prefix and error code, since the caller adds its own.
     let output = text(&finished.stderr);
-    let coded = output.strip_prefix("rota: [").and_then(|rest| rest.split_once("] "));
-    Err(SshError::Failed { stderr: coded.map_or(output.as_str(), |(_, args)| args).to_owned() })
+    Err(SshError::Failed {
+        stderr: crate::compat::released_text::strip_error_code(&output).to_owned(),
+    })
 }
 
 /// Prints each host's output.

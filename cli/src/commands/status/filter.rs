@@ -53,7 +53,10 @@ pub fn filter_report(report: &mut StatusReport, name: &str) -> Result<(), Error>
     } else {
         return Err(unknown_name_error(report, name));
     }
-    report.pending.retain(|action| name == FAILURES_KEYWORD || action.contains(name));
+    report.pending.retain(|action| {
+        name == FAILURES_KEYWORD
+            || crate::compat::released_text::pending_line_mentions(action, name)
+    });
     Ok(())
 }
 

@@ -1,6 +1,5 @@
 //! `rota status`: the cluster as this node sees it.
 
-mod compat;
 mod describe;
 mod filter;
 mod remote_nodes;
@@ -13,7 +12,7 @@ use rota_status::problems::{self, StatusProblem};
 use rota_status::{Conditions, ResourceReport, StatusReport};
 
 pub use crate::compat::commands_status_aliases::*;
-pub use compat::{colour, headline, page, text, troubles};
+pub use crate::compat::plain_status::*;
 pub(crate) use describe::render_headline;
 pub use describe::{describe_node, describe_resource, render_totals};
 pub use remote_nodes::describe_any_node;
@@ -41,7 +40,7 @@ pub fn run(args: &CommandArgs<'_>) -> Result<(), Error> {
     Ok(())
 }
 
-fn render_styled_page(words: &CommandArgs<'_>) -> Result<StyledText, Error> {
+pub(crate) fn render_styled_page(words: &CommandArgs<'_>) -> Result<StyledText, Error> {
     let mut client = Client::connect()?;
     let what = match words.positionals() {
         [] | ["status"] => None,

@@ -31,6 +31,7 @@ const FILES: &[(&str, &str, &str)] = &[
     ("/page.js", "text/javascript", include_str!("page/page.js")),
     ("/parts.js", "text/javascript", include_str!("page/parts.js")),
     ("/server.js", "text/javascript", include_str!("page/server.js")),
+    ("/compat.js", "text/javascript", include_str!("page/compat.js")),
     ("/now.js", "text/javascript", include_str!("page/now.js")),
     ("/past.js", "text/javascript", include_str!("page/past.js")),
     ("/acts.js", "text/javascript", include_str!("page/acts.js")),

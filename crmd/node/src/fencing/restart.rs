@@ -17,7 +17,7 @@ use super::devices::DeviceRunner;
 use super::two_node::TwoNode;
 use crate::context::Context;
 use crate::event::Effect;
-use crate::log_event::{LogEvent, PEER_POWERED_REASON};
+use crate::log_event::LogEvent;
 use crate::protocol::level::INSTANCE_TABLE;
 use crate::protocol::message::Message;
 use crate::retries::Retry;
@@ -55,9 +55,10 @@ enum Phase {
     Passed,
 }
 
-#[derive(Debug, PartialEq, thiserror::Error)]
-enum WaitReason {
-    #[error("{PEER_POWERED_REASON}")]
+#[derive(Clone, Debug, PartialEq, thiserror::Error)]
+pub(crate) enum WaitReason {
+    /// Released clients match this message.
+    #[error("the peer is powered on, but does not respond")]
     PoweredOn,
     #[error("the peer's power status is unknown: {0}")]
     PowerUnknown(Reply),
@@ -65,6 +66,19 @@ enum WaitReason {
     NoDevice,
     #[error("the peer has a newer Raft log, or is already the DC")]
     NewerLog,
+}
+
+/// The peer that keeps this node from electing itself.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct AwaitedPeer {
+    pub name: NodeName,
+    pub reason: WaitReason,
+}
+
+impl AwaitedPeer {
+    pub fn to_log_event(&self) -> LogEvent {
+        LogEvent::AwaitsPeer { peer: self.name.clone(), why: self.reason.to_string().into() }
+    }
 }
 
 /// One status request to each fence device of a peer.
@@ -127,12 +141,9 @@ impl RestartCheck {
         self.next_query_at = self.next_query_at.max(now + pause);
     }
 
-    pub fn awaited_peer(&self, state: &ClusterState) -> Option<LogEvent> {
+    pub fn awaited_peer(&self, state: &ClusterState) -> Option<AwaitedPeer> {
         let Phase::Waiting(peer, reason) = &self.phase else { return None };
-        Some(LogEvent::AwaitsPeer {
-            peer: state.name_of(*peer)?.clone(),
-            why: reason.to_string().into(),
-        })
+        Some(AwaitedPeer { name: state.name_of(*peer)?.clone(), reason: reason.clone() })
     }
 
     pub fn answer_query(&self, peer: NodeId, cx: &mut Context<impl LogStore>) {
@@ -238,7 +249,8 @@ impl RestartCheck {
         let phase = Phase::Waiting(peer, reason);
         if self.phase != phase {
             self.phase = phase;
-            cx.effects.extend(self.awaited_peer(&cx.state).map(Effect::Tale));
+            cx.effects
+                .extend(self.awaited_peer(&cx.state).map(|it| Effect::Tale(it.to_log_event())));
         }
     }
 

@@ -15,7 +15,7 @@ use crate::consensus::stall::CommitStall;
 use crate::controller::Controller;
 use crate::event::Now;
 use crate::execution::Execution;
-use crate::log_event::LogEvent;
+use crate::fencing::AwaitedPeer;
 use crate::protocol::disk::DiskReport;
 use crate::protocol::entry::Member;
 use crate::protocol::message::ReplicaStatus;
@@ -232,7 +232,7 @@ impl<S: LogStore> Node<S> {
     }
 
     /// Why this node, the only voter, does not elect itself.
-    pub(crate) fn awaited_peer(&self) -> Option<LogEvent> {
+    pub(crate) fn awaited_peer(&self) -> Option<AwaitedPeer> {
         self.fencing.awaited_peer(&self.cx.state)
     }
 

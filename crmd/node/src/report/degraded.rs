@@ -20,12 +20,14 @@ pub fn alert_attribute(alert: &str) -> Text {
 pub(super) fn alert_warnings(state: &ClusterState) -> Vec<Warning> {
     let mut warnings = Vec::new();
     for alert in &state.cib.config.alerts {
-        let (name, agent) = (alert_attribute(&alert.id), format!("{}:", alert.path));
+        let name = alert_attribute(&alert.id);
         // Ignore failures of a previously configured agent.
         let failed = state.private.iter().filter_map(|(node, attributes)| {
             Some((
                 node.clone(),
-                attributes.get(&name).filter(|outcome| outcome.starts_with(&agent))?,
+                attributes
+                    .get(&name)
+                    .filter(|outcome| crate::compat::is_outcome_of_agent(outcome, &alert.path))?,
             ))
         });
         let (nodes, outcomes): (Vec<_>, Vec<&Text>) = failed.unzip();

@@ -11,7 +11,7 @@ use super::{NodeCondition, StatusReport, votes};
 
 fn no_quorum_warning(snapshot: &StatusSnapshot) -> Warning {
     if let Some(awaited) = &snapshot.awaited_peer {
-        return Warning::AwaitsPeer { reason: awaited.clone() };
+        return Warning::AwaitsPeer { peer: awaited.clone() };
     }
     if snapshot.commit_stall.is_some() {
         return Warning::NoQuorumForStalledDisks;

@@ -27,7 +27,7 @@ fn upgrade_warning(snapshot: &StatusSnapshot) -> Option<Warning> {
     let newest = nodes.keys().filter_map(|node| snapshot.supported_level(*node)).max()?;
     let behind = nodes.values().filter(|node| snapshot.supported_level(node.id) != Some(newest));
     let behind: Vec<_> = behind.map(|node| node.name.clone()).collect();
-    (level < newest).then(|| match behind.is_empty() {
+    (level < newest).then_some(match behind.is_empty() {
         true => Warning::UpgradeNotFinalized { level, newest },
         false => Warning::UpgradeInProgress { level, outdated_nodes: behind },
     })

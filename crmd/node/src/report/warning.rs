@@ -7,7 +7,8 @@ use rota_status::{Conditions, NO_FENCE_DEVICE_WARNING};
 
 use super::masakari::NOTIFIER_UNIT;
 use crate::consensus::stall::{CommitStall, StalledDisk};
-use crate::log_event::{LogEvent, NodeList};
+use crate::fencing::{AwaitedPeer, WaitReason};
+use crate::log_event::NodeList;
 
 /// A problem that follows from the cluster state. Its text includes the remedy.
 #[derive(Debug, thiserror::Error)]
@@ -17,8 +18,8 @@ pub(super) enum Warning {
          quorum, check the links; otherwise run 'rota status' there for the next step"
     )]
     NoRaftLog,
-    #[error("this node has no quorum yet: {reason}")]
-    AwaitsPeer { reason: LogEvent },
+    #[error("this node has no quorum yet: {}", peer.to_log_event())]
+    AwaitsPeer { peer: AwaitedPeer },
     #[error("this node has no quorum until enough nodes can write their Raft log")]
     NoQuorumForStalledDisks,
     #[error(
@@ -267,7 +268,9 @@ impl Warning {
         match self {
             Self::MaintenanceMode => conditions.maintenance_mode = true,
             Self::NoFenceDevice => conditions.lacks_fence_device = true,
-            Self::AwaitsPeer { reason } => conditions.powered_peer = reason.powered_peer().cloned(),
+            Self::AwaitsPeer { peer } if peer.reason == WaitReason::PoweredOn => {
+                conditions.powered_peer = Some(peer.name.clone())
+            }
             Self::LostWithoutQuorum { node, .. }
             | Self::LostWithoutFencing { node, .. }
             | Self::Unclean { node, .. }
@@ -289,7 +292,6 @@ impl Warning {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::log_event::PEER_POWERED_REASON;
 
     #[test]
     fn the_sentences_that_released_clients_match_are_unchanged() {
@@ -300,8 +302,8 @@ mod tests {
              Create one for each node with 'rota stonith create', or use watchdogs: 'rota property set \
              stonith-watchdog-timeout=30s'"
         );
-        let reason = LogEvent::AwaitsPeer { peer: "n2".into(), why: PEER_POWERED_REASON.into() };
-        assert!(Warning::AwaitsPeer { reason }.to_string().ends_with(
+        let peer = AwaitedPeer { name: "n2".into(), reason: WaitReason::PoweredOn };
+        assert!(Warning::AwaitsPeer { peer }.to_string().ends_with(
             "waiting for n2, which may have newer state: the peer is powered on, but does not respond. Start the \
              cluster on n2, or make sure that it is down and run 'rota stonith confirm n2'"
         ));

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use tokio::sync::{Mutex as Turn, Notify};
+use tokio::sync::{Mutex as AsyncMutex, Notify};
 
 use super::dbus_signals::SignalListener;
 use super::state::property_value;
@@ -24,7 +24,7 @@ pub(crate) struct SystemdHost(Arc<Inner>);
 #[derive(Debug, Default)]
 struct Inner {
     /// Held during `daemon-reload`.
-    reload_lock: Turn<()>,
+    reload_lock: AsyncMutex<()>,
     /// Whether another reload is already queued, which covers all pending changes.
     is_reload_due: AtomicBool,
     /// Units already reported as enabled at boot.

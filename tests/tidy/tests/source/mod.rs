@@ -42,7 +42,7 @@ pub fn compat_sources() -> Vec<SourceFile> {
 
 /// Whether a file belongs to a crate's `compat` module.
 pub fn is_compat(file: &Path) -> bool {
-    file.with_extension("").ancestors().any(|path| path.ends_with("src/crm_tools"))
+    file.with_extension("").ancestors().any(|path| path.ends_with("src/compat"))
 }
 
 /// The project's top directory.

@@ -1,5 +1,6 @@
 // The dialog, and its path for every change: preview, confirm, result.
 
+import { suggestsForce } from "./compat.js";
 import { byId, button, make } from "./parts.js";
 import { edit, run } from "./server.js";
 
@@ -67,7 +68,7 @@ function commandLine(words) {
 function output({ good, text, notes }) {
   const all = [notes, text].map((part) => part.trim()).filter(Boolean).join("\n");
   const shown = [make("pre", good ? "" : "bad", all || (good ? "Done." : "The command failed."))];
-  if (!good && notes.includes("--force")) shown.push(make("p", "faint", "--force is available only on the command line."));
+  if (!good && suggestsForce(notes)) shown.push(make("p", "faint", "--force is available only on the command line."));
   return shown;
 }
 

@@ -2,6 +2,7 @@
 
 import { byId, button, count, fill, make, moment } from "./parts.js";
 import { showService } from "./acts.js";
+import { splitFailureText } from "./compat.js";
 import { showNodes } from "./nodes.js";
 import { abridge, paginate } from "./pager.js";
 import { problemsFirst } from "./store.js";
@@ -12,8 +13,7 @@ const TROUBLES_MAX = 5;
 
 /** The words of a failure hold the time of its host; here all times are those of the browser. */
 function inOurTime(what, failures) {
-  const failure = failures.find(({ key, node }) => what.startsWith(`${key} on ${node} failed, `));
-  const parts = failure && /^(.*? failed, ).*?(: exit code .*)$/s.exec(what);
+  const { failure, parts } = splitFailureText(what, failures);
   return parts ? [parts[1], moment(failure.at * 1_000), parts[2]] : [what];
 }
 
